@@ -8,20 +8,20 @@ const said = { THAW_COORDINATOR: 'said', THAW_NAME: 'late' };
 const line = `${JSON.stringify(said)}\n`;
 
 for (const [what, env, input, expected] of [
-  ['that no launcher has started does not wait', { THAW_NAME: 'early' }, line, { THAW_NAME: 'early' }],
+  ['started without a launcher does not wait for stdin', { THAW_NAME: 'early' }, line, { THAW_NAME: 'early' }],
   [
-    'that knows its coordinator does not wait',
+    'with THAW_COORDINATOR set does not wait for stdin',
     { ...launched, THAW_COORDINATOR: 'known' },
     line,
     { ...launched, THAW_COORDINATOR: 'known' },
   ],
   [
-    'that was launched takes the first line over its environment',
+    'started by a launcher overrides its environment with the first line of stdin',
     launched,
     `${line}{}\n`,
     { THAW_LAUNCHED: '1', ...said },
   ],
-  ['whose launcher has gone has no environment', launched, '', null],
+  ['whose launcher closes stdin gets no environment', launched, '', null],
 ] as const) {
   test(`a trainer ${what}`, async (context) => {
     context.mock.getter(process, 'stdin', () => Readable.from([input]));

@@ -10,7 +10,7 @@ async function valueIn(registry: Registry, name: string): Promise<number | undef
   return line === undefined ? undefined : Number(line.split(' ').at(-1));
 }
 
-test('each metric counts the right observations', async () => {
+test('each trainer observation updates the matching Prometheus metric', async () => {
   const registry = new Registry();
   const board = progressBoard(newBoardBuffer());
   const metrics = trainerMetrics(registry, board);
@@ -82,7 +82,7 @@ test('step metrics appear after the first step', async () => {
   assert.deepEqual(found, [0.5, 0.25, 3, 4, 6, 7, 0.75, 1, 9, 4]);
 });
 
-test('the time and the samples of the first pass are served, and no phase seems to shrink', async () => {
+test("the feature pass's time and sample count are exported, and phase time counters never decrease", async () => {
   const registry = new Registry();
   const board = progressBoard(newBoardBuffer());
   let featureSeconds = 5;
@@ -102,7 +102,7 @@ test('the time and the samples of the first pass are served, and no phase seems 
   }
 });
 
-test('sizes are those of the last observation, and counts add up', async () => {
+test('size gauges show the latest observation, and counters accumulate', async () => {
   const registry = new Registry();
   const { observe } = trainerMetrics(registry, progressBoard(newBoardBuffer()));
   for (const n of [5, 3]) {

@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import { followLink, linkedFolder } from './follow-link.ts';
 
-it('serves what the link leads to, and tries again what could not be opened', async (context) => {
+it("the server switches to a symlink's new target and retries a model that failed to load", async (context) => {
   const folder = await realpath(await temporaryFolder(context));
   const at = (name: string): string => path.join(folder, name);
   for (const run of ['a', 'b']) await mkdir(at(run));
@@ -29,7 +29,7 @@ it('serves what the link leads to, and tries again what could not be opened', as
   assert.deepEqual([from, told], [at('a'), ['b: Error: no memory', 'served b']]);
 });
 
-it('keeps what it serves while the link leads nowhere, and waits a minute after a failure', async (context) => {
+it('a dangling symlink keeps the current model, and a failed load is retried after a minute', async (context) => {
   const folder = await temporaryFolder(context);
   const [link, run] = [path.join(folder, 'link'), path.join(folder, 'run')];
   await symlink('run', link);
@@ -51,7 +51,7 @@ it('keeps what it serves while the link leads nowhere, and waits a minute after 
   assert.equal(await linkedFolder(run), run);
 });
 
-it('polls every two seconds again after a successful load, and ignores symlinks in parent folders', async (context) => {
+it('symlink polling returns to every 2 s after a successful load and ignores symlinked parent folders', async (context) => {
   const folder = await temporaryFolder(context);
   const link = path.join(folder, 'link');
   await mkdir(path.join(folder, 'run/model'), { recursive: true });

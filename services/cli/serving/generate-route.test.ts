@@ -52,14 +52,14 @@ test('generates with the options and defaults of `thaw generate`', async () => {
   assert.deepEqual(asked.at(-1), { text: 'a b', tokens: 100, temperature: 0.8, topP: 0.95, seed: 1 });
 });
 
-test('takes a text alone, and a form', async () => {
+test('/generate accepts a plain-text body or a form', async () => {
   await post('a b');
   assert.deepEqual([asked.at(-1)?.text, asked.at(-1)?.tokens], ['a b', 100]);
   await post('text=a+b&tokens=5', asForm);
   assert.deepEqual([asked.at(-1)?.text, asked.at(-1)?.tokens], ['a b', 5]);
 });
 
-test('streams chunks and errors as events on request', async () => {
+test('/generate streams text and errors as server-sent events on request', async () => {
   const end = 'data: {"tokens":2,"ended":true,"seconds":0.5}\n\n';
   const events = `data: {"text":"a"}\n\ndata: {"text":"b"}\n\n${end}`;
   assert.deepEqual(await post({ text: 'a b', stream: true }), [200, events]);
@@ -70,7 +70,7 @@ test('streams chunks and errors as events on request', async () => {
   assert.match(broken, /"text":"a"}\n\ndata: {"error":"the process was ended","code":"OutOfMemory"}\n\n$/);
 });
 
-test('reports what is wrong with a request', async () => {
+test('/generate explains why a request is invalid', async () => {
   const refused = async (body: unknown): Promise<string> => (await post(body)).join(' ');
   assert.match(await refused('{'), /^400 .*invalid JSON.*expected JSON: /);
   assert.match(await refused({}), /^400 .*"text: /);
@@ -82,7 +82,7 @@ test('reports what is wrong with a request', async () => {
   assert.match(await refused({ text: 'a'.repeat(2 ** 20) }), /^413 .*1048576 bytes.*context/);
 });
 
-test('takes each option up to its limits, and none beyond them', async () => {
+test('/generate accepts each option within its limits and rejects it outside them', async () => {
   for (const options of [
     { tokens: 1, temperature: 0, topP: 0.01, seed: 0 },
     { tokens: 4096, temperature: 100, topP: 1, seed: 999_999_999 },
@@ -122,7 +122,9 @@ test('rejects requests when the queue is full, and stops generating on disconnec
   await once(signal, 'abort');
 });
 
-test('begins its events before the first piece, and has no proxy hold them back', { timeout: 60_000 }, async (t) => {
+test('an event stream sends its headers before the first token and disables proxy buffering', {
+  timeout: 60_000,
+}, async (t) => {
   const client = new EventEmitter();
   const waiting: GenerationQueue = {
     ...echo,

@@ -49,7 +49,7 @@ test('stops generating on disconnect and skips disconnected requests', async () 
   await waiting;
 });
 
-test('counts pending requests and is full at 64', async () => {
+test('the generation queue counts pending requests and is full at 64', async () => {
   const listener = { onText: () => undefined, signal: AbortSignal.abort() };
   const write = () => queue.write(request, listener).catch(() => null);
   const waiting = Array.from({ length: 63 }, write);

@@ -20,7 +20,7 @@ function request(bytes: number, announced: number | null = bytes): never {
 
 const lengthOf = async (body: Uint8Array): Promise<number> => body.length;
 
-test('a body may have as many bytes as are allowed, whatever it says of its length', async () => {
+test('a body is rejected with 413 if its actual or declared length exceeds the limit', async () => {
   const { read } = createBodies(10, 'send less');
   assert.deepEqual([await read(request(10), lengthOf), await read(request(10, null), lengthOf)], [10, 10]);
   for (const large of [request(11), request(11, null), request(1, 11)]) {
@@ -32,7 +32,7 @@ test('a body may have as many bytes as are allowed, whatever it says of its leng
   }
 });
 
-test('holds eight maximum-size bodies at once and rejects more until one finishes', async () => {
+test('the server buffers eight maximum-size bodies at once and rejects more until one finishes', async () => {
   const { read } = createBodies(10, '');
   let release = (): void => undefined;
   const held = new Promise<void>((resolve) => {
@@ -45,7 +45,7 @@ test('holds eight maximum-size bodies at once and rejects more until one finishe
   assert.equal(await read(request(1), lengthOf), 1);
 });
 
-test('a body takes the room that it announces, and one that is too large is read to its end', async () => {
+test('a body reserves only its Content-Length, and an oversized body is drained', async () => {
   const { read } = createBodies(10, '');
   const small = Array.from({ length: 40 }, () => read(request(2), lengthOf));
   await assert.rejects(read(request(1), lengthOf), /busy/);
@@ -64,7 +64,7 @@ test('maps invalid requests, unavailability and internal errors to status codes'
   assert.deepEqual(errorResponse(tooBusy()).body, { error: tooBusy().message });
 });
 
-test('requests are counted by their status, and samples by their number', async () => {
+test('the serving metrics count requests by status, and samples in total', async () => {
   const registry = new Registry();
   const metrics = servingMetrics(registry, () => 3);
   metrics.recordResponse(200, 5, 0.5);
@@ -90,7 +90,7 @@ test('only the first worker uses several CPU cores, and only for a large model',
   assert.equal(threadsOf(0, 'tensorflow', large), usableCpuCores());
 });
 
-test('a compressed body is refused, not read as something else', async () => {
+test('a gzip-encoded body is rejected', async () => {
   const encoded = (encoding: string) =>
     Object.assign(request(1) as object, { headers: { 'content-encoding': encoding } }) as never;
   const { read } = createBodies(10, '');

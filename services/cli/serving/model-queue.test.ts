@@ -20,7 +20,7 @@ before(async () => {
 
 const options = { engine: 'cpu', env: {}, onLost: () => assert.fail('no process is lost') } as const;
 
-test('ends without waiting for processes that still open the model', async () => {
+test('the queue closes without waiting for workers that are still loading the model', async () => {
   const opened: Inference[] = [];
   const queue = await openModelQueue<string, string>(
     { ...options, result, processes: 3 },
@@ -36,7 +36,7 @@ test('ends without waiting for processes that still open the model', async () =>
   await assert.rejects(queue.submit('asked'), { code: 'Cancelled' });
 });
 
-test('asks the first process first, and another one while it works', async () => {
+test('the queue prefers the first worker and uses another while the first is busy', async () => {
   const opened: Inference[] = [];
   let release = (): void => undefined;
   const queue = await openModelQueue<string, number>(
@@ -61,7 +61,7 @@ test('asks the first process first, and another one while it works', async () =>
   await queue.close();
 });
 
-test('is unhealthy and rejects pending requests while no worker loads, then recovers', async (context) => {
+test('the queue is unhealthy and rejects requests while no worker can load the model, then recovers', async (context) => {
   const models = scriptedModels(context);
   const pauses = withoutPauses(context);
   let hasRoom = true;
@@ -113,7 +113,7 @@ test('a healthy worker serves the queue when another runs out of memory', async 
   assert.deepEqual([await reply, await lost, queue.unhealthy()], ['answer', ['no room'], null]);
 });
 
-test('a process is replaced when its memory or its engine is gone, and not for a bad sample', () => {
+test('a worker counts as lost after an out-of-memory or engine error, but not after a bad sample', () => {
   const codes = ['OutOfMemory', 'EngineUnavailable', 'DataInvalid'] as const;
   assert.deepEqual(
     codes.map((code) => isWorkerLost(new ThawError(code, ''))),
@@ -121,7 +121,7 @@ test('a process is replaced when its memory or its engine is gone, and not for a
   );
 });
 
-test('finishes pending requests before stopping its worker', async (context) => {
+test('closing the queue finishes pending requests before it stops the worker', async (context) => {
   const models = scriptedModels(context);
   const queue = await openModelQueue<string, unknown>(
     { ...options, result, processes: 1 },

@@ -51,7 +51,7 @@ const form = (...files: readonly (readonly [name: string, text: string])[]): For
   return data;
 };
 
-test('predicts one raw file, or several files in a form', async () => {
+test('/predict accepts one raw file, or several files in a form', async () => {
   assert.deepEqual(await post('abc', 'image/png'), [200, { length: 3 }]);
   assert.deepEqual(await post('xyz', 'image/png'), [422, { error: 'cannot be decoded' }]);
   assert.deepEqual(await post(form(['a.png', 'ab'], ['b.png', 'x'])), [
@@ -60,7 +60,7 @@ test('predicts one raw file, or several files in a form', async () => {
   ]);
 });
 
-test('reports what is wrong with a request, and with the model', async () => {
+test('invalid requests and model failures get a matching status code and message', async () => {
   const refused = async (body: string | FormData, type?: string): Promise<string> => {
     const [status, { error }] = (await post(body, type)) as [number, { error: string }];
     return `${status} ${error}`;
@@ -97,7 +97,7 @@ test('reads the confidence threshold from the URL and rejects an invalid one', a
   assert.match(await asked('?score=25', server), /^200 /, 'a classifier has no use for it');
 });
 
-test('takes texts and questions as JSON', async (t) => {
+test('/predict accepts texts and questions as JSON', async (t) => {
   const heard: SentSample[] = [];
   const listening: PredictionQueue = {
     ...lengths,
@@ -131,7 +131,7 @@ test('takes texts and questions as JSON', async (t) => {
   assert.equal(await heardAs('{sic} is a text', texts), '{sic} is a text');
 });
 
-test('rejects a foreign Host header and escapes text on its page', async () => {
+test('the server rejects a foreign Host header and HTML-escapes the model name on its page', async () => {
   const { hostname, port } = new URL(url);
   const status = await new Promise((resolve) => {
     request({ hostname, port, headers: { host: 'example.com' } }, ({ statusCode }) => resolve(statusCode)).end();
@@ -162,7 +162,7 @@ test('handles CORS requests and preflights for allowed origins', async (t) => {
   assert.deepEqual([status, allowed], [403, null]);
 });
 
-test('names every origin where all are allowed, and takes only what a browser sends for a preflight', async (t) => {
+test('the CORS wildcard allows every origin, and only a well-formed preflight gets a 204', async (t) => {
   const open = await start('imageClassification', lengths, ['*']);
   t.after(() => open.close());
   const options = async (headers: Record<string, string>) => {
@@ -187,7 +187,7 @@ test('names every origin where all are allowed, and takes only what a browser se
   assert.deepEqual(await options(method), { status: 405, ...named, 'access-control-allow-origin': '*' });
 });
 
-test('lists its endpoints and methods, and does not count GET requests', async (t) => {
+test('404 and 405 responses list the endpoints and methods, and the metrics omit GET requests', async (t) => {
   const task = 'imageClassification';
   const answer = { status: 200, body: [] };
   const labels: Endpoint = { path: '/labels', serve: async (_, response) => sendJson(response, answer) ?? answer };
@@ -231,7 +231,7 @@ test('rejects requests when the queue is full', async (t) => {
   assert.deepEqual([response.status, response.headers.get('retry-after')], [503, '1']);
 });
 
-test('reports its health and counts POST requests by status', async (t) => {
+test("/healthz reports the queue's health, and /metrics counts POST requests by status", async (t) => {
   let reason: string | null = null;
   const own = await start('imageClassification', { ...lengths, unhealthy: () => reason, waiting: () => 3 });
   t.after(() => own.close());

@@ -43,7 +43,7 @@ test('a prediction is shown with its ten most probable classes', () => {
   assert.deepEqual([call.shown?.(null), call.shown?.([1, 2]), call.shown?.(3)], ['null', '[1,2]', '3']);
 });
 
-test('objects are listed by their numbers, and a mask is filled column by column', () => {
+test('detected objects are listed with numbers, and an RLE mask is drawn column by column', () => {
   const { call } = scriptOf('imageClassification');
   assert.equal(JSON.stringify(call.rowsOf?.({ objects: [{ class: 'cat', score: 0.5 }] })), '[["1 cat","50.0 %"]]');
   const filled: number[][] = [];
@@ -71,7 +71,7 @@ test('a completion is appended to its prompt', async () => {
   assert.equal(fields.get('said')?.textContent, 'the model is gone');
 });
 
-test('a page has the input fields of its task', () => {
+test('the demo page has the input fields of its task', () => {
   const writing = ['text', 'tokens', 'temperature', 'seed', 'button', 'said'];
   for (const [task, hasPairs, ids, words] of [
     ['imageClassification', false, ['file', 'answer'], /own image\..*Drop your image/s],
@@ -89,7 +89,7 @@ test('a page has the input fields of its task', () => {
   }
 });
 
-test('a page is named after its model, and its policy allows its own style and script', () => {
+test('the demo page is titled after its model, and its CSP allows its own style and script', () => {
   const { html, policy } = servingPage({ name: 'digits', task: 'objectDetection' });
   assert.match(html, /<title>digits<\/title>.*canvas\{max-width/s);
   for (const part of ['style', 'script']) {
@@ -98,7 +98,7 @@ test('a page is named after its model, and its policy allows its own style and s
   }
 });
 
-test('a page sends the field names that its endpoint expects', () => {
+test('the demo page sends the field names that its endpoint expects', () => {
   const typed = { first: 'One.', question: 'Who?', text: 'Two.', tokens: '7', temperature: '0.5', seed: '3' };
   for (const [task, hasPairs, ...expected] of [
     ['textClassification', false, 'predict', { text: 'Two.' }],

@@ -72,7 +72,7 @@ test('a killed worker fails only its current requests, and another one serves th
   assert.deepEqual(lost, ['OutOfMemory']);
 });
 
-test('batches requests but leaves other workers their share', () => {
+test("a worker's batch takes at most its share of the waiting requests", () => {
   const taken = (samples: readonly number[], samplesAtOnce: number, processes: number): number =>
     nextBatch(samples.map((count) => ({ request: images(count) })), { samplesAtOnce, processes }).length; // biome-ignore format: a line
   assert.equal(taken([1, 1, 1, 1, 1, 1, 1, 1], 32, 1), 8);
@@ -82,7 +82,7 @@ test('batches requests but leaves other workers their share', () => {
   assert.equal(taken([1, 1, 1], 32, 2), 2);
 });
 
-test('a video is a temporary file while it is processed, and counts as waiting', async (context) => {
+test('a video is kept in a temporary file and counts as waiting while it is processed', async (context) => {
   const seen: { file: string; content: string; waiting: number }[] = [];
   scriptedModels(context, {
     async predict({ samples: [sample] }) {

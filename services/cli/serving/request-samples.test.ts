@@ -17,7 +17,7 @@ test('a text-pair model requires both texts, named as in transformers', async ()
   await assert.rejects(submit(pair, false), /expected .*\{"text": "…"\}/);
 });
 
-test('a request has at most 256 samples, and a form one question', async () => {
+test('a request may have at most 256 samples, and a form at most one question and context', async () => {
   const texts = (count: number) => Buffer.from(JSON.stringify(Array(count).fill({ text: 'a' })));
   assert.equal((await samplesOf(texts(256), '', { task: 'textClassification' })).samples.length, 256);
   await assert.rejects(
@@ -45,7 +45,7 @@ test('samples are named by file or index, and only batches get an array response
   assert.deepEqual(await named(part, 'multipart/form-data; boundary=x'), [true, 'a.txt']);
 });
 
-test('the expected body is described per task', () => {
+test('the description of the expected request body depends on the task', () => {
   const tasks = ['imageClassification', 'textClassification', 'questionAnswering'] as const;
   golden(
     'expected bodies',
@@ -53,7 +53,7 @@ test('the expected body is described per task', () => {
   );
 });
 
-test('JSON that is no sample is refused with the first five of its fields, where it has any', async () => {
+test('JSON of the wrong shape is rejected, and the error lists up to five of its fields', async () => {
   for (const [json, found] of [
     ['null', 'unexpected JSON'],
     ['"One."', 'unexpected JSON'],

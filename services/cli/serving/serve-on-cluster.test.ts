@@ -53,7 +53,7 @@ function faults(value: unknown, type: string, path: string): string[] {
   });
 }
 
-test('prints a Deployment and a Service for the result of a job, as Kubernetes takes them', async (context) => {
+test("serving on a cluster prints a valid Deployment and Service for the job's trained model", async (context) => {
   const { world, calls } = await aFakeCluster(context, script);
   await serveOnCluster(world, 'digits', { namespace: 'team', arguments: ['--engine', 'wasm'] });
   const [deployment, service, ...others] = parseAllDocuments(world.stdoutText()).map((document) => document.toJS());
@@ -87,7 +87,7 @@ test('a serving pod is labeled with its workspace and releases it before a new p
   assert.ok(!('thaw.dev/workspace' in (spec?.selector.matchLabels ?? {})), 'a selector cannot be changed by an update');
 });
 
-test('names a job that has no result yet', async (context) => {
+test("serving a job that has no trained model yet fails with the job's name", async (context) => {
   const running = { metadata: { name: 'digits', namespace: 'team' }, spec: {}, status: { conditions: [] } };
   const { world } = await aFakeCluster(context, { ...script, 'get finetunejobs.thaw.dev digits': running });
   await assert.rejects(serveOnCluster(world, 'digits', { arguments: [] }), {
@@ -119,7 +119,7 @@ async function servedRepeating(context: TestContext, repeat: object, options: Pa
   return { container: deployment.spec.template.spec.containers[0], service };
 }
 
-test('the pod of a recurring job sees all runs beside its link, and cannot change them', async (context) => {
+test('the serving pod of a recurring job mounts the folder with its symlink and all runs read-only', async (context) => {
   const { container, service } = await servedRepeating(context, { served: 'digits-7' }, { image: 'mine:1' });
   const { image, command, ports, volumeMounts, startupProbe, readinessProbe } = container;
   assert.deepEqual([image, ...command], ['mine:1', 'thaw', 'serve', '/model/digits', '--listen', '[::]:8080']);
@@ -136,14 +136,14 @@ test('the pod of a recurring job sees all runs beside its link, and cannot chang
 });
 
 for (const [what, repeat, options, message] of [
-  ['a job that repeats and serves no run yet', {}, {}, /^digits .*no trained model/],
-  ['a claim that is not there', { served: 'digits-7' }, { pvc: 'disk' }, /^found no PersistentVolumeClaim disk,/],
+  ['a recurring job that has no trained model yet', {}, {}, /^digits .*no trained model/],
+  ['a missing PersistentVolumeClaim', { served: 'digits-7' }, { pvc: 'disk' }, /^found no PersistentVolumeClaim disk,/],
 ] as const) {
-  test(`names ${what}`, (context) =>
+  test(`serving on a cluster reports ${what}`, (context) =>
     assert.rejects(servedRepeating(context, repeat, options), { code: 'SourceNotFound', message }));
 }
 
-test('a pod is selected by job name, is restricted and has a volume for each mount', async (context) => {
+test('a serving pod is selected by job name, runs unprivileged and has a volume for each mount', async (context) => {
   const { world } = await aFakeCluster(context, script);
   await serveOnCluster(world, 'digits', { arguments: [] });
   const { spec } = parseAllDocuments(world.stdoutText())[0]?.toJS({ maxAliasCount: 0 }) ?? {};

@@ -10,7 +10,7 @@ import { planSweep } from './plan-sweep.ts';
 
 const golden = goldenFile(import.meta.url);
 
-test('a sweep is planned by what its trials share, and by how many see all epochs', async (context) => {
+test('a sweep plan accounts for shared stages and for how many trials train all epochs', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const { spec: job } = parse(aTinyJob()) as { readonly spec: object };
@@ -24,7 +24,7 @@ test('a sweep is planned by what its trials share, and by how many see all epoch
   golden('grid search', lines.slice(0, 7));
 });
 
-test('a range for the first stage shares nothing, and takes half the time on a machine that is twice as fast', async (context) => {
+test('varying the first stage leaves no shared stage, and the estimate halves on a machine twice as fast', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10, classes: ['a', 'b'], size: 8 } });
   const parameters = { 'train.schedule.stages[0].learningRate': { logUniform: { min: 0.001, max: 0.1 } } };

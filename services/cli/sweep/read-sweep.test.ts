@@ -40,7 +40,7 @@ test("the sources of an inline job are relative to the sweep's folder", async (c
   assert.deepEqual(read, { text, fileName: 'sweeps/rates.yaml', baseDir: path.join(cwd, 'sweeps'), named: null, set });
 });
 
-test('trials share no stage where their seeds, their heads, their weights or their samples differ', async (context) => {
+test('a sweep over the seed, head, model source or data source marks these as affecting shared stages', async (context) => {
   const cwd = await temporaryFolder(context);
   const images = { perClass: 10, classes: ['a', 'b'], size: 8 };
   await writeTinyJob(cwd, { images });

@@ -132,7 +132,7 @@ test('a sweep fails after too many failed trials and retries them on resume', as
   assert.equal((await stored(out)).trials[0]?.failure, undefined);
 });
 
-test('a failure that is allowed stays, and a best trial that fails its test is named', async (context) => {
+test('a tolerated trial failure is not retried, and a failed test of the best trial names that trial', async (context) => {
   const { folder, numbers, resume } = await aMachine(context, () => 'fails');
   const trials = [aTrial(1, 0, { state: 'failed', standings: [] }), aTrial(2, 0.9)];
   const { out } = await storeSweep(folder, { text: aSweepFile({ failuresMax: 1 }), trials });
@@ -171,7 +171,7 @@ test('a sweep starts over with --overwrite, or if the previous one is empty or f
   assert.match((await resume()).end.message, new RegExp(`^${out} .*no sweep.*--overwrite$`));
 });
 
-test('a result that was not stored yet is taken as it is, also in a project that has moved', async (context) => {
+test("resuming adopts a finished trial's unrecorded test result, even after the project has moved", async (context) => {
   const { folder, numbers, resume } = await aMachine(context, () => 'fails');
   const trials = [aTrial(1, 0.9), aTrial(2, 0.5)];
   const { out } = await storeSweep(folder, { trials, baseDir: path.join(folder, 'earlier') });
@@ -181,39 +181,39 @@ test('a result that was not stored yet is taken as it is, also in a project that
   assert.equal(parse(await readFile(sweepFiles(out).bestJob, 'utf8')).spec.model.source, `file:${folder}/model`);
 });
 
+test('a second trial starts as soon as the first has trained their shared stage', waitsForOthers, async (context) => {
+  let begin = (): void => undefined;
+  const hasBegun = new Promise<void>((resolve) => {
+    begin = resolve;
+  });
+  const { folder, numbers, resume } = await aMachine(context, async ({ number }) => {
+    if (number === 2) begin();
+    await hasBegun;
+    return number;
+  });
+  await storeSweep(folder, { text: aSweepFile({ atOnce: 2 }) });
+  assert.equal((await resume()).status, 0);
+  assert.deepEqual(numbers(), [1, 2, 2]);
+});
+
 test(
-  'a second trial begins as soon as the first has trained the stage that they share',
+  'a trial that runs alone on the machine scales to the recommended number of trainers',
   waitsForOthers,
   async (context) => {
-    let begin = (): void => undefined;
-    const hasBegun = new Promise<void>((resolve) => {
-      begin = resolve;
+    let scale = (_replicas: number): void => undefined;
+    const scaled = new Promise<number>((resolve) => {
+      scale = resolve;
     });
-    const { folder, numbers, resume } = await aMachine(context, async ({ number }) => {
-      if (number === 2) begin();
-      await hasBegun;
-      return number;
-    });
-    await storeSweep(folder, { text: aSweepFile({ atOnce: 2 }) });
-    assert.equal((await resume()).status, 0);
-    assert.deepEqual(numbers(), [1, 2, 2]);
+    const status = () => ({ state: 'Training', trainersAsked: 1, advice: { trainers: 3 }, progress: { stage: 1 } });
+    const view = { status, scale: (replicas: number) => scale(replicas) ?? null };
+    const { folder, resume } = await aMachine(context, () => scaled, view);
+    const named = { text: aTinyJob({ spec: { trainers: { replicas: undefined } } }), fileName: 'job.yaml' };
+    await storeSweep(folder, { named, trials: [aTrial(1, 0.9), aTrial(2, 0.5)] });
+    assert.deepEqual([(await resume()).status, await scaled], [0, 3]);
   },
 );
 
-test('a trial that has the machine to itself takes the trainers that are advised', waitsForOthers, async (context) => {
-  let scale = (_replicas: number): void => undefined;
-  const scaled = new Promise<number>((resolve) => {
-    scale = resolve;
-  });
-  const status = () => ({ state: 'Training', trainersAsked: 1, advice: { trainers: 3 }, progress: { stage: 1 } });
-  const view = { status, scale: (replicas: number) => scale(replicas) ?? null };
-  const { folder, resume } = await aMachine(context, () => scaled, view);
-  const named = { text: aTinyJob({ spec: { trainers: { replicas: undefined } } }), fileName: 'job.yaml' };
-  await storeSweep(folder, { named, trials: [aTrial(1, 0.9), aTrial(2, 0.5)] });
-  assert.deepEqual([(await resume()).status, await scaled], [0, 3]);
-});
-
-test('a sweep is known by its file, its folder or its folds, and has its own folder', async (context) => {
+test('a sweep is detected from its file, its resume folder or --folds, and has its own output folder', async (context) => {
   const cwd = await temporaryFolder(context);
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   await writeFiles(cwd, { 'rates.yaml': aSweepFile(), 'job.yaml': aTinyJob({ spec: { data: { split: undefined } } }) });
@@ -237,12 +237,12 @@ test('a sweep is known by its file, its folder or its folds, and has its own fol
   });
 });
 
-test('the record of a later version is refused', async (context) => {
+test('a sweep record from a newer version is rejected', async (context) => {
   const out = await folderWith(context, { 'sweep.json': '{"version":2}' });
   await assert.rejects(readSweepRecord(out), { code: 'VersionUnknown', message: /version 2; .* version 1$/ });
 });
 
-test('the comment above the job of a trial stays in one line, and a file holds no sweep', async (context) => {
+test("the header comment of a trial's job file stays on one line, and a plain file has no sweep record", async (context) => {
   const file = path.join(await temporaryFolder(context), 'job.yaml');
   await writeTrialJob(file, 'The best of a\nfile', { kind: 'FineTuneJob' });
   assert.equal(await readFile(file, 'utf8'), '# The best of a file\nkind: FineTuneJob\n');

@@ -9,13 +9,13 @@ const head = { kind: 'stageReused', stage: 0, epochs: 2, lastEpoch: 1, bestEpoch
 const progress = (...events: readonly object[]) =>
   trialProgress([{ kind: 'jobStarted', stages: ['head', 'all'] }, head, ...events] as unknown as JobEvent[], shape);
 
-test('the epochs of shared stages do not count', () => {
+test("a trial's progress excludes the epochs of shared stages", () => {
   assert.deepEqual(progress(), { standing: null, isTrained: false });
   const { standing } = progress({ kind: 'epochEvaluated', stage: 1, epoch: 2, ...figures(0.5) });
   assert.deepEqual(standing, { epochs: 1, value: 0.5, loss: 1 });
 });
 
-test('an epoch counts wherever it was trained, and once when it is evaluated again', () => {
+test("a trial's progress includes epochs from earlier runs and counts a re-evaluated epoch once", () => {
   const kept = { kind: 'stageContinued', stage: 1, epochs: 2, lastEpoch: 3, bestEpoch: 2, ...figures(0.8) };
   const more = { kind: 'epochEvaluated', stage: 1, epoch: 4, ...figures(0.7) };
   assert.deepEqual(progress(kept).standing, { epochs: 2, value: 0.8, loss: 1 });
@@ -23,7 +23,7 @@ test('an epoch counts wherever it was trained, and once when it is evaluated aga
   assert.deepEqual(whole, { standing: { epochs: 3, value: 0.8, loss: 1 }, isTrained: true });
 });
 
-test('a trial whose stages were all trained before has all their epochs', () => {
+test('a trial whose stages are all reused counts as fully trained, with the reused epochs', () => {
   const last = { kind: 'stageReused', stage: 1, epochs: 3, lastEpoch: 4, bestEpoch: 3, ...figures(0.8) };
   assert.deepEqual(progress(last), { standing: { epochs: 3, value: 0.8, loss: 1 }, isTrained: true });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nothingShared, SharedStages } from './shared-stages.ts';
 
-test('trials wait for the first one that shares their stages, and for no other', async () => {
+test('a trial waits only for the first trial with which it shares stages', async () => {
   const stages = new SharedStages({ sharedStages: 1, early: ['data.augment'] });
   const begun: string[] = [];
   const enter = async (name: string, augment: string) => {
@@ -22,7 +22,7 @@ test('trials wait for the first one that shares their stages, and for no other',
   assert.deepEqual(begun, ['a', 'c', 'b', 'd']);
 });
 
-test('no trial leads or waits where no stage is shared', async () => {
+test('trials do not wait for each other if no stage is shared', async () => {
   const stages = new SharedStages({ sharedStages: 0, early: [] });
   assert.equal(await stages.enter({ settings: {} }), nothingShared);
   assert.equal(await stages.enter({ settings: {} }), nothingShared);

@@ -25,7 +25,7 @@ async function aCluster(context: TestContext, answers: KubectlResponses = {}) {
   return { ...cluster, run };
 }
 
-it('a cluster gets the sweep with the job that its file names, and without defaults', async (context) => {
+it('a sweep is applied to the cluster with its job inlined and without default values', async (context) => {
   const { run, calls, world } = await aCluster(context);
   await run('-n', 'team', '--trainers', '2');
   const applied = calls.find(({ args }) => args.includes('apply'));
@@ -36,7 +36,7 @@ it('a cluster gets the sweep with the job that its file names, and without defau
   assert.equal(world.status(), 0);
 });
 
-it('a sweep that has finished is replaced only when its user reports it', async (context) => {
+it('a finished sweep on a cluster is replaced only with --overwrite', async (context) => {
   const { run, calls, world } = await aCluster(context, { [resource]: over, delete: '' });
   await run();
   assert.match(world.stderrText(), /OutputConflict.*--overwrite/);
@@ -60,7 +60,7 @@ it('no success is reported after Ctrl-C', async (context) => {
   assert.deepEqual([world.stdoutText(), world.status(), calls.length], ['', 130, 1]);
 });
 
-it('a sweep goes to the namespace of its file unless the command names one, with the fields of --set', async (context) => {
+it("a sweep uses its file's namespace unless -n is given, and includes the --set overrides", async (context) => {
   const { run, calls, world, folder } = await aCluster(context);
   await writeFile(path.join(folder, 'rates.yaml'), `${file}metadata: {namespace: own}\n`);
   await run('--set', 'data.shards=4');

@@ -30,7 +30,7 @@ function shown(mode: 'plain' | 'json', play: (view: ReturnType<typeof createSwee
   return { out: out?.writes.join(''), err: err?.writes.join('') };
 }
 
-test('each trial has a line with what it came to, or why it failed', () => {
+test('each trial gets a line with its result or its failure reason', () => {
   const { err } = shown('plain', (view) => {
     view.begin(beginning);
     view.ended(trial(1));
@@ -44,7 +44,7 @@ test('each trial has a line with what it came to, or why it failed', () => {
   golden('trial lines', err ?? '');
 });
 
-test('at the end the best trials are listed with what the test measured', () => {
+test('the final summary lists the best trials and the test metrics', () => {
   const { out } = shown('plain', (view) => {
     view.begin(beginning);
     view.end(succeeded, commands);
@@ -52,7 +52,7 @@ test('at the end the best trials are listed with what the test measured', () => 
   golden('best trials', out ?? '');
 });
 
-test('where every trial is tested, the end reports mean and spread', () => {
+test('if every trial is tested, the final summary reports the mean and spread', () => {
   const trials = [0.7, 0.9].map((accuracy, i) => {
     return trial(i + 1, {
       state: 'trained',
@@ -136,7 +136,7 @@ test('a terminal shows running trials below the finished ones until they stop', 
   assert.deepEqual([screen.cursorVisible, process.listenerCount('SIGTSTP')], [true, guards]);
 });
 
-test('a resumed sweep reports its earlier trials and the one it tests', () => {
+test('a resumed sweep reports its earlier trials and the trial being tested', () => {
   const { err } = shown('plain', (view) => {
     view.begin({ ...(beginning as object), trials: [best], rules: { trials: 4, rungs: [] } } as never);
     view.finishing(best);
@@ -144,7 +144,7 @@ test('a resumed sweep reports its earlier trials and the one it tests', () => {
   golden('resumed sweep', err ?? '');
 });
 
-test('JSON output starts with the rules, and messages go to stderr', () => {
+test("JSON output starts with the sweep's settings, and messages go to stderr", () => {
   const { out, err } = shown('json', (view) => {
     view.begin(beginning);
     view.of(trial(3)).warn('too hot');
@@ -155,7 +155,7 @@ test('JSON output starts with the rules, and messages go to stderr', () => {
   assert.equal(err, 'trial 3: warning: too hot\ntrial 4: stopping\n');
 });
 
-test('of trials that are evaluated by their loss the five with the least are listed', () => {
+test('a sweep that ranks by loss lists the five trials with the lowest loss', () => {
   const trials = [0.5, 0.1, 0.6, 0.3, 0.2, 0.4].map((value, i) =>
     trial(i + 1, { standings: [{ epochs: 1, value, loss: value }] }),
   );

@@ -17,7 +17,7 @@ async function reckoning(context: TestContext) {
     );
 }
 
-test('trainers divide the passes and the test of a trial, and its features follow from its samples', async (context) => {
+test("two trainers halve a trial's estimated feature and test time, and its feature key depends on the split", async (context) => {
   const timesOf = await reckoning(context);
   const [one, two] = [await timesOf({}), await timesOf({ trainers: { replicas: 2 } })];
   const [head, block] = one?.stages ?? [];
@@ -30,7 +30,7 @@ test('trainers divide the passes and the test of a trial, and its features follo
   assert.equal(await timesOf({ trainers: { engine: 'wasm' } }), null);
 });
 
-test('folds share their features, and trials do not where they have trained the layers below them otherwise', async (context) => {
+test('folds share cached features, except after the earlier layers were trained differently', async (context) => {
   const timesOf = await reckoning(context);
   const stagesOf = async (fold: string, learningRate: number) => {
     const stages = [
@@ -55,13 +55,13 @@ test('folds share their features, and trials do not where they have trained the 
   );
 });
 
-test('a trial begins only where all of its trainers have room', () => {
+test('trial concurrency is rounded down so that all trainers of each trial fit on the machine', () => {
   // The machine has room for seven and a half trainers.
   const needs = { trainers: 2, processors: usableCpuCores() / 7.5, memoryBytes: 1 };
   assert.deepEqual([trialConcurrency({ needs, order: [] }), trialConcurrency({ needs, order: [] }, 1)], [3, 7]);
 });
 
-test('trials share the CPU cores, but folds and trials of unknown needs have the machine alone', () => {
+test('trials share the CPU cores, but folds and trials with unknown resource needs run one at a time', () => {
   const needs = { trainers: 1, processors: 1, memoryBytes: 1 };
   const all = usableCpuCores();
   assert.equal(trialConcurrency({ needs, order: [] }), all);

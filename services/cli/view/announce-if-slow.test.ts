@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { announceIfSlow } from './announce-if-slow.ts';
 
-test('announces slow work once, and quick work never', async (context) => {
+test('a slow operation prints one notice, and a fast operation prints none', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   assert.equal(await announceIfSlow(world, 'counting', async () => 7), 7);

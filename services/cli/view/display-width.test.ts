@@ -27,12 +27,12 @@ for (const [text, width] of [
   ['\u{20000}\u{17000}\u{1b000}', 6],
   ['❤\ufe0f', 2],
 ] as const) {
-  it(`gives ${JSON.stringify(text)} ${width} cells`, () => {
+  it(`the display width of ${JSON.stringify(text)} is ${width} cells`, () => {
     assert.equal(displayWidth(text), width);
   });
 }
 
-it('is never below what Node measures', () => {
+it("the display width is never less than the width that Node's readline measures", () => {
   // Node normalizes first, which splits a few musical symbols into parts that it counts separately.
   const unsplit = anyText.filter((text) => !/[\u{1d15e}-\u{1d1c0}]/u.test(text));
   fc.assert(
@@ -41,7 +41,7 @@ it('is never below what Node measures', () => {
   );
 });
 
-it('agrees with Node on every assigned character of the Basic Multilingual Plane', () => {
+it("the display width matches Node's for every assigned character of the Basic Multilingual Plane", () => {
   const different: string[] = [];
   for (let code = 0x20; code < 0xfffe; code++) {
     const text = String.fromCharCode(code);
@@ -62,28 +62,28 @@ for (const [text, plain] of [
   ['abc\u202ecba', 'abccba'],
   ['bell\x07', 'bell '],
 ] as const) {
-  it(`makes ${JSON.stringify(text)} plain`, () => {
+  it(`plainText removes the control codes from ${JSON.stringify(text)}`, () => {
     assert.equal(plainText(text), plain);
   });
 }
 
-it('removes all control characters from any input', () => {
+it('plainText removes all control characters from any input', () => {
   fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => assert.doesNotMatch(plainText(text), /\p{Cc}/u)));
 });
 
-it('cuts between graphemes, as late as possible', () => {
+it('truncation keeps as many whole graphemes as fit', () => {
   assert.equal(startWithin('模型模型', 5), '模型');
   assert.equal(startWithin('e\u0301e\u0301e\u0301', 2), 'e\u0301e\u0301');
   assert.equal(startWithin('🚀', 1), '');
   assert.equal(startWithin('abc', 9), 'abc');
 });
 
-it('pads by cells', () => {
+it('padding is measured in terminal cells', () => {
   assert.equal(padToWidth('模', 4), '模  ');
   assert.equal(padToWidth('long', 2), 'long');
 });
 
-it('wraps at spaces, breaks only what is longer than a line, and loses nothing', () => {
+it('wrapping breaks at spaces, splits only words longer than a line, and loses no text', () => {
   assert.deepEqual(wrapText('one two three', 7), ['one two', 'three']);
   assert.deepEqual(wrapText('a sha256:123456', 8), ['a', 'sha256:1', '23456']);
   assert.deepEqual(wrapText('a 1234 56789012', 4), ['a', '1234', '5678', '9012']);

@@ -44,7 +44,7 @@ for (const width of [120, 80, 40]) {
   });
 }
 
-it('reports how long the command took, which starts before its job', () => {
+it("the summary reports the command's duration, including the time before the job started", () => {
   const first = (seconds: number): string => paint(endingLines(succeeded, 80, seconds)[0] ?? [], false);
   assert.equal(
     first(report.seconds.total + 3600),
@@ -53,7 +53,7 @@ it('reports how long the command took, which starts before its job', () => {
   assert.equal(first(0), `succeeded ${report.name} in ${secondsText(report.seconds.total)}`);
 });
 
-it('names a reused stage where others have their seconds', () => {
+it('the stage table shows "reused" instead of a duration for a reused stage', () => {
   const reused = { job: 'earlier', uid: '01OLD', trainedAt: '2026-01-04T10:00:00.000Z' };
   const [first, ...others] = report.stages;
   assert.ok(first);
@@ -90,7 +90,7 @@ it('reports the coverage of a partial near-duplicate check', () => {
   assert.doesNotMatch(textOf(samples, 1), /compared/);
 });
 
-it('writes a result to stdout and everything else to stderr', () => {
+it('the summary goes to stdout on success, and to stderr on failure or cancellation', () => {
   for (const [name, ending] of Object.entries(endings)) {
     const [stdout, stderr] = [fakeTerminal({ columns: 80, rows: 40 }), fakeTerminal({ columns: 80, rows: 40 })];
     writeEnding(ending, { stdout: stdout.stream, stderr: stderr.stream });
@@ -99,7 +99,7 @@ it('writes a result to stdout and everything else to stderr', () => {
   }
 });
 
-it('colors only where the stream takes it', () => {
+it('the summary is colored only if the stream supports color', () => {
   for (const colours of [true, false]) {
     const { stream, screen } = fakeTerminal({ columns: 80, rows: 40, colours });
     writeEnding(succeeded, { stdout: stream, stderr: stream });
@@ -112,16 +112,16 @@ const gain = { read: 30, computed: 10, savedSeconds: 12, writtenBytes: 0, corrup
 const calibrated = { temperature: 1.5, errorBefore: 0.25, errorAfter: 0.125 };
 
 for (const [what, changes, lineCount] of [
-  ['features that were read', { featureCache: gain }, 1],
-  ['no features that were only computed', { featureCache: { ...gain, read: 0 } }, 0],
-  ['features that were cached or corrupt', { featureCache: { ...gain, writtenBytes: 2_000_000, corrupt: 1 } }, 1],
+  ['feature cache hits', { featureCache: gain }, 1],
+  ['no cache line without cache hits', { featureCache: { ...gain, read: 0 } }, 0],
+  ['cached and corrupt features', { featureCache: { ...gain, writtenBytes: 2_000_000, corrupt: 1 } }, 1],
   ['the calibration', { test: { ...report.test, calibrated } }, 1],
   ['why a run is served', { serving: { isServed: true, reason: 'it is better' } }, 1],
   ['why a run is not served', { serving: { isServed: false, reason: 'it is worse' } }, 1],
   ['advice without a command', { advice: { reason: 'train longer' } }, 1],
-  ['no features where there is no cache', { featureCache: undefined }, 0],
+  ['no cache line without a feature cache', { featureCache: undefined }, 0],
   [
-    'duplicates where nine of ten samples were compared',
+    'near-duplicates if 90% of the samples were compared',
     {
       samples: { train: 80, validation: 10, test: 10 },
       nearDuplicates: { compared: { train: 70, validation: 10, test: 10 }, found: { validation: 2, test: 1 } },
@@ -129,12 +129,12 @@ for (const [what, changes, lineCount] of [
     1,
   ],
   [
-    'as many duplicates in one set as in the other',
+    'equal near-duplicate counts for both splits',
     { nearDuplicates: { compared: report.samples, found: { validation: 2, test: 2 } } },
     1,
   ],
 ] as const) {
-  it(`reports ${what}`, () => {
+  it(`the summary reports ${what}`, () => {
     const usual = textLines(succeeded);
     const lines = textLines({ ...succeeded, report: { ...report, ...changes } as typeof report });
     const added = lines.filter((text) => !usual.includes(text));
@@ -143,7 +143,7 @@ for (const [what, changes, lineCount] of [
   });
 }
 
-it('names the command that follows the advice, the checks of exports, and a stage that was rolled back', () => {
+it('the summary shows the suggested command, the export checks and a rolled-back stage', () => {
   const stages = report.stages.map((stage, i) => (i === 1 ? { ...stage, rolledBack: {} } : stage));
   const checks = [{ format: 'gguf', program: 'llama.cpp', outcome: 'unchecked', reason: 'it is missing' }] as const;
   const text = textLines({
@@ -157,19 +157,19 @@ it('names the command that follows the advice, the checks of exports, and a stag
   assert.match(text, /^head +\d.*\nblock5 \(rolled back\) +\d/m);
 });
 
-it('gives what is known of a result on a cluster whose report cannot be read, as a result', () => {
+it('a successful cluster job with an unreadable report still prints a short summary to stdout', () => {
   const { stream, writes } = fakeTerminal({ columns: 80, rows: 40 });
   const facts = { name: 'digits', out: 'pvc/thaw', weightsDigest: 'sha256:9', why: 'forbidden', next: 'thaw results' };
   writeEnding({ kind: 'succeededWithoutReport', ...facts }, { stdout: stream, stderr: null as never });
   golden('unreadable report', writes.join(''));
 });
 
-it('reports in how many views each sample was tested', () => {
+it('the summary reports the number of test-time crops per sample', () => {
   const lines = textLines({ ...succeeded, report: { ...report, testViews: { clips: 1, crops: 3 } } });
   assert.match(lines.join('\n'), /^test .*, 30 samples, each with 3 crops$/m);
 });
 
-it('has the table of stages where it just fits, and on a terminal that does not tell its width', () => {
+it('the stage table is shown if it fits exactly or if the terminal width is unknown', () => {
   const header = 'stage       epochs  steps  best validation   seconds';
   const hasTable = (columns: number): boolean => {
     const { stream, writes } = fakeTerminal({ columns: 200, rows: 40 });
@@ -179,11 +179,11 @@ it('has the table of stages where it just fits, and on a terminal that does not 
   assert.deepEqual([header.length - 1, header.length, 0].map(hasTable), [false, true, true]);
 });
 
-it('names the commands for a job that continues without its view', () => {
+it('closing the view of a running job prints the follow-up commands', () => {
   golden('view closed', textLines({ kind: 'left', name: 'digits', next: [{ what: 'watch', command: 'thaw status' }] }));
 });
 
-it('wraps concerns and the tip to the width of the terminal', () => {
+it('warnings and the tip wrap to the terminal width', () => {
   const reason = 'no better '.repeat(12).trim();
   const flagged = { ...report, concerns: [{ kind: 'withinNoise', reason }], advice: { reason } } as const;
   const lines = endingLines({ ...succeeded, report: flagged }, 80)

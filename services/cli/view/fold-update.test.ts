@@ -22,7 +22,7 @@ function atStep(step: number, loss: number, state = 'Training') {
 describe('the events of a run', () => {
   const end = folded(run.updates);
 
-  it("give the stages with their first epochs and each one's best", () => {
+  it('yield the stages, each with its first and best epoch', () => {
     assert.deepEqual(
       end.stages.map(({ name, firstEpoch, best }) => [name, firstEpoch, best?.epoch, best?.validation.accuracy]),
       [
@@ -33,23 +33,23 @@ describe('the events of a run', () => {
     );
   });
 
-  it('count epochs within their stage', () => {
+  it('number the epochs within each stage', () => {
     assert.deepEqual(
       [0, 3, 4, 5, 6, 7].map((epoch) => epochInStage(end, epoch)),
       [1, 4, 1, 2, 1, 2],
     );
   });
 
-  it('count bad samples', () => assert.equal(end.badSamples, 1));
+  it('yield the count of bad samples', () => assert.equal(end.badSamples, 1));
 
-  it('change nothing and add no line when a watch that is opened again repeats them', () => {
+  it('are ignored when a reopened watch replays them', () => {
     const all = run.updates.flatMap(({ update }) => update.events);
     const again = foldUpdate(end, { status: end.status, events: all });
     assert.deepEqual(again.state, end);
     assert.deepEqual(again.history, []);
   });
 
-  it('are refused when they are no events, with what was found', () => {
+  it('are rejected if malformed, and the error quotes the input', () => {
     for (const text of ['{"kind":', 'null', '{"kind":"tested"}']) {
       assert.throws(
         () => foldUpdate(start, { status: null, events: [text] }),
@@ -59,7 +59,7 @@ describe('the events of a run', () => {
     }
   });
 
-  it('may be of a kind that this view does not know', () => {
+  it('are shown as a generic line if their kind is unknown', () => {
     const text = JSON.stringify({ kind: 'snapshotTaken', sequence: 1, id: '1.1', at: new Date(0).toISOString() });
     const { history } = foldUpdate(start, { status: null, events: [text] });
     assert.deepEqual(history[0]?.content, {
@@ -70,7 +70,7 @@ describe('the events of a run', () => {
 });
 
 describe('recent losses', () => {
-  it('hold one value a step, only while training, and none that is unknown', () => {
+  it('keep one value per training step and skip zero and non-finite values', () => {
     const updates = [
       atStep(1, 3),
       atStep(1, 3),
@@ -84,7 +84,7 @@ describe('recent losses', () => {
     assert.deepEqual(folded(updates).losses, [3, 2, 1]);
   });
 
-  it('are bounded', () => {
+  it('are limited to a maximum count, dropping the oldest', () => {
     const updates = Array.from({ length: lossesMax + 5 }, (_, i) => atStep(i + 1, i + 1));
     const { losses } = folded(updates);
     assert.deepEqual([losses.length, losses[0], losses.at(-1)], [lossesMax, 6, lossesMax + 5]);

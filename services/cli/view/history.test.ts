@@ -29,7 +29,7 @@ function textOf(entry: HistoryEntry | null): string {
 }
 
 for (const width of [120, 80, 40]) {
-  it(`reads well at ${width} columns`, () => {
+  it(`the event history matches its golden file at ${width} columns`, () => {
     const shown = entries.filter(({ minor }) => !minor).flatMap((entry) => historyLines(entry, width));
     golden(`history-${width}`, shown.map((spans) => `${paint(spans, false)}\n`).join(''));
   });
@@ -40,7 +40,7 @@ it('prints every event in full without a terminal', () => {
   golden('history-plain', shown.map((spans) => `${paint(spans, false)}\n`).join(''));
 });
 
-it('prints important events in full, as warnings', () => {
+it("a job's start event with warnings is printed in full, in the warning style", () => {
   const started: JobEvent = {
     kind: 'jobStarted',
     uid: 'u',
@@ -182,7 +182,7 @@ it('right-aligns every metric name with its values', () => {
   }
 });
 
-it('names the loss alone where there is no other metric', () => {
+it('the heading shows only the loss if there is no other metric', () => {
   const view = initialViewState({ monotonic: 0, wall: run.began });
   const event = evaluated(0, { loss: 0.2, count: 500 }) as Evaluated;
   const [heading = '', row = ''] = [headingOf, historyOf].map((make) => textOf(make(event, view)));

@@ -15,7 +15,7 @@ function aView() {
   return { view: createJsonView({ stdout: stdout.stream, stderr: stderr.stream }), stdout, stderr };
 }
 
-it('writes each event as it came, once, and nothing else but the end', () => {
+it('the JSON view writes each event once and unchanged, followed only by the final line', () => {
   const { view, stdout, stderr } = aView();
   view.starting('starting the coordinator');
   for (const { update } of run.updates.slice(0, 100)) view.update(update);
@@ -64,14 +64,14 @@ const endings: readonly { readonly ending: RunEnding; readonly line: object }[] 
 ];
 
 for (const { ending, line } of endings) {
-  it(`ends with one line when the run ${ending.kind}`, () => {
+  it(`the JSON view writes one final line for the outcome "${ending.kind}"`, () => {
     const { view, stdout } = aView();
     view.end(ending);
     assert.deepEqual(JSON.parse(stdout.writes.join('')), { kind: 'runEnded', ...line });
   });
 }
 
-it('names the live page in the first event alone, unless it takes a command to see it', () => {
+it("only the first event has the live page's URL, and none does if the page needs port forwarding", () => {
   const pagesOf = (place: { url: string; command?: string }): unknown[] => {
     const { view, stdout } = aView();
     view.page(place);
@@ -82,7 +82,7 @@ it('names the live page in the first event alone, unless it takes a command to s
   assert.deepEqual(pagesOf({ url: 'http://a/', command: 'kubectl port-forward' }), [undefined, undefined]);
 });
 
-it('has the checks of the exports in its last line, and tells people that it stops', () => {
+it('the JSON view puts export checks in its final line and writes the stop notice to stderr', () => {
   const { view, stdout, stderr } = aView();
   const checks = [{ format: 'gguf', program: 'llama.cpp', outcome: 'unchecked', reason: 'it is missing' }] as const;
   view.stopping('stopping');

@@ -15,7 +15,7 @@ const anyDraw = fc.record({
   cleared: fc.boolean(),
 });
 
-it('shows all lines in order above the block, and nothing else, whatever is drawn', () => {
+it('after any sequence of redraws, the screen shows only the history in order and then the live block', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 12 }),
@@ -42,7 +42,7 @@ it('shows all lines in order above the block, and nothing else, whatever is draw
   );
 });
 
-it('writes once a draw, and nothing when nothing changed', () => {
+it('the live area writes once per redraw and skips a redraw that changes nothing', () => {
   const { stream, writes } = fakeTerminal({ columns, rows: 10 });
   const area = createLiveArea(stream);
   area.draw([], ['a', 'b']);
@@ -55,7 +55,7 @@ it('writes once a draw, and nothing when nothing changed', () => {
   assert.equal(writes.length, 4);
 });
 
-it('stays in place on a terminal that is narrower than we know', () => {
+it('the live area redraws in place on a terminal that is narrower than its lines', () => {
   const screen = new TerminalScreen({ columns: 10, rows: 8 });
   const area = createLiveArea({ write: (text) => screen.write(text), rows: 8 });
   for (const text of ['first block, too wide', 'another block, too wide']) area.draw([], [text, text]);

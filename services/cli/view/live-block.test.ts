@@ -47,7 +47,7 @@ const moments = {
 };
 
 for (const width of [120, 80, 40, 20]) {
-  it(`draws every phase at ${width} columns`, () => {
+  it(`the live block renders every phase at ${width} columns`, () => {
     const frames = Object.entries(moments).map(([name, { state, now }]) => {
       const lines = liveBlock(state, width, now).map((spans) => paint(spans, false));
       return [`# ${name}`, ...lines.slice(1), ''].join('\n');
@@ -56,12 +56,12 @@ for (const width of [120, 80, 40, 20]) {
   });
 }
 
-it('keeps its line count constant during a stage, so that it does not jump', () => {
+it('the live block keeps a constant height during a stage', () => {
   const { 'starting a process': _, 'gathering trainers': __, ...stages } = moments;
   for (const { state, now } of Object.values(stages)) assert.equal(liveBlock(state, 80, now).length, 6);
 });
 
-it('advises on trainers where there is room, and needs no progress to say what is done', () => {
+it('the live block shows trainer advice if it fits, and only the state if there is no progress', () => {
   const { state, now } = moments['training a later stage'];
   const linesWith = (changes: object, width: number): string[] =>
     liveBlock({ ...state, status: { ...state.status, ...changes } as never }, width, now).map((spans) =>
@@ -74,7 +74,7 @@ it('advises on trainers where there is room, and needs no progress to say what i
   assert.deepEqual(linesWith({ progress: null }, 80).slice(1, -1), ['training']);
 });
 
-it('gives five lines at most to what is being started', () => {
+it('the startup message wraps to at most five lines', () => {
   const lines = liveBlock({ ...start, starting: 'a b c d e f g h i j k l m n o p' }, 3, 0);
   assert.deepEqual(
     lines.slice(1, -1).map((spans) => paint(spans, false)),
@@ -174,7 +174,7 @@ const anyEntry = fc.oneof(
 );
 const anyUpdate = fc.record({ status: anyStatus, entries: fc.array(anyEntry, { maxLength: 3 }) });
 
-it('never makes a line wider than the terminal, for any run and any width from 10 to 200', () => {
+it('no line is wider than the terminal, for any run and any width from 10 to 200', () => {
   fc.assert(
     fc.property(
       fc.array(anyUpdate, { maxLength: 6 }),
@@ -201,7 +201,7 @@ it('never makes a line wider than the terminal, for any run and any width from 1
   );
 });
 
-it('names the best metric without its loss where there is no room for both', () => {
+it("the validation line omits the best epoch's loss if only its metric fits", () => {
   const { state, now } = moments['training a later stage'];
   const validation = liveBlock(state, 60, now)[4] ?? [];
   assert.equal(paint(validation, false), 'validation  loss 0.1000  accuracy  90.0 %  best 90.0 %');
@@ -214,10 +214,10 @@ for (const { done, total, bar } of [
   { done: 9, total: 4, bar: '━━━━━━━━' },
   { done: 1, total: 0, bar: '────────' },
 ]) {
-  it(`draws ${done} of ${total} as ${bar}`, () => assert.equal(stepBar(done, total, 8).join(''), bar));
+  it(`the progress bar draws ${done} of ${total} as ${bar}`, () => assert.equal(stepBar(done, total, 8).join(''), bar));
 }
 
-it('is full only when all is done', () => {
+it('the progress bar is full only when all steps are done', () => {
   assert.equal(stepBar(999, 1000, 8).join(''), '━━━━━━━─');
 });
 
@@ -227,5 +227,6 @@ for (const { values, width, line } of [
   { values: [8, 1, 2, 3], width: 3, line: '▁▅█' },
   { values: [1, 2], width: 0, line: '' },
 ]) {
-  it(`draws [${values}] in ${width} cells as "${line}"`, () => assert.equal(sparkline(values, width), line));
+  it(`the sparkline draws [${values}] in ${width} cells as "${line}"`, () =>
+    assert.equal(sparkline(values, width), line));
 }

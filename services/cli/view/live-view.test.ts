@@ -35,7 +35,7 @@ function aView(terminal: FakeTerminal = fakeTerminal({ columns: 80, rows: 24 }))
   return { view, terminal, frame: () => frame(), play };
 }
 
-it('draws in frames only, history above the block', () => {
+it('the live view writes only on frame ticks, with the history above the live block', () => {
   const { view, terminal, frame, play } = aView();
   play(0, 40);
   view.warn('the first\nand the second line');
@@ -49,7 +49,7 @@ it('draws in frames only, history above the block', () => {
   view.end(cancelled);
 });
 
-it('leaves the history and the closing lines, and the cursor to be seen', () => {
+it('after the run, only the history and the summary remain, and the cursor is visible', () => {
   const { view, terminal, frame, play } = aView();
   for (let i = 0; i < run.updates.length; i += 7) {
     play(i, i + 7);
@@ -81,21 +81,21 @@ it('shows a stop request in the next frame, and then hides steps and remaining t
   view.end(cancelled);
 });
 
-it('prints what still waits when the run ends before a frame', () => {
+it('pending lines are flushed if the run ends before the next frame', () => {
   const { view, terminal } = aView();
   view.warn('last words');
   view.end(cancelled);
   assert.deepEqual(terminal.screen.lines(), ['warning: last words', 'cancelled', 'nothing was kept']);
 });
 
-it('still prints warnings after the end', () => {
+it('the live view still prints warnings after the run has ended', () => {
   const { view, terminal } = aView();
   view.end(cancelled);
   view.warn('late');
   assert.equal(terminal.screen.lines().at(-1), 'warning: late');
 });
 
-it('draws anew when the terminal becomes narrower', () => {
+it('the live view redraws when the terminal becomes narrower', () => {
   const { view, terminal, frame, play } = aView();
   play(0, 40);
   frame();
@@ -110,7 +110,7 @@ it('draws anew when the terminal becomes narrower', () => {
   view.end(cancelled);
 });
 
-it('does not hold a flood of warnings, nor write once for each', () => {
+it('5000 warnings are all printed, batched into a few writes', () => {
   const { view, terminal, frame } = aView(fakeTerminal({ columns: 80, rows: 5 }));
   const count = 5000;
   for (let i = 0; i < count; i++) view.warn(`number ${i}`);
@@ -121,7 +121,7 @@ it('does not hold a flood of warnings, nor write once for each', () => {
 });
 
 for (const colours of [true, false]) {
-  it(`is drawn ${colours ? 'with' : 'without'} colors on a terminal ${colours ? 'with' : 'without'} them`, () => {
+  it(`the live view renders ${colours ? 'with' : 'without'} colors on a terminal ${colours ? 'with' : 'without'} them`, () => {
     const { view, terminal, frame, play } = aView(fakeTerminal({ columns: 80, rows: 24, colours }));
     play(0, 40);
     frame();
@@ -130,7 +130,7 @@ for (const colours of [true, false]) {
   });
 }
 
-it('listens to the process and the terminal while it is live, and no longer', () => {
+it('the live view removes its process and terminal listeners when it ends', () => {
   const terminal = fakeTerminal({ columns: 80, rows: 24 });
   const counts = (): number[] => [
     ...['exit', 'SIGTSTP', 'SIGCONT'].map((name) => process.listenerCount(name)),
@@ -146,7 +146,7 @@ it('listens to the process and the terminal while it is live, and no longer', ()
   assert.deepEqual(counts(), before);
 });
 
-it('shows what is being started and where the page is, ten times a second until the end', (context) => {
+it('the live view shows the startup status and page URL, refreshing every 100 ms until it ends', (context) => {
   context.mock.timers.enable({ apis: ['setInterval'] });
   const { stream, screen, writes } = fakeTerminal({ columns: 80, rows: 24 });
   const clock = { monotonic: () => 0, wall: () => run.began };
@@ -164,7 +164,7 @@ it('shows what is being started and where the page is, ten times a second until 
   assert.equal(screen.lines().at(-1), 'nothing was kept');
 });
 
-it('takes a terminal that does not tell its width for one of 80 columns', () => {
+it('a terminal of unknown width is assumed to have 80 columns', () => {
   const { view, terminal } = aView();
   terminal.resize(0);
   view.warn(`${'a'.repeat(70)} b`);
@@ -172,7 +172,7 @@ it('takes a terminal that does not tell its width for one of 80 columns', () => 
   assert.deepEqual(terminal.screen.lines().slice(0, 2), [`warning: ${'a'.repeat(70)}`, 'b']);
 });
 
-it('leaves out the events that its block shows, and counts the time from its own beginning', () => {
+it('the live view omits minor events and measures the elapsed time from its own start', () => {
   const { stream, screen } = fakeTerminal({ columns: 81, rows: 24 });
   let monotonic = 5000;
   const clock = { monotonic: () => monotonic, wall: () => run.began };

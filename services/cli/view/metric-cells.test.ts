@@ -38,7 +38,7 @@ const table: readonly Cases[] = [
 for (const { what, format, cases } of table) {
   describe(what, () => {
     for (const [value, text] of cases) {
-      it(`${value} is "${text}"`, () => assert.equal(format(value), text));
+      it(`${value} is formatted as "${text}"`, () => assert.equal(format(value), text));
     }
   });
 }
@@ -53,7 +53,7 @@ it('keeps columns of losses and ratios aligned', () => {
   );
 });
 
-it('names the loss, and the deciding metric where there is one', () => {
+it('metric cells show the loss and, if there is one, the metric that selects the best epoch', () => {
   const figures = { loss: 0.25, accuracy: 0.5, balancedAccuracy: 0.75 };
   assert.deepEqual(
     [titledCells({ loss: 0.25 }), titledCells(figures), metricCells(figures, 'balancedAccuracy')],

@@ -46,7 +46,7 @@ it('prints a whole run without escape codes, and the summary to stdout', () => {
   golden('plain-view', text());
 });
 
-it('reports that it stops, and from then on no progress', () => {
+it('the plain view prints a stop notice and no progress after it', () => {
   const { at, text } = aView();
   at(1000).stopping('stopping: storing what was trained');
   const { update } = run.updates.find(({ update: { status } }) => status?.state === 'Training') ?? { update: null };
@@ -54,7 +54,7 @@ it('reports that it stops, and from then on no progress', () => {
   assert.equal(text(), '   0:01  stopping: storing what was trained\n');
 });
 
-it('writes a line of progress after ten seconds of silence, no sooner', () => {
+it('the plain view prints a progress line only after ten seconds without output', () => {
   const { at, text } = aView();
   const update = (step: number) => {
     const progress = {
@@ -90,14 +90,14 @@ it('keeps writing progress during an export, in which the coordinator sends no u
   assert.equal(text(), '   0:10  exporting: writing the model\n   0:20  exporting: writing the model\n');
 });
 
-it('writes no progress before there is a status, nor of a run that is over', () => {
+it('the plain view prints no progress before the first status or after the run has ended', () => {
   const { at, text } = aView();
   at(20_000).update({ status: null, events: [] });
   for (const state of ['Succeeded', 'Failed', 'Cancelled']) at(20_000).update(overTheWire({ status: { state } }));
   assert.equal(text(), '');
 });
 
-it('ends with the time since the command started', () => {
+it("the plain view's summary reports the time since the command started", () => {
   const { at, stdout } = aView();
   at(600_000).end({ kind: 'succeeded', out: 'out', report: run.report, predictCommand: '' });
   assert.match(stdout.writes.join(''), /^succeeded digits in 10:00\n/);

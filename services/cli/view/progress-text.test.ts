@@ -13,7 +13,7 @@ const status = { state: 'Training', reason: '', trainersReady: 2, trainersWanted
 const textOf = (changes: object = {}, ofProgress: object = {}) =>
   progressText({ ...status, progress: { ...progress, ...ofProgress }, ...changes } as never);
 
-test('a line counts stages and epochs from one, and leaves out what is not known yet', () => {
+test('a progress line numbers stages and epochs from 1 and omits values that are not known yet', () => {
   assert.equal(
     textOf(),
     'stage 1 of 2 "head", epoch 1 of at most 5, step 3/24, training, loss 0.5000, accuracy 75.0 %, ' +
@@ -27,7 +27,7 @@ test('a line counts stages and epochs from one, and leaves out what is not known
   assert.equal(textOf({ state: 'Preparing', progress: null }), 'preparing');
 });
 
-test('the test is not called an epoch, even while it computes features', () => {
+test('the test phase is labeled as testing, not as an epoch, even while it computes features', () => {
   const outlook = { operation: 'Testing', action: 'tested', bottleneck: 'decoding' };
   assert.equal(
     textOf({ state: 'Evaluating', reason: 'testing' }, { outlook, phase: 'features', phaseDone: 3, phaseTotal: 9 }),
@@ -35,7 +35,7 @@ test('the test is not called an epoch, even while it computes features', () => {
   );
 });
 
-test('a page that needs a command reports it, with the command on a line of its own', () => {
+test('if the live page needs a forwarding command, that command is printed on its own line', () => {
   assert.deepEqual(pageLines({ url: 'http://a/' }), ['live page: http://a/']);
   assert.deepEqual(pageLines({ url: 'http://a/', command: 'forward' }), [
     'live page: http://a/ while this command runs:',
@@ -43,7 +43,7 @@ test('a page that needs a command reports it, with the command on a line of its 
   ]);
 });
 
-test('a line has one time estimate', () => {
+test('a progress line has only one estimate of the remaining time', () => {
   const features = { phase: 'features', phaseTotal: 9, phaseRemainingSeconds: 30 };
   assert.deepEqual(textOf({}, features).match(/\S+ left/g), ['1:01 left']);
   assert.deepEqual(textOf({}, { ...features, remainingSeconds: 0 }).match(/\S+ left/g), ['0:30 left']);

@@ -33,7 +33,7 @@ it("shows a reused stage's origin, date, cost and best epoch", () => {
   );
 });
 
-it('counts epochs of the stages after it from their own first one', () => {
+it('a stage after a reused stage numbers its epochs from its own start', () => {
   const play = new JobDriver(plan, kept.slice(0, 1)).gather(2).runToEnd(script);
   const { state, text } = shown(play);
   assert.deepEqual(
@@ -47,7 +47,7 @@ it('counts epochs of the stages after it from their own first one', () => {
   assert.match(text, /test of epoch 2: /);
 });
 
-it('shows no stage in progress while trainers gather', () => {
+it('no stage is shown as running while waiting for trainers to join', () => {
   const play = new JobDriver(plan, kept);
   play.dispatch({ kind: 'started' });
   const gathering = new JobDriver(aPlan({ stages: plan.stages, replicas: 3 }), kept).gather(2);
@@ -61,7 +61,7 @@ it('shows no stage in progress while trainers gather', () => {
   );
 });
 
-it('estimates the time left by what was trained here, not by what was reused', () => {
+it("the remaining time is estimated from this run's training, excluding reused stages", () => {
   const play = new JobDriver(plan, kept.slice(0, 1)).gather(2);
   assert.equal(jobProgress(play.state, [], play.now).remainingSeconds, 0);
   play.now += 60_000;

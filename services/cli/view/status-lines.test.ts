@@ -67,7 +67,7 @@ test('a sweep reports how many trials were tried, and which is best', () => {
   assert.equal(oneLineStatus(sweep), 'digits training, 4 of 9 trials');
 });
 
-test('a line of a log has the stage, or the reason why nothing trains', () => {
+test('the one-line status shows the stage, or the reason why training is not running', () => {
   assert.equal(oneLineStatus(training), 'stage "block5", epoch 3, 41.6 %, about 1:23 left, 1/2 trainers');
   const waiting = { ...training, state: 'Suspended', code: 'Suspended', message: 'by its user', trainersReady: 0 };
   assert.equal(oneLineStatus({ ...waiting, trainersWanted: 0 } as never), 'digits suspended');
@@ -82,7 +82,7 @@ test('a sweep that tested all trials shows their combined metric instead of the 
   assert.deepEqual(linesOf(sweep, {}), ['a succeeded', 'test        accuracy 80.0 % ± 5.0 %, over all trials']);
 });
 
-test('a run on a cluster reports what its object knows, and leaves out what is not measured yet', () => {
+test('the status of a cluster run shows the available fields and omits values not measured yet', () => {
   const known = { stageName: 'head', epochInStage: 0, step: 0, ratio: 0, metrics: {}, remainingSeconds: 0 };
   const progress = { ...known, now: 'features 15%', advice: 'more would help' };
   const facts = { name: 'digits', running: true, state: 'Training', trainersReady: 1, trainersWanted: 1, progress };
@@ -99,7 +99,7 @@ test('a run on a cluster reports what its object knows, and leaves out what is n
   assert.equal(oneLineStatus({ ...facts, state: 'Pending', trainersWanted: 0 }), 'digits pending, 1/0 trainers');
 });
 
-test('a reason is reported once, and weights only of a run that is over', () => {
+test('a waiting run shows its reason once and no weights digest', () => {
   const waiting = {
     name: 'a',
     running: true,
@@ -112,7 +112,7 @@ test('a reason is reported once, and weights only of a run that is over', () => 
   assert.deepEqual(linesOf(waiting, { doing: 'waiting: no room' }), ['a waiting: no room']);
 });
 
-test('the state is plain while a run is in progress, and then good or a warning', () => {
+test('the state is unstyled while a run is in progress, then styled as a success or a warning', () => {
   const styleOf = (running: boolean, state: string) => statusLines({ name: 'a', running, state }, {})[0]?.[1]?.style;
   assert.deepEqual(
     [styleOf(true, 'Training'), styleOf(false, 'Succeeded'), styleOf(false, 'Failed')],

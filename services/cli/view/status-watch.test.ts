@@ -4,7 +4,7 @@ import { createStatusWatch } from './status-watch.ts';
 import { span } from './styled-line.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
 
-test('a log gets a line per change, and none while only the step changes', () => {
+test('without a terminal, the watch prints a line per status change, except for step changes', () => {
   const { stream, writes } = fakeTerminal({ columns: 80, rows: 24, isTTY: false });
   const watch = createStatusWatch(stream, {});
   const say = (line: string | null, facts: object) => watch.update({ line, lines: [], facts } as never);
@@ -18,7 +18,7 @@ test('a log gets a line per change, and none while only the step changes', () =>
   assert.deepEqual(writes, ['first\n', 'next epoch\n', 'trainer gone\n']);
 });
 
-test('a terminal shows the newest status alone, with long texts below each other', () => {
+test('a terminal shows only the latest status and wraps long values', () => {
   const { stream, screen } = fakeTerminal({ columns: 41, rows: 24 });
   const watch = createStatusWatch(stream, { TERM: 'xterm' });
   const lines = (text: string) => [[span('digits', 'bold')], [span('trainers'.padEnd(12)), span(text)]];
@@ -30,7 +30,7 @@ test('a terminal shows the newest status alone, with long texts below each other
   assert.deepEqual(shown(), []);
 });
 
-test('a log gets a line for each other state, reason, count and stage', () => {
+test('without a terminal, the watch prints a line when the state, reason, a count or the stage changes', () => {
   const { stream, writes } = fakeTerminal({ columns: 80, rows: 24, isTTY: false });
   const watch = createStatusWatch(stream, {});
   const turns = [{ state: 'Pending' }, { code: 'Unschedulable' }, { tried: '1/3' }, { trainersWanted: 2 }];
@@ -41,16 +41,16 @@ test('a log gets a line for each other state, reason, count and stage', () => {
 });
 
 for (const [what, columns, text, expected] of [
-  ['keeps a text that just fits in its line', 25, 'one two four', ['trainers    one two four']],
+  ['keeps a value that fits exactly on one line', 25, 'one two four', ['trainers    one two four']],
   [
-    'wraps a text within the room beside the labels',
+    'wraps a long value in the column next to the labels',
     25,
     'one two four five six seven',
     ['trainers    one two four', '            five six', '            seven'],
   ],
-  ['cuts a text where there is hardly room beside its label', 24, 'one two four', ['trainers    one two fo…']],
+  ['truncates a value if its column is too narrow for wrapping', 24, 'one two four', ['trainers    one two fo…']],
 ] as const) {
-  test(`a terminal ${what}`, () => {
+  test(`the status watch ${what}`, () => {
     const { stream, screen } = fakeTerminal({ columns, rows: 24 });
     const watch = createStatusWatch(stream, {});
     watch.update({ line: 'x', lines: [[span('trainers'.padEnd(12)), span(text)], [span('end')]], facts: {} } as never);
@@ -60,7 +60,7 @@ for (const [what, columns, text, expected] of [
   });
 }
 
-test('a terminal that was given back is not drawn on again', () => {
+test('an ended status watch ignores updates and removes its signal listener', () => {
   const { stream, writes } = fakeTerminal({ columns: 80, rows: 24 });
   const guards = process.listenerCount('SIGTSTP');
   const watch = createStatusWatch(stream, {});

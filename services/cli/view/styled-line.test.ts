@@ -7,7 +7,7 @@ const anyStyle = fc.constantFrom<Style>('plain', 'bold', 'dim', 'good', 'warning
 const anyLine = fc.array(fc.tuple(fc.string({ unit: 'grapheme', maxLength: 12 }), anyStyle), { maxLength: 5 });
 const textOf = (spans: Line): string => paint(spans, false);
 
-it('cuts to the width, marks the cut, and keeps a start of the text', () => {
+it('a truncated line fits the width, keeps a prefix of the text and ends with an ellipsis', () => {
   fc.assert(
     fc.property(anyLine, fc.integer({ min: 1, max: 40 }), (parts, width) => {
       const whole = parts.map(([text, style]) => span(text, style));
@@ -19,14 +19,14 @@ it('cuts to the width, marks the cut, and keeps a start of the text', () => {
   );
 });
 
-it('cuts across spans', () => {
+it('truncation works across styled spans', () => {
   const spans = [span('stage ', 'bold'), span('模型 epoch')];
   assert.equal(textOf(truncateLine(spans, 9)), 'stage 模…');
   assert.equal(textOf(truncateLine(spans, 6)), 'stage…');
   assert.deepEqual(truncateLine(spans, 16), spans);
 });
 
-it('takes the first variant that fits, and cuts the last', () => {
+it('fitLine picks the first variant that fits, or else truncates the last', () => {
   const variants = [line('a long one'), line('shorter'), line('short')];
   assert.deepEqual(
     [10, 9, 6, 3].map((width) => textOf(fitLine(variants, width))),
@@ -34,13 +34,13 @@ it('takes the first variant that fits, and cuts the last', () => {
   );
 });
 
-it('paints styles only where colors are wanted, and closes each', () => {
+it('ANSI styles are emitted only if colors are enabled, and are reset after each span', () => {
   const spans = [span('ok', 'good'), span(' fine'), span('', 'bad')];
   assert.equal(paint(spans, true), '\x1b[32mok\x1b[0m fine');
   assert.equal(paint(spans, false), 'ok fine');
 });
 
-it('paints what is good green, a warning yellow and what is bad red', () => {
+it('each style maps to its ANSI code: bold, dim, green, yellow or red', () => {
   const codes = { bold: 1, dim: 2, good: 32, warning: 33, bad: 31 };
   for (const [style, code] of Object.entries(codes))
     assert.equal(paint(line('a', style as Style), true), `\x1b[${code}ma\x1b[0m`);

@@ -17,12 +17,12 @@ for (const { json = false, isTerminal = true, env = {}, mode } of [
   { json: true, isTerminal: false, env: { CI: '1' }, mode: 'json' },
 ]) {
   const terminal = isTerminal ? 'a terminal' : 'no terminal';
-  it(`is ${mode} for ${terminal} with ${JSON.stringify(env)}${json ? ' and --json' : ''}`, () => {
+  it(`the view mode is ${mode} for ${terminal} with ${JSON.stringify(env)}${json ? ' and --json' : ''}`, () => {
     assert.equal(viewMode({ json, isTerminal, env }), mode);
   });
 }
 
-it('takes colors from the terminal, and none where there is no terminal', () => {
+it('colors are enabled only on a terminal that supports them', () => {
   const size = { columns: 80, rows: 24 };
   assert.equal(supportsColor(fakeTerminal({ ...size, colours: true }).stream), true);
   assert.equal(supportsColor(fakeTerminal({ ...size, colours: false }).stream), false);

@@ -9,12 +9,12 @@ it('escapes control characters', () => {
   );
 });
 
-it('leaves names in any language, lines and tabs as they are', () => {
+it('escaping leaves non-Latin text, emoji, newlines and tabs unchanged', () => {
   const text = 'Käfer\tمی‌خواهم 👩‍🔬\n山';
   assert.equal(escapeControls(text), text);
 });
 
-it('leaves the values of JSON as they are', () => {
+it('escaped JSON still parses to the same value', () => {
   const value = { name: 'a\x1b\x7f\u202e"\\' };
   const text = escapeControls(JSON.stringify(value));
   assert.deepEqual(JSON.parse(text), value);

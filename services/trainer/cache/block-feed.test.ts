@@ -44,7 +44,7 @@ test("the next step's samples load during a step that has no cache miss", async 
   assert.equal(loaded.length, 3);
 });
 
-test("the next step's rows are read from disk once, and a wrong forecast is harmless", async (context) => {
+test("the next step's cached rows are read from disk once, and a mispredicted prefetch is harmless", async (context) => {
   const { atEarly, disk, counts } = (await aMachine(context)).aTrainer({ ...onGpu, memoryBytes: 0 });
   const { source } = atEarly;
   await atEarly.fill(...range(8));

@@ -42,14 +42,14 @@ function journalOf(bytes: readonly number[], blocksAhead: number | undefined): s
   return journal;
 }
 
-it('keeps the rows of a block while a GPU computes the next', () => {
+it("on a GPU, a block's features are cached while the next block is computed", () => {
   assert.deepEqual(journalOf([1, 2], 4), ['start 1', 'read 1', 'start 2', 'keep 1', 'read 2', 'keep 2']);
 });
 
-it('keeps the rows of a block at once on a CPU', () => {
+it("on a CPU, a block's features are cached before the next block starts", () => {
   assert.deepEqual(journalOf([1, 2], undefined), ['start 1', 'read 1', 'keep 1', 'start 2', 'read 2', 'keep 2']);
 });
 
-it('keeps the rows of a block when the next one fails', () => {
+it("a block's features are cached even if the next block fails", () => {
   assert.deepEqual(journalOf([1, 0], 4), ['start 1', 'read 1', 'keep 1', 'failed']);
 });

@@ -15,7 +15,7 @@ async function aCluster(context: TestContext, sharedBytes = 1e6) {
     aTrainer({ check: 'job', sharedRoot, sharedBytes, root: await temporaryFolder(context), ...setup });
 }
 
-test('the pass writes only to the shared store, from which another host copies what it trains on', async (context) => {
+test('the feature pass writes only to the shared store, and another host copies its training rows', async (context) => {
   const onHost = await aCluster(context);
   const [first, second] = [await onHost(), await onHost({ memoryBytes: 0 })];
   await first.atLate.source.beginSharing(range(0, 8));
@@ -53,7 +53,7 @@ test('a reassigned chunk skips the rows that its lost trainer had stored', async
   assert.deepEqual(next.loaded, ['4,5,6,7']);
 });
 
-test("the pass uploads the rows on a trainer's own disk instead of computing them", async (context) => {
+test("the feature pass uploads rows from the trainer's own disk instead of recomputing them", async (context) => {
   const [onHost, root] = [await aCluster(context), await temporaryFolder(context)];
   await (await onHost({ root, sharedRoot: '' })).atEarly.fill(0, 1);
   const { atEarly, loaded } = await onHost({ root });
@@ -62,14 +62,14 @@ test("the pass uploads the rows on a trainer's own disk instead of computing the
   assert.deepEqual([loaded, atEarly.source.countUnshared(range(0, 3))], [['2'], 0]);
 });
 
-test('the pass skips rows that the shared store has no room for', async (context) => {
+test('the feature pass skips rows that do not fit in the shared store', async (context) => {
   const { atEarly, loaded } = await (await aCluster(context, roomFor(3)))();
   await atEarly.source.beginSharing(range(0, 8));
   await atEarly.source.share(range(0, 8), []);
   assert.deepEqual(loaded, ['0,1,2']);
 });
 
-test("a trainer's disk takes the rows that the shared store has no room for", async (context) => {
+test("rows that do not fit in the shared store go to the trainer's disk", async (context) => {
   const { atEarly, store } = await (await aCluster(context, roomFor(2)))({ memoryBytes: 0, diskBytes: roomFor(2) });
   await atEarly.source.fill(range(0, 5), 'training');
   assert.deepEqual(
@@ -78,7 +78,7 @@ test("a trainer's disk takes the rows that the shared store has no room for", as
   );
 });
 
-test('a full disk evicts the rows of shards that the trainer has lost', async (context) => {
+test('a full disk evicts the rows of shards that the trainer no longer owns', async (context) => {
   const { atEarly, store } = await (await aCluster(context))({ memoryBytes: 0, diskBytes: roomFor(4) });
   await atEarly.source.fill(range(0, 4), 'training');
   await atEarly.source.fill(range(4, 8), 'training');
@@ -88,7 +88,7 @@ test('a full disk evicts the rows of shards that the trainer has lost', async (c
   );
 });
 
-test('a fill skips the rows that another trainer stores in the meantime', async (context) => {
+test('filling the cache skips rows that another trainer stores in the meantime', async (context) => {
   const onHost = await aCluster(context);
   const other = await onHost();
   const { atEarly, loaded } = await onHost({ checkCanceled: () => other.atEarly.source.fill(range(8, 16)) });
@@ -96,7 +96,7 @@ test('a fill skips the rows that another trainer stores in the meantime', async 
   assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7']);
 });
 
-test("the pass computes a later stage's level although an earlier job has stored the first stage's", async (context) => {
+test("the feature pass computes a later stage's features even if the first stage's are already cached", async (context) => {
   const onHost = await aCluster(context);
   await (await onHost()).atLateOnly.fill(0, 1, 2);
   const { atLate, store } = await onHost();
@@ -111,14 +111,14 @@ for (const [rows, room] of [
   [7, 'stage'],
   [3, 'none'],
 ] as const) {
-  test(`a shared store for ${rows} rows of two stages with 4 each has room for: ${room}`, async (context) => {
+  test(`with two stages of 4 rows each, a shared store for ${rows} rows reports its capacity as "${room}"`, async (context) => {
     const { atLate, store } = await (await aCluster(context, roomFor(rows)))();
     await atLate.source.beginSharing(range(0, 4));
     assert.equal(store.sharedRoom, room);
   });
 }
 
-test("an evaluation's fill keeps the disk space that training has reserved", async (context) => {
+test('caching evaluation features preserves the disk space that training has reserved', async (context) => {
   const { atEarly, store } = await (await aCluster(context))({ memoryBytes: 0 });
   await store.reserve([{ level: early, refs: refs(0) }], [], 'training');
   await atEarly.fill(1);

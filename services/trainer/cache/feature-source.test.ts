@@ -63,7 +63,7 @@ test('features that do not fit are recomputed with the same values', async () =>
   assert.deepEqual([...source.rows(refs(5, 6), 2).features], [15, 16]);
 });
 
-test('a full store stops decoding during a fill, and reports its size once', async () => {
+test('filling the cache stops decoding once the store is full, and reports the size once', async () => {
   const { source, counts, refs, loaded, said } = aSource(12);
   await source.fill(refs(0, 1, 2, 4, 5, 6, 7));
   assert.deepEqual(loaded, ['0,1,2']);
@@ -74,13 +74,13 @@ test('a full store stops decoding during a fill, and reports its size once', asy
   assert.deepEqual([samplesComputed(counts), counts.misses], [3, 0]);
 });
 
-test('a fill that fits exactly reports nothing', async () => {
+test('features that fit the cache exactly cause no cache-full report', async () => {
   const { source, refs, said } = aSource(12);
   await source.fill(refs(0, 1, 2));
   assert.deepEqual(said, []);
 });
 
-test('samples that do not fit are prefetched once before their step', async () => {
+test('samples that do not fit in the cache are prefetched once before their step', async () => {
   const { source, counts, refs, loaded } = aSource(4);
   await source.fill(refs(0, 1, 2, 4, 5, 6));
   await source.prepare(refs(0, 1, 2), refs(4, 5));
@@ -94,7 +94,7 @@ test('samples that do not fit are prefetched once before their step', async () =
   assert.equal(counts.misses, 6);
 });
 
-test('each block announces the following samples, including those of the next step', async () => {
+test("each block load passes the upcoming samples as a prefetch hint, including the next step's", async () => {
   const { source, refs, loaded, told } = aSource(4);
   await source.fill(refs(0));
   await source.prepare(refs(1, 2, 4, 5, 6, 7, 8, 9, 10, 11), refs(12, 13, 14, 15, 16));
@@ -103,7 +103,7 @@ test('each block announces the following samples, including those of the next st
   assert.deepEqual([...source.rows(refs(1, 6, 10), 3).features], [11, 16, 20]);
 });
 
-test('rows that were measured in one directive save time in every later one, save their first use', async () => {
+test('every use of a cached row after the first counts as saved time, also in later directives', async () => {
   const { source, counts, refs } = aSource(1000);
   const ofDirective = async (uses: number) => {
     await source.fill(refs(0, 1, 2));

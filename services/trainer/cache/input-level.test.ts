@@ -70,7 +70,7 @@ test('images decoded by another process are reused after one block is verified',
   );
 });
 
-test('cached samples are not announced as following, so they are not prefetched', async () => {
+test('cached samples are left out of the prefetch hint', async () => {
   const store = new FeatureStore({ memory: memoryRows(10) });
   store.memory.reserveLevels([{ level, refs: refs(0, 1) }]);
   const named: (readonly SampleRef[] | undefined)[] = [];

@@ -31,7 +31,7 @@ test("without augmentation, a sample's key does not depend on its split, name or
   assert.equal(plainSampleKey('a'), keyOf(ref(0)));
 });
 
-test('with augmentation a training sample has a key for each view, name, seed and augmentation, others keep theirs', () => {
+test('with augmentation, only training sample keys depend on the view, name, seed and augmentation', () => {
   const augment = [{ kind: 'flip' }] as never;
   const keyOf = sampleKeys({ manifest, data: { augment }, seed: 1 });
   const plain = sampleKeys({ manifest, data: { augment: [] }, seed: 1 });
@@ -80,7 +80,7 @@ test('a cache hit requires that everything affecting the features is the same', 
   assert.notEqual(inputKey('r', { cpuFeatures: 'avx2' } as never), inputKey('r', { cpuFeatures: 'avx512' } as never));
 });
 
-test('keys of levels are digests that include the version of the numerics, but not those of Node.js and libraries', () => {
+test('cache level keys include the numerics version but not the Node.js or library versions', () => {
   const keyOf = (facts: object): string => digestOf(canonicalJson({ numericsVersion, ...facts })).slice(-64);
   assert.equal(inputKey('r', { cpuFeatures: 'avx2' }), keyOf({ reader: 'r', cpuFeatures: 'avx2' }));
   const facts = { preprocessing: { width: 3 }, blockSize: 32, rules: '1' };
@@ -118,7 +118,7 @@ test("the job's disk budget overrides the machine's", () => {
   assert.deepEqual([budget(0, 5), budget(7, 5), budget(undefined, 5)], [0, 7, 5]);
 });
 
-test('a block that was read ahead is taken once, and another one is read at once', async () => {
+test('a prefetched block is returned once, and any other block is read on demand', async () => {
   const read: string[] = [];
   const ahead = blockPrefetcher(async (refs) => {
     read.push(refs.map(({ index }) => index).join());
@@ -144,7 +144,7 @@ test('a failed prefetch rejects only a request for that same block', async () =>
   assert.equal(await ahead.take([ref(1, { view: 1 })]), block);
 });
 
-test('taking the counters resets them', () => {
+test('takeCounts returns the cache counters and resets them', () => {
   const counts = noFeatureCounts();
   addComputed(counts, 'pixels', 3);
   addComputed(counts, 'a', 4);

@@ -8,36 +8,41 @@ const second = { seconds: 10, rows: 10 };
 const level = { key: 'a', name: 'a', rowBytes: 4 };
 
 const cases: readonly [what: string, costs: Partial<LevelCosts>, samples: number, seconds: number][] = [
-  ['each use but the one it was computed for', { fromInput: second, served: 30, filled: 10 }, 20, 20],
-  ['less what reading took', { fromInput: second, served: 30, readSeconds: 5 }, 30, 25],
-  ['never less than nothing', { fromInput: second, served: 3, readSeconds: 5 }, 3, 0],
-  ['nothing for what was only computed', { fromInput: second, served: 0, filled: 10 }, 0, 0],
-  ['from a boundary where nobody came from pixels', { fromCached: { seconds: 1, rows: 10 }, served: 30 }, 30, 3],
+  ['count every use of a row except the first', { fromInput: second, served: 30, filled: 10 }, 20, 20],
+  ['subtract the read time', { fromInput: second, served: 30, readSeconds: 5 }, 30, 25],
+  ['are never negative', { fromInput: second, served: 3, readSeconds: 5 }, 3, 0],
+  ['are zero for rows that were computed but never read', { fromInput: second, served: 0, filled: 10 }, 0, 0],
   [
-    'from pixels, where both were measured',
+    'use the compute time from cached features if none from pixels was measured',
+    { fromCached: { seconds: 1, rows: 10 }, served: 30 },
+    30,
+    3,
+  ],
+  [
+    'prefer the compute time from pixels to that from cached features',
     { fromInput: second, fromCached: { seconds: 1, rows: 10 }, served: 3 },
     3,
     3,
   ],
-  ['no seconds for what was never measured', { served: 30, readSeconds: 1 }, 30, 0],
+  ['are zero seconds if the compute time was never measured', { served: 30, readSeconds: 1 }, 30, 0],
 ];
 
 for (const [what, given, samples, seconds] of cases) {
-  test(`savings: ${what}`, () => {
+  test(`cache savings ${what}`, () => {
     const costs: CostsByLevel = new Map();
     Object.assign(costsOf(costs, level), { fromInput: unmeasured, ...given });
     assert.deepEqual(savingsOf(costs), { samples, seconds });
   });
 }
 
-test('a level does not pay for the reading of another', () => {
+test("one cache level's read time does not reduce another level's savings", () => {
   const costs: CostsByLevel = new Map();
   Object.assign(costsOf(costs, level), { fromInput: second, served: 2 });
   Object.assign(costsOf(costs, { key: 'b' }), { served: 1, readSeconds: 100 });
   assert.deepEqual(savingsOf(costs), { samples: 3, seconds: 2 });
 });
 
-test('savings are reported once, and never decrease', () => {
+test('cache savings are reported once and never decrease', () => {
   const counts = noFeatureCounts();
   const after = (changes: Partial<LevelCosts>): number[] => {
     Object.assign(costsOf(counts.costs, level), changes);

@@ -7,7 +7,7 @@ import { asStored, floatBytesOf } from './storage-dtype.ts';
 const whole: Level = { key: '', name: 'head/features', rowBytes: 8 };
 const half: Level = { ...whole, rowBytes: 4, isHalf: true };
 
-test('a row in 16 bits takes half the bytes, and comes back rounded', () => {
+test('float16 features take half the bytes and are read back rounded', () => {
   const features = Float32Array.of(1 / 3, -45);
   const row = viewBytes(asStored(features, half));
   assert.equal(row.length, half.rowBytes);

@@ -10,7 +10,7 @@ for (const [what, disk] of [
   ['features', 'used'],
   ['pixels', 'none'],
 ] as const) {
-  test(`reports where ${what} fit, with disk state "${disk}"`, () => {
+  test(`the cache-full message for ${what} with disk state "${disk}" matches its golden text`, () => {
     golden(`${what}, disk ${disk}`, fitText({ ...sizes, what, disk }));
   });
 }

@@ -5,7 +5,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import type { StoreFit } from './store-fit.ts';
 import { aMachine, early, late, positionOf, refs } from './testing/two-boundaries.ts';
 
-test('a row is computed from the deepest cached boundary, and intermediate boundaries are cached', async (context) => {
+test('features are computed from the deepest cached layer, and intermediate features are cached', async (context) => {
   const { atEarly, atLate, loaded, counts } = (await aMachine(context)).aTrainer({ bad: 1 });
   await atEarly.fill(0, 1, 2);
   assert.deepEqual(await atLate.epoch(5, 0, 1, 4, 2, 3), [30.5, 20.5, null, 28.5, 24.5, 26.5]);
@@ -14,14 +14,14 @@ test('a row is computed from the deepest cached boundary, and intermediate bound
   assert.deepEqual(Object.fromEntries(counts.computed), { pixels: 5, early: 2 });
 });
 
-test('a sample whose earlier boundary is cached is not prefetched', async (context) => {
+test('a sample with cached features from an earlier layer is not prefetched', async (context) => {
   const { atEarly, atLate, loaded } = (await aMachine(context)).aTrainer();
   await atEarly.fill(0, 1);
   await atLate.source.prepare(refs(5), refs(0, 6, 1));
   assert.deepEqual(loaded, ['0,1', '5', '6']);
 });
 
-test('a damaged row is computed again, and counts as a miss', async (context) => {
+test('a corrupt cached row is recomputed and counts as a miss', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   const { atEarly, loaded, counts } = aTrainer({ memoryBytes: 0 });
   await atEarly.fill(0, 1, 2);
@@ -31,7 +31,7 @@ test('a damaged row is computed again, and counts as a miss', async (context) =>
   assert.deepEqual([counts.memoryHits, counts.diskHits, counts.misses, counts.corrupt], [0, 2, 1, 1]);
 });
 
-test('a sample whose earlier boundary is corrupt is decoded again, but its neighbors are not', async (context) => {
+test('only the sample whose earlier-layer features are corrupt is decoded again', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   const { atEarly, atLate, loaded, counts } = aTrainer({ memoryBytes: 0 });
   await atEarly.fill(0, 1, 2);
@@ -42,7 +42,7 @@ test('a sample whose earlier boundary is corrupt is decoded again, but its neigh
   assert.deepEqual(Object.fromEntries(counts.computed), { pixels: 4, early: 2 });
 });
 
-test('samples keep their positions in a block where the earlier boundary of one is damaged', async (context) => {
+test("samples keep their block positions if one sample's earlier-layer features are corrupt", async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   const { atEarly, atLate, loaded } = aTrainer({ memoryBytes: 0, positionOf, drift: (place) => place / 16 });
   const all = [0, 1, 2, 3, 4, 5, 6, 7];
@@ -52,7 +52,7 @@ test('samples keep their positions in a block where the earlier boundary of one 
   assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7', '4']);
 });
 
-test('a stage that starts from the samples decodes them once, block by block, and reports progress', async (context) => {
+test('a stage that starts from raw samples decodes them once, block by block, and reports progress', async (context) => {
   const { atPixels, loaded, board, counts } = (await aMachine(context)).aTrainer({ bad: 4 });
   await atPixels.fill(0, 1, 2, 3, 4, 5);
   assert.deepEqual([board.get('done'), board.get('total')], [6, 6]);
@@ -61,7 +61,7 @@ test('a stage that starts from the samples decodes them once, block by block, an
   assert.deepEqual([counts.decoded, counts.inputHits, counts.misses, counts.computed.size], [6, 3, 0, 0]);
 });
 
-test('samples that do not fit are reported as pixels, and are decoded into the right positions', async (context) => {
+test('decoded images that overflow the cache are reported, and are later decoded into the right positions', async (context) => {
   const said: StoreFit[] = [];
   const small = { memoryBytes: 2, diskBytes: 0, onFull: (fit: StoreFit) => said.push(fit) };
   const { atPixels, loaded } = (await aMachine(context)).aTrainer(small);
@@ -75,13 +75,13 @@ const ten = [...Array(10).keys()];
 const superseded = async (): Promise<void> => assert.fail('superseded');
 
 for (const stage of ['atEarly', 'atPixels'] as const) {
-  test(`a fill ${stage} announces the following samples with each block`, async (context) => {
+  test(`${stage}: filling the cache passes the upcoming samples as a prefetch hint with each block`, async (context) => {
     const trainer = (await aMachine(context)).aTrainer();
     await trainer[stage].fill(...ten, 10, 11);
     assert.deepEqual(trainer.announced, ['4,5,6,7,8,9,10,11', '8,9,10,11', '']);
   });
 
-  test(`a fill ${stage} that is superseded ends after its block, and keeps its rows`, async (context) => {
+  test(`${stage}: a superseded cache fill stops after its current block and keeps its rows`, async (context) => {
     const sharedRoot = await temporaryFolder(context);
     const trainer = (await aMachine(context)).aTrainer({ sharedRoot, checkCanceled: superseded });
     await assert.rejects(trainer[stage].fill(...ten), /superseded/);
@@ -90,7 +90,7 @@ for (const stage of ['atEarly', 'atPixels'] as const) {
     assert.ok(Number(trainer.store.tiers[1]?.bytesWritten) > 0);
   });
 
-  test(`a fill ${stage} stops loading while the shared store applies backpressure`, async (context) => {
+  test(`${stage}: filling the cache stops loading while the shared store applies backpressure`, async (context) => {
     const trainer = (await aMachine(context)).aTrainer({ sharedRoot: await temporaryFolder(context) });
     const { mock } = context.mock.method(
       trainer.store.tiers[1] ?? assert.fail(),
@@ -103,7 +103,7 @@ for (const stage of ['atEarly', 'atPixels'] as const) {
   });
 }
 
-test('shared rows are copied to memory by a fill', async (context) => {
+test('filling the cache copies rows from the shared store to memory', async (context) => {
   const { aTrainer } = await aMachine(context);
   const apart = { diskBytes: 0, sharedRoot: await temporaryFolder(context) };
   await aTrainer(apart).atEarly.fill(...ten);
@@ -113,15 +113,15 @@ test('shared rows are copied to memory by a fill', async (context) => {
 });
 
 for (const [where, circumstances, expected] of [
-  ['memory and disk', { memoryBytes: 8 }, { memoryHits: 2, diskHits: 3, misses: 0 }],
-  ['memory alone', { memoryBytes: 8, diskBytes: 0 }, { memoryHits: 2, diskHits: 0, misses: 3 }],
+  ['memory and disk caches', { memoryBytes: 8 }, { memoryHits: 2, diskHits: 3, misses: 0 }],
+  ['only a memory cache', { memoryBytes: 8, diskBytes: 0 }, { memoryHits: 2, diskHits: 0, misses: 3 }],
   [
-    'no room, and fixed positions',
+    'no cache space and fixed positions',
     { memoryBytes: 0, diskBytes: 0, positionOf },
     { memoryHits: 0, diskHits: 0, misses: 5 },
   ],
 ] as const) {
-  test(`with ${where} each row that is asked for counts once, by where it was`, async (context) => {
+  test(`with ${where}, each requested row counts once, as a memory hit, a disk hit or a miss`, async (context) => {
     const { atEarly, counts } = (await aMachine(context)).aTrainer(circumstances);
     assert.deepEqual(await atEarly.epoch(0, 1, 2, 3, 4), [20, 22, 24, 26, 28]);
     const { memoryHits, diskHits, misses } = counts;

@@ -44,7 +44,7 @@ test('a second open() cancels a pending one, and succeeds', {
   await collective.close();
 });
 
-test('a failure that comes while it closes leaves it closed', { timeout: 30_000 }, async (context) => {
+test('a failure during close() lets it finish and rejects the next open()', { timeout: 30_000 }, async (context) => {
   const { port1, port2 } = new MessageChannel();
   context.after(() => port1.close());
   port2.on('message', (message: ToServer) => {
@@ -76,7 +76,7 @@ function played(context: TestContext) {
   return { collective, port1, port2, post, open, exchange, heard };
 }
 
-test('a step ends with its own outcome, and gradients are written only between steps', async (context) => {
+test('a step resolves only with its own outcome, and gradients are writable only between steps', async (context) => {
   const { collective, post, open, exchange } = played(context);
   const outside = /gradients may only/;
   assert.throws(() => collective.gradientAt(0), outside);
@@ -131,12 +131,8 @@ test('a pending open() is closed on the host side too', async (context) => {
 
 for (const [what, changes, expected] of [
   ['gradients have 32 bits by default', {}, { bits: 32, sender: null, vectors: 3 }],
-  ['gradients have the bits that are asked for', { bits: 16 }, { bits: 16, sender: null, vectors: 3 }],
-  [
-    'the words of a broadcast have 32 bits, and one vector',
-    { bits: 16, sender: 0 },
-    { bits: 32, sender: 0, vectors: 1 },
-  ],
+  ['gradients use the requested bit width', { bits: 16 }, { bits: 16, sender: null, vectors: 3 }],
+  ['a broadcast always uses 32 bits and a single vector', { bits: 16, sender: 0 }, { bits: 32, sender: 0, vectors: 1 }],
 ] as const) {
   test(what, async (context) => {
     const { open, heard } = played(context);
@@ -146,7 +142,7 @@ for (const [what, changes, expected] of [
   });
 }
 
-test('a step lists the shards that have gradients, and their buffers', async (context) => {
+test("a step's begin message lists the shards that have gradients, and their buffers", async (context) => {
   const { collective, open, heard } = played(context);
   await open(1, { shards: 8 });
   heard();
@@ -161,7 +157,7 @@ test('a step lists the shards that have gradients, and their buffers', async (co
   assert.deepEqual(begun, { kind: 'begin', opening: 1, step: 9, gradients: [1, 0], shards: [4, 6] });
 });
 
-test('memory that was reserved is taken by the next opening, and keeps its gradients for later ones', async (context) => {
+test('open() uses the reserved memory, and its gradients survive reopening', async (context) => {
   const { collective, open } = played(context);
   const size = { length: layout.length, shards: 3 };
   collective.reserve(size, 1);
@@ -203,7 +199,7 @@ test('a wrong gradient length, concurrent steps and invalid broadcasts violate i
   assert.throws(() => exchange(2), /step 2 .*in progress/);
 });
 
-test('a caller that sums its own gradients writes them once the scale is known, unless it has given up', async (context) => {
+test('a caller that sums its own gradients writes them once the scale is known, and stops if it cancels or fails', async (context) => {
   const { collective, post, open, heard } = played(context);
   const members = ['a', 'b'].map((name) => ({ name, incarnation: name.repeat(16) }));
   await open(1, { generation: { ...opening.generation, members } });

@@ -41,16 +41,16 @@ function chunk(offset: number, changes: Partial<OutgoingFrame> = {}, to: Sending
 
 const apart = ['to.1 8+4', 'to.1 12+4'];
 const lendings: readonly [what: string, next: readonly Sending[], published: readonly string[]][] = [
-  ['in a row are one frame', [chunk(12), chunk(16, { count: 3 })], ['to.1 8+11']],
-  ['with a gap are not', [chunk(16)], ['to.1 8+4', 'to.1 16+4']],
-  ['of two phases are not', [chunk(12, { phase: phases.sum })], apart],
-  ['of two steps are not', [chunk(12, { step: 2 })], apart],
-  ['of two slices are not', [chunk(12, { slice: 1 })], apart],
-  ['are joined for each receiver', [chunk(12, {}, 'everyone'), chunk(12)], ['to.1 8+8', 'all 12+4']],
+  ['that are consecutive are merged into one frame', [chunk(12), chunk(16, { count: 3 })], ['to.1 8+11']],
+  ['with a gap between them are not merged', [chunk(16)], ['to.1 8+4', 'to.1 16+4']],
+  ['of different phases are not merged', [chunk(12, { phase: phases.sum })], apart],
+  ['of different steps are not merged', [chunk(12, { step: 2 })], apart],
+  ['of different slices are not merged', [chunk(12, { slice: 1 })], apart],
+  ['are merged separately for each receiver', [chunk(12, {}, 'everyone'), chunk(12)], ['to.1 8+8', 'all 12+4']],
 ];
 
 for (const [what, next, expected] of lendings) {
-  test(`lent chunks ${what}`, () => {
+  test(`shared-memory chunks ${what}`, () => {
     const { sender, published } = aSender({ lends: true });
     for (const sending of [chunk(8), ...next]) sender.send(sending);
     sender.flush();
@@ -60,10 +60,10 @@ for (const [what, next, expected] of lendings) {
 }
 
 for (const [what, lends, expected] of [
-  ['carried', false, apart],
-  ['lent', true, ['to.1 8+8']],
+  ['inline', false, apart],
+  ['shared-memory', true, ['to.1 8+8']],
 ] as const) {
-  test(`chunks that are ${what} wait while the socket buffers 2 MiB, and count with their full size`, () => {
+  test(`${what} chunks are held back while the socket buffers 2 MiB, and count with their full size`, () => {
     const { sender, socket, published } = aSender({ lends });
     socket.pendingBytes = 2 * 2 ** 20;
     for (const offset of [8, 12]) sender.send(chunk(offset));
@@ -75,7 +75,7 @@ for (const [what, lends, expected] of [
   });
 }
 
-test('a frame that is dropped for want of a connection does not count as sent', () => {
+test('a frame that is dropped while disconnected does not count as sent', () => {
   const { sender, socket } = aSender({ lends: false });
   socket.isConnected = false;
   sender.send(chunk(0));

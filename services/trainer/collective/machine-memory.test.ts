@@ -21,7 +21,7 @@ function lend(): Loan {
   return { pid: process.pid, ...file, position: 0 };
 }
 
-test('peer memory is read without copying, with any number of windows', { skip }, () => {
+test('peer memory is read without copying, even with few mapping windows', { skip }, () => {
   const [first, second] = [lend(), lend()];
   const others = machine!.open(place(2));
   for (const position of [0, 4, pageBytes - 4, 8, 0, 30 * pageBytes, 4]) {
@@ -42,7 +42,7 @@ test('peer memory is read without copying, with any number of windows', { skip }
   closeSync(second.descriptor);
 });
 
-test('a file that is not the one meant is not opened', { skip }, async () => {
+test("a peer's file descriptor is not opened unless it is the expected memory file", { skip }, async () => {
   const loan = lend();
   const others = machine!.open(place(1));
   assert.throws(() => others.view({ ...loan, name: 0xfeedn }, 0, 4), /fd.\d+ is .memfd:thaw-/);

@@ -7,7 +7,7 @@ import { createMemoryFile, linkOf, mapFileAt, unmapFile } from './memory-file.ts
 const file = createMemoryFile(2 * pageBytes);
 const skip = file ? false : 'this system has no memfd support';
 
-test('the bytes and the file share memory until the file is unmapped', { skip }, () => {
+test('a mapped byte range shares memory with the file until it is unmapped', { skip }, () => {
   const { descriptor } = file!;
   const bytes = new Uint8Array(kernelMemory(3 * pageBytes).buffer, pageBytes, pageBytes);
   bytes[7] = 1;

@@ -120,7 +120,7 @@ test('members get the same sums, and those on one machine send only chunk locati
   if (machineMemory()) assert.ok(together < apart, `${together} messages in place of ${apart}`);
 });
 
-test('sums of 16 bits are those of gradients that are rounded by step and shard', (context) => {
+test('a 16-bit all-reduce sums gradients that are stochastically rounded by step and shard', (context) => {
   const { all, step } = aGeneration(context, 3, { bits: 16 });
   const gradients = [0, 1, 2].map(gradientOf);
   const { exponents } = scaleOf([maximaOf(layout, gradients)], { tensors: 1, shards: 3, bits: 16 });
@@ -136,7 +136,7 @@ for (const [bits, frames, reduceSeconds] of [
   [32, 12, 0.5],
   [16, 6, 0.25],
 ] as const) {
-  test(`a step in ${bits} bits reports its own bytes and seconds`, (context) => {
+  test(`a ${bits}-bit all-reduce step reports its own bytes and seconds`, (context) => {
     const { all, step } = aGeneration(context, 2, { bits });
     for (const number of [1, 2]) step(number);
     const [{ told, announcement }] = all;
@@ -171,7 +171,7 @@ test('a member reports blocking peers and dropped frames, and cleans up when it 
   assert.deepEqual([ticks.size, [...subscriptions].map(({ member }) => member)], [0, [1, 1, 2, 2]]);
 });
 
-test('a member that breaks the protocol ends the exchange', (context) => {
+test('a protocol violation by a peer fails the all-reduce', (context) => {
   const { all, deliver } = aGeneration(context, 2);
   const [one, other] = all;
   one.begin(1);
@@ -181,13 +181,13 @@ test('a member that breaks the protocol ends the exchange', (context) => {
   assert.deepEqual(one.told, []);
 });
 
-test('a step of an earlier opening does not begin', (context) => {
+test('a begin message from an earlier open() is ignored', (context) => {
   const { all, wire } = aGeneration(context, 2);
   all[0].begin(1, { opening: 0 });
   assert.deepEqual(wire, []);
 });
 
-test('chunks that are lent count with their own bytes, on both sides', (context) => {
+test('chunks passed through shared memory count toward the bytes sent and received', (context) => {
   const { all, step } = aGeneration(context, 2, { near: machineMemory() });
   step(1);
   const frames = step(2).filter(({ from }) => from === 1).length;
@@ -198,7 +198,7 @@ test('chunks that are lent count with their own bytes, on both sides', (context)
   assert.deepEqual(done.bytes, { sent: bytes, received: bytes });
 });
 
-test('a step that has nothing to add up spends all its time on announcements', (context) => {
+test('a step with all-zero gradients reports only announcement time and no reduce time', (context) => {
   const { all, step, deliver } = aGeneration(context, 2);
   step(1);
   for (const { begin, announcement } of all) begin(2, { announcement: { ...announcement, maxima: Uint32Array.of(0) } });

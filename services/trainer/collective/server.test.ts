@@ -89,7 +89,7 @@ function aCollective({ port1, port2 }: MessageChannel, pong: () => Promise<strin
   };
 }
 
-test('the broker has the subjects of a generation before it is open, and none after it', async (context) => {
+test("a collective subscribes to its generation's subjects before it opens, and unsubscribes afterward", async (context) => {
   const { first, pong, host, socket } = await aHost(context);
   assert.deepEqual(await first.open(3), [
     [`SUB thaw.job.peer.${identity.incarnation} 1`],
@@ -117,7 +117,7 @@ test('a host reports the blocking members and dropped frames of all its collecti
   assert.deepEqual(said, ['1 notAFrame', ...waiting]);
 });
 
-test('an error in one collective ends the other one too', async (context) => {
+test("an error in one collective also fails the host's other collective", async (context) => {
   const { first, second, pong, hear } = await aHost(context);
   await first.open(3);
   const failure = { code: 'ProtocolViolation', message: /^the incarnation of trainer-2 is "odd"/ };
@@ -127,8 +127,8 @@ test('an error in one collective ends the other one too', async (context) => {
 });
 
 for (const [what, changes, machine] of [
-  ['its machine by default', {}, machineMemory()?.machine ?? 0n],
-  ['no machine where memory is not to be shared', { isMemoryShared: false }, 0n],
+  ['its machine ID by default', {}, machineMemory()?.machine ?? 0n],
+  ['no machine ID if shared memory is disabled', { isMemoryShared: false }, 0n],
 ] as const) {
   test(`a member announces ${what}`, async (context) => {
     const { first } = await aHost(context, changes);

@@ -38,7 +38,7 @@ test('a single member gets the same integer sums as any number of members', asyn
   await collective.close();
 });
 
-test('counts, weights, losses and statistics are summed separately, and the plan is passed through', async () => {
+test('counts, weights, losses and statistics are summed separately, and the sync point is passed through', async () => {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(2, 'alone');
   await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards: 2 });
@@ -70,7 +70,7 @@ test('gradients are summed from any buffer, and are left unchanged', async () =>
   await collective.close();
 });
 
-test('a shard without a gradient adds nothing to the others', async () => {
+test('a shard without a gradient counts as zeros in the sum', async () => {
   const collective = singleMemberCollective();
   await collective.open({
     ...{
@@ -127,7 +127,7 @@ test('a non-finite gradient is reported with its tensor', async () => {
   await collective.close();
 });
 
-test('an opening that cannot be served fails with its reason', async () => {
+test('open() with an invalid member ID fails with the reason', async () => {
   const generation = { ...singleMemberGeneration(1, 'alone'), members: [{ incarnation: 'odd', name: 'alone' }] };
   const opening = singleMemberCollective().open({
     generation,

@@ -42,7 +42,7 @@ const transientFaults: Readonly<Record<string, RequestListener>> = {
 };
 
 for (const [name, fault] of Object.entries(transientFaults)) {
-  test(`a read outlasts five minutes of ${name}, and reports the wait`, async (context) => {
+  test(`a bucket read survives five minutes of ${name} and reports the wait`, async (context) => {
     const bucket = await aBucket(context, (...call): void => (bucket.seconds() < 300 ? fault : healthy)(...call));
     assert.equal(await bucket.read(), '234');
     assert.deepEqual(
@@ -61,7 +61,7 @@ test('a failed DNS lookup is retried', async (context) => {
   assert.deepEqual([await read(), patience.retries], ['234', 9]);
 });
 
-test('a read fails after 15 minutes, and the next one tries again', async (context) => {
+test('a bucket read gives up after 15 minutes of errors, and the next read tries again', async (context) => {
   let listener = refusing(500);
   const { read, seconds, client } = await aBucket(context, (...call) => listener(...call));
   await assert.rejects(read(), { code: 'BucketUnavailable', message: /\/a .* 500 .*spec\.bucket\.retrySeconds/ });
@@ -85,7 +85,7 @@ for (const status of [302, 403, 404]) {
   });
 }
 
-test('an object that is too short is corrupt', async (context) => {
+test('an object shorter than the requested range is reported as corrupt', async (context) => {
   await assert.rejects((await aBucket(context, healthy)).read(8, 12), { code: 'BlobCorrupt' });
 });
 

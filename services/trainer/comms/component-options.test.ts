@@ -9,13 +9,13 @@ const certificates = { ca: 'ca', cert: 'cert', key: 'key' };
 const places = { coordinator: 'coordinator:1', listen: 'trainer:2', cacheDirectory: '/cache' };
 const options = { ...identity, ...places, certificates, token: 'token', launched: true } as CommsOptions;
 
-test('blobs are kept in the cache, and served to the trainers of the job', () => {
+test("the blob exchange uses the trainer's cache folder and the job's credentials", () => {
   const { cache, ...found } = exchangeOptions(options, 'uid');
   assert.deepEqual(found, { ...identity, listen: 'trainer:2', access: { job: 'uid', certificates, token: 'token' } });
   assert.equal(cache.fileOf('sha256:00'), '/cache/blobs/sha256-00');
 });
 
-test("a broker that listens everywhere is reached at the coordinator's host", () => {
+test("a broker that listens on 0.0.0.0 is reached at the coordinator's host", () => {
   const run = { uid: 'uid', runToken: 'cd' };
   assert.deepEqual(collectiveOptions(options, { ...run, natsUrl: 'nats://0.0.0.0:3' }), {
     ...{ ...identity, ...run, certificates },
@@ -23,7 +23,7 @@ test("a broker that listens everywhere is reached at the coordinator's host", ()
   });
 });
 
-test('blobs are counted by where they come from, and trouble with them is logged', () => {
+test('received blob bytes are counted by source, and transfer problems are logged', () => {
   const events: unknown[][] = [];
   const noting =
     (name: string) =>

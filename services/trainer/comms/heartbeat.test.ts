@@ -4,7 +4,7 @@ import { activitySecondsOf } from '@thaw/common/results/activities.ts';
 import { heartbeat, overlappedBeatsMax, sourceWatch } from './heartbeat.ts';
 import { newBoardBuffer, progressBoard } from './progress-board.ts';
 
-test("a heartbeat contains the board's metrics, with accuracy only if available", () => {
+test("a heartbeat contains the progress board's metrics, with accuracy only if available", () => {
   const activitySeconds = activitySecondsOf(() => 2.5);
   const board = { ...progressBoard(newBoardBuffer()), phaseSeconds: () => 1.5, activitySeconds: () => activitySeconds };
   const metrics = {
@@ -31,7 +31,7 @@ test("a heartbeat contains the board's metrics, with accuracy only if available"
   });
 });
 
-test('a trainer waits for a source only while transfers are pending and nothing ticks', () => {
+test('a trainer reports waiting for a data source only while transfers are pending and no progress is made', () => {
   const board = progressBoard(newBoardBuffer());
   let busy = 'the bucket';
   const beat = sourceWatch(board, () => busy);

@@ -8,7 +8,7 @@ import type { FromComms } from './messages.ts';
 
 const gone = new ThawError('Internal', 'the comms thread ended with exit code 7');
 
-test('the end of the comms thread rejects every wait, present and coming', async () => {
+test('an exit of the comms thread rejects all pending and future waits', async () => {
   const inbox = createInbox();
   const waits = [
     inbox.welcome(),
@@ -23,7 +23,7 @@ test('the end of the comms thread rejects every wait, present and coming', async
   await assert.rejects(inbox.nextDirective(), gone);
 });
 
-test('closing ends with the comms thread, whether it ended before or meanwhile', async () => {
+test('closing resolves if the comms thread exits before or during it', async () => {
   const [before, meanwhile] = [createInbox(), createInbox()];
   before.ended(gone);
   await before.closed();
@@ -32,7 +32,7 @@ test('closing ends with the comms thread, whether it ended before or meanwhile',
   await closing;
 });
 
-test('a fatal error does not end the closing: what was sent last is still on its way', async () => {
+test('closing still waits for the last messages to be sent after a fatal error', async () => {
   const inbox = createInbox();
   let isClosed = false;
   const closing = inbox.closed().then(() => {
@@ -45,7 +45,7 @@ test('a fatal error does not end the closing: what was sent last is still on its
   await closing;
 });
 
-test('a thread that ends because it was closed is no failure', async () => {
+test('a comms thread that exits after being closed causes no error', async () => {
   const inbox = createInbox();
   const closing = inbox.closed();
   inbox.receive({ kind: 'closed' });
@@ -74,7 +74,7 @@ const interruptions: readonly [what: string, message: FromComms, error: object][
 ];
 
 for (const [what, message, error] of interruptions) {
-  test(`${what} ends an interruptible wait, whether it came before or comes meanwhile`, async () => {
+  test(`${what} ends an interruptible wait, whether it arrives before or during the wait`, async () => {
     const [before, meanwhile] = [createInbox(), createInbox()];
     before.receive(message);
     await assert.rejects(before.interruptible(Promise.resolve('done')), error);
@@ -84,7 +84,7 @@ for (const [what, message, error] of interruptions) {
   });
 }
 
-test('a directive interrupts no more once it is taken', async () => {
+test('a directive no longer interrupts waits once it has been consumed', async () => {
   const inbox = createInbox();
   inbox.receive({ kind: 'directive', directive });
   assert.equal(await inbox.nextDirective(), directive);
@@ -103,7 +103,7 @@ test('responses match their requests in any order, and a refusal keeps its code'
   assert.throws(() => inbox.receive({ kind: 'answered', id: other, value: 'again' }), /unknown request/);
 });
 
-test('of the directives that nobody took only the newest is given', async () => {
+test('only the newest of several unconsumed directives is delivered', async () => {
   const inbox = createInbox();
   for (const revision of [2, 3]) inbox.receive({ kind: 'directive', directive: { ...directive, revision } });
   assert.equal((await inbox.nextDirective()).revision, 3);
@@ -112,7 +112,7 @@ test('of the directives that nobody took only the newest is given', async () => 
   assert.equal((await next).revision, 4);
 });
 
-test('after the first fatal error nothing is requested, and no directive is given out', async () => {
+test('after a fatal error, requests and waits for a directive are rejected with the first error', async () => {
   const inbox = createInbox();
   inbox.receive({ kind: 'directive', directive });
   inbox.fail(gone);
@@ -121,7 +121,7 @@ test('after the first fatal error nothing is requested, and no directive is give
   await assert.rejects(inbox.nextDirective(), gone);
 });
 
-test('the welcome is given to those who have waited for it, and to those who ask later', async () => {
+test('the welcome message is delivered to both earlier and later callers', async () => {
   const inbox = createInbox();
   const welcome = { term: 1 } as Welcome__Output;
   const early = inbox.welcome();
@@ -131,7 +131,7 @@ test('the welcome is given to those who have waited for it, and to those who ask
   assert.deepEqual(await Promise.all([early, late]), [welcome, welcome]);
 });
 
-test('concurrent interruptible waits end independently, and a failure interrupts all that are left', async () => {
+test('concurrent interruptible waits end independently, and a failure interrupts the remaining waits', async () => {
   const inbox = createInbox();
   await assert.rejects(inbox.interruptible(Promise.reject(gone)), gone);
   const endless = [0, 1].map(() => inbox.interruptible(new Promise(() => {})));

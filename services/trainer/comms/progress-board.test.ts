@@ -10,7 +10,7 @@ import {
   progressBoard,
 } from './progress-board.ts';
 
-it('all time since the first phase is in one of them, also for another thread that reads', (context) => {
+it('the progress board attributes all elapsed time to a phase, and other readers see the same times', (context) => {
   const buffer = newBoardBuffer();
   const [writer, reader] = [progressBoard(buffer), progressBoard(buffer)];
   assert.deepEqual(
@@ -27,7 +27,7 @@ it('all time since the first phase is in one of them, also for another thread th
   assert.equal(reader.seconds('loading'), 0);
 });
 
-it('counts what a phase has done, and over all phases only what was prepared', () => {
+it('the progress count resets with each phase, but the count of prepared samples persists', () => {
   const board = progressBoard(newBoardBuffer());
   const told = (...fields: readonly BoardField[]) => fields.map((field) => board.get(field));
   board.enter('features', 100);
@@ -40,7 +40,7 @@ it('counts what a phase has done, and over all phases only what was prepared', (
   assert.deepEqual([told('prepared'), board.phase()], [[31], 'compute']);
 });
 
-it('reports the seconds in the current phase, and the total per phase', (context) => {
+it('the progress board reports the time in the current phase and the total per phase', (context) => {
   let now = 0;
   context.mock.method(performance, 'now', () => now);
   const board = progressBoard(newBoardBuffer());
@@ -71,7 +71,7 @@ function secondsAfter(context: TestContext, actions: readonly ((board: ProgressB
 
 const enter = (phase: Phase) => (board: ProgressBoard) => board.enter(phase);
 
-it('each phase counts toward its activity, and idle time toward the previous one', (context) => {
+it("each phase's time counts toward its activity, and idle time toward the previous activity", (context) => {
   assert.deepEqual(secondsAfter(context, []), {});
   const order = ['loading', 'features', 'compute', 'exchange', 'apply', 'evaluate', 'idle'] as const;
   const expected = { startup: 1, features: 1, steps: 2, exchange: 1, evaluation: 2 };

@@ -8,7 +8,7 @@ test('the coordinator timeout is 10 s before admission, 10 minutes after, and un
   assert.deepEqual(seconds(true), [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]);
 });
 
-test('a broker is tried for a minute, and for ten where it is restarted', () => {
+test('the broker reconnect timeout is one minute, or ten minutes under a launcher', () => {
   assert.deepEqual(
     [false, true].map((launched) => brokerMilliseconds({ launched })),
     [60_000, 600_000],

@@ -30,7 +30,7 @@ function answered(requests: CommsRequests, name: keyof CommsRequests, ...given: 
   );
 }
 
-test('the request to leave goes to the coordinator', async () => {
+test("a trainer's request to leave is sent to the coordinator", async () => {
   const { requests, events } = requestsWith({});
   assert.deepEqual(await answered(requests, 'requestLeave', 'SIGTERM'), [{ kind: 'answered', id: 4, value: true }, []]);
   assert.deepEqual(events, [['send', { leaving: { reason: 'SIGTERM' } }]]);
@@ -44,7 +44,7 @@ test('blob and state requests fail until the trainer is admitted', async () => {
   }
 });
 
-test('the time that the file of a blob takes is counted in seconds', async (context) => {
+test("a blob's fetch time is recorded in seconds", async (context) => {
   let now = 1000;
   context.mock.method(performance, 'now', () => now);
   const fetch = async (digest: string): Promise<string> => {
@@ -55,7 +55,7 @@ test('the time that the file of a blob takes is counted in seconds', async (cont
   assert.deepEqual([await requests.fetchFile('a'), events], ['/blobs/a', [['fetched', 2.5]]]);
 });
 
-test("a response's bytes are moved", async () => {
+test("a response's bytes are transferred between threads instead of copied", async () => {
   const value = Uint8Array.of(1, 2, 3);
   const requests = { ...requestsWith({}).requests, fetch: async () => value };
   assert.deepEqual(await answered(requests, 'fetch'), [{ kind: 'answered', id: 4, value }, [value.buffer]]);

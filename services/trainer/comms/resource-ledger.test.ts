@@ -21,7 +21,7 @@ function aTrainer(context: TestContext) {
 }
 
 for (const phase of ['features', 'compute', 'evaluate'] as const) {
-  it(`a wait for samples in the ${phase} phase is split into downloads and decoding while it runs`, async (context) => {
+  it(`an ongoing wait for samples in the ${phase} phase is split into download and decoding time`, async (context) => {
     const { board, ledger, pass, spent } = aTrainer(context);
     board.enter(phase);
     ledger.setDownloading(true);
@@ -43,7 +43,7 @@ for (const phase of ['features', 'compute', 'evaluate'] as const) {
   });
 }
 
-it('compilation is idle time, and a wait that fails ends too', async (context) => {
+it('compilation counts as idle time, and a failed wait stops accumulating time', async (context) => {
   const { board, pass, spent } = aTrainer(context);
   board.enter('compute');
   board.setCompiling(true);

@@ -89,7 +89,7 @@ test('a server that disconnects is reported once, and retried after a minute', a
   assert.deepEqual(asked.sort(), ['addresses 0,1', 'addresses 2', 'addresses 2', 'bytes 0', 'bytes 1', 'bytes 2']);
 });
 
-test('the outage of a server that has been reached puts no load on the coordinator', async (context) => {
+test('an outage of a previously reachable sample server does not fall back to the coordinator', async (context) => {
   const { read, asked } = await samplesAt(context, [{}, { url: '/cut' }]);
   assert.deepEqual([await read(0), await read(1), await read(0)], [['abcdef'], ['BucketUnavailable'], ['abcdef']]);
   assert.deepEqual(asked, ['addresses 0', 'addresses 1', 'addresses 0']);

@@ -64,7 +64,7 @@ test('a broken stream is reported once and reopened soon, with a fresh timeout',
 });
 
 for (const code of [status.UNAUTHENTICATED, status.PERMISSION_DENIED]) {
-  test(`a trainer that is refused as ${status[code]} does not try again`, (context) => {
+  test(`a trainer that is refused with ${status[code]} does not reconnect`, (context) => {
     const { world, pass } = aStream(context, true);
     world.call.emit('error', { code, details: 'wrong token' });
     world.call.emit('end');
@@ -74,7 +74,7 @@ for (const code of [status.UNAUTHENTICATED, status.PERMISSION_DENIED]) {
 }
 
 for (const ending of ['end', 'error', 'a second']) {
-  test(`closing waits for the other side until ${ending}, and nothing is lost or opened after it`, async (context) => {
+  test(`closing waits for the coordinator (until: ${ending}), then neither reports a loss nor reconnects`, async (context) => {
     const { world, stream, pass } = aStream(context, true);
     const closing = stream.close();
     pass(900);
@@ -88,7 +88,7 @@ for (const ending of ['end', 'error', 'a second']) {
   });
 }
 
-test('closing between two attempts makes no further one', async (context) => {
+test('closing between two connection attempts cancels the next attempt', async (context) => {
   const { world, stream, pass } = aStream(context, false);
   await stream.close();
   pass(2000);

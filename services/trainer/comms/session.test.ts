@@ -30,7 +30,7 @@ function aSession() {
   return { session, sent, directives, plans, fatal, welcomes, open, directive, syncPoint };
 }
 
-it('a plan is handed on once, and never one of an older term or number', () => {
+it('a sync point is delivered once, and one with an older term or number is ignored', () => {
   const { open, directive, syncPoint, plans } = aSession();
   open();
   directive(2, 4);
@@ -65,7 +65,7 @@ it('bad samples are resent after a reconnect, including those found during the o
   assert.deepEqual(said, ['a', 'a', 'b']);
 });
 
-it('a directive is handed on once however often it is sent', () => {
+it('a repeated directive is delivered once but acknowledged each time', () => {
   const { open, directive, directives, sent } = aSession();
   open();
   directive(1, 4);
@@ -77,7 +77,7 @@ it('a directive is handed on once however often it is sent', () => {
   );
 });
 
-it('a directive that was done already is answered with the report held', () => {
+it('a repeated directive that is already complete is answered with the stored report', () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);
@@ -90,7 +90,7 @@ it('a directive that was done already is answered with the report held', () => {
   assert.equal(last?.report?.term, 2);
 });
 
-it('a report does not answer another directive than its own', () => {
+it('a stored report is not resent for a different directive', () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);
@@ -128,7 +128,7 @@ const refusals = [
 ];
 
 for (const { code, error } of refusals) {
-  it(`a refusal as ${code} ends the session with its code and reason`, () => {
+  it(`a refusal with the code ${code} ends the session with that code and its reason`, () => {
     const { session, open, fatal } = aSession();
     open();
     session.received({ body: 'refusal', refusal: { code, message: 'found 9' } } as CoordinatorMessage__Output);
@@ -139,7 +139,7 @@ for (const { code, error } of refusals) {
 const welcome = (term: number, runToken: string) =>
   ({ body: 'welcome', welcome: { term, runToken } }) as CoordinatorMessage__Output;
 
-it('a coordinator that was started again is welcome for the same run, and fatal for another', () => {
+it('a restarted coordinator is accepted for the same run, but a different run token is fatal', () => {
   const { session, open, sent, fatal, welcomes } = aSession();
   assert.equal(session.isWelcome(), false);
   for (const term of [3, 2]) session.received(welcome(term, 'aa'));
@@ -150,7 +150,7 @@ it('a coordinator that was started again is welcome for the same run, and fatal 
   assert.deepEqual(welcomes, [3], 'only the first welcome is handed on');
 });
 
-it('a trainer takes part while ready and connected, and resends its ready and leaving messages', () => {
+it('a trainer participates while ready and connected, and resends its ready and leaving messages', () => {
   const { session, open, sent } = aSession();
   const standing = (): boolean[] => [session.connected(), session.takesPart()];
   open();
@@ -165,7 +165,7 @@ it('a trainer takes part while ready and connected, and resends its ready and le
   assert.deepEqual(sent.flatMap(Object.keys), ['hello', 'ready', 'hello', 'ready', 'leaving']);
 });
 
-it('of the messages about bad samples the newest thousand are kept', () => {
+it('only the newest 1000 bad-sample messages are kept for resending', () => {
   const { session, open, sent } = aSession();
   for (let i = 0; i <= 1000; i++) session.send({ badSamples: { samples: [{ id: `${i}` }] } });
   open();
@@ -179,7 +179,7 @@ const of = (...incarnations: string[]) => ({
   generation: { members: incarnations.map((one) => ({ incarnation: one })) },
 });
 
-it('reports readiness and its reason from the first hello to the end', () => {
+it('the session reports whether the trainer is ready, and why not, throughout its lifecycle', () => {
   const ignore = (): void => undefined;
   const handlers = { welcome: ignore, directive: ignore, syncPoint: ignore, chunks: ignore, fatal: ignore };
   const session = createSession({ incarnation: self, name: 'trainer-0', pid: 1 }, handlers);

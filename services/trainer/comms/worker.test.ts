@@ -174,12 +174,16 @@ async function collectivesStart({ link }: Welcomed, context: TestContext): Promi
 // Starting a thread takes longer than all that is asked of it here, so that one serves for all.
 test('the comms thread', async (context) => {
   const comms = await welcomed(context);
-  await context.test('hands on directives and plans, by which older work is superseded', () => directivesCome(comms));
+  await context.test('forwards directives and sync points, and a new directive supersedes older work', () =>
+    directivesCome(comms),
+  );
   await context.test('fetches, stores and keeps blobs', () => blobsPass(comms));
   await context.test('downloads samples and serves download metrics', () => metricsCount(comms));
-  await context.test("sends the board's values as heartbeats", () => heartbeatsTell(comms));
-  await context.test('waits to be released only once the trainer is ready', () => leavingIsHeard(comms));
-  await context.test('makes a refusal the fatal error', () => refusalIsFatal(comms));
+  await context.test("sends the progress board's values as heartbeats", () => heartbeatsTell(comms));
+  await context.test('accepts a request to leave gracefully only once the trainer is ready', () =>
+    leavingIsHeard(comms),
+  );
+  await context.test("treats the coordinator's refusal as a fatal error", () => refusalIsFatal(comms));
   await context.test("notifies each collective if the broker's max_payload is too small", (own) =>
     collectivesStart(comms, own),
   );

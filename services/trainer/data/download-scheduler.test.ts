@@ -40,7 +40,7 @@ function aScheduler(mebibytes: number) {
   return { scheduler, started, disk, running, finish, read };
 }
 
-test('in any order of events, the budget holds, leased files stay, and every request is served', async () => {
+test('in any event order, downloads stay within budget, leased files are kept and every request is served', async () => {
   const someFiles = fc.array(fc.nat(11).map((n) => ({ key: String(n), bytes: (1 + (n % 4)) * mebibyte })));
   const event = fc.oneof(fc.tuple(someFiles, someFiles), fc.nat());
   const property = fc.asyncProperty(fc.array(event, { size: 'medium' }), async (events) => {
@@ -65,13 +65,13 @@ test('in any order of events, the budget holds, leased files stay, and every req
   await fc.assert(property);
 });
 
-test('a file is downloaded once while it is upcoming, and the least recently used other file is evicted', async () => {
+test('a file that is needed soon is downloaded once, and the least recently used other file is evicted', async () => {
   const { read, started, disk } = aScheduler(3);
   for (const keys of ['aab', 'c', 'b', 'd']) await read(keys, 'a');
   assert.deepEqual([started.join(''), [...disk.keys()].join('')], ['abcd', 'abd']);
 });
 
-test('a requested file overtakes read-ahead, and displaces the file that is needed last', async () => {
+test('a requested file takes priority over read-ahead and evicts the file that is needed last', async () => {
   const { read, started } = aScheduler(2);
   await read('', 'abc');
   await read('x', 'abc');
@@ -107,7 +107,7 @@ test('a failed download rejects its readers, and the next request tries again', 
   assert.equal(started.join(''), 'abab');
 });
 
-test('files of unknown size count as the largest one so far', async () => {
+test('a file of unknown size is budgeted as the largest file so far', async () => {
   const { scheduler, started, finish } = aScheduler(24);
   scheduler.request(
     Array.from('abcdefghij', (key) => ({ key, bytes: undefined })),

@@ -63,7 +63,7 @@ async function aDataset(context: TestContext, kind: keyof typeof kinds) {
 
 for (const kind of ['images', 'videos'] as const) {
   for (const isRemote of [false, true]) {
-    test(`concurrent blocks of ${isRemote ? 'downloaded' : 'local'} ${kind} equal those of one thread`, async (context) => {
+    test(`blocks of ${isRemote ? 'downloaded' : 'local'} ${kind} loaded concurrently match a single-threaded load`, async (context) => {
       const { options, remote, bad, downloads, plain } = await aDataset(context, kind);
       const pool = loaderPool({ ...options, ...(isRemote && (await remote())) });
       const loaded = await Promise.all(blocks.map((block) => pool.loadBlock(block)));
@@ -113,7 +113,7 @@ test('with room for one file, concurrent blocks load, and each file is downloade
   assert.deepEqual(downloads.sort(), [0, 1, 2, 3, 4]);
 });
 
-test('a thread that fails ends the block that waits for it, and every later one, with its reason', async (context) => {
+test('a crashed loader thread rejects the pending block and all later blocks with its error', async (context) => {
   const { options } = await aDataset(context, 'images');
   const { loadBlock } = loaderPool({ ...options, task: 'no task' as never });
   const reason = await loadBlock(refs(0)).catch((thrown: Error) => thrown);
@@ -121,7 +121,7 @@ test('a thread that fails ends the block that waits for it, and every later one,
   await assert.rejects(loadBlock(refs(0)), reason);
 });
 
-test('consecutive and strided samples reach every thread', () => {
+test('consecutive and strided samples are spread over all loader threads', () => {
   for (const stride of [1, 2, 8, 16]) {
     const samples = refs(...Array.from({ length: 64 }, (_, i) => stride * i));
     assert.equal(new Set(samples.map((ref) => threadOf(ref, 8))).size, 8);

@@ -51,7 +51,7 @@ async function aHost(context: TestContext, { here = ['test'], disk = 1e6, isRead
   return { folder, sets, asked, instead, open, readAll: async () => downloadedTexts(await open(), positions) };
 }
 
-test('a trainer with the data downloads nothing and leaves the disk to features', async (context) => {
+test('a trainer with local data downloads nothing and reserves no disk space for samples', async (context) => {
   const { requestDownloads, cacheBytes } = await (
     await aHost(context, { here: ['train', 'validation', 'test'] })
   ).open();

@@ -20,7 +20,7 @@ function aWatch() {
   return { changes, request };
 }
 
-it('only the files of the oldest open request decide whether loading waits for downloads', async () => {
+it("loading counts as waiting for downloads only while the oldest open request's files are missing", async () => {
   const { changes, request } = aWatch();
   const [first, second] = [request(), request()];
   assert.deepEqual(changes, [true]);
@@ -32,7 +32,7 @@ it('only the files of the oldest open request decide whether loading waits for d
   assert.deepEqual(changes, [true, false, true, false]);
 });
 
-it('a request that is withdrawn before its download no longer counts', () => {
+it('a request withdrawn before its download no longer counts as waiting', () => {
   const { changes, request } = aWatch();
   request().release();
   assert.deepEqual(changes, [true, false]);

@@ -75,7 +75,7 @@ const refsTo = (indices: readonly number[], set: 'train' | 'validation' = 'train
 const levelsOf = (input: Uint8Array): number[] =>
   Array.from({ length: blockSize }, (_, row) => input[row * imageBytes] as number);
 
-test('rows are in the order asked for, whichever is decoded first', async (context) => {
+test('rows are returned in the requested order, regardless of decoding order', async (context) => {
   const { source } = await aSource(context, ['0.png', '1.png', '2.png', '3.png', '4.png', '5.png']);
   const { input, present } = await source.loadBlock(refsTo([5, 1, 3, 0, 4, 2, 1]));
   assert.deepEqual(levelsOf(input), [100, 20, 60, 0, 80, 40, 20, 0]);
@@ -114,7 +114,7 @@ test("a block's bad samples are reported together, in row order, once each", asy
   assert.deepEqual(tellings, [2, 1]);
 });
 
-test('a file of another length than listed has changed during the run', async (context) => {
+test('a file whose size differs from the manifest is reported as changed during the run', async (context) => {
   const { source, bad, root } = await aSource(context, ['0.png', '1.png']);
   await writeFiles(root, { '1.png': 'no picture any more' });
   await assert.rejects(source.loadBlock(refsTo([0, 1])), {
@@ -124,7 +124,7 @@ test('a file of another length than listed has changed during the run', async (c
   assert.deepEqual(bad, []);
 });
 
-test('a decoder that fails for another reason than the bytes is tried again, then named with the file', async (context) => {
+test("a decoder error unrelated to the file's content is retried, then reported with the file name", async (context) => {
   const { source, bad } = await aSource(context, ['0.png'], { settings: { ...geometry, height: 2.5 } });
   await assert.rejects(source.loadBlock(refsTo([0])), {
     code: 'Internal',
@@ -133,7 +133,7 @@ test('a decoder that fails for another reason than the bytes is tried again, the
   assert.deepEqual(bad, []);
 });
 
-test('a file that cannot be read is this trainer’s fault, and no bad sample', async (context) => {
+test('a missing file fails the trainer after retries instead of counting as a bad sample', async (context) => {
   const { source, bad, root } = await aSource(context, ['0.png', '1.png']);
   await rm(path.join(root, '1.png'));
   await assert.rejects(source.loadBlock(refsTo([0, 1])), {
@@ -143,7 +143,7 @@ test('a file that cannot be read is this trainer’s fault, and no bad sample', 
   assert.deepEqual(bad, []);
 });
 
-test('a file that comes back in time is read', async (context) => {
+test('a missing file that reappears during the retries is read', async (context) => {
   const { source, root } = await aSource(context, ['0.png', '1.png']);
   const png = await readFile(path.join(root, '1.png'));
   await rm(path.join(root, '1.png'));
@@ -190,7 +190,7 @@ test('windows and whole samples are each read at their own time range', async ()
   assert.deepEqual([...input], [3, 4]);
 });
 
-test('a reader that opens files gets one of any size, its seconds, the framing, and the stream of the view', async () => {
+test("a reader that opens files itself gets the path (at any size), duration, crop and the view's RNG", async () => {
   const train = { ids: ['id'], paths: ['a.mp4'], labels: [0], byteLengths: [2 ** 31], contents: ['content'] };
   const given: unknown[] = [];
   const lengths: Pick<DurationCache, 'of'> = {

@@ -34,7 +34,7 @@ test('the budget applies across all trainers of a host, which may cache the same
   assert.deepEqual([(await readdir(folder)).length, warn.mock.callCount()], [3, 0]);
 });
 
-test('a job keeps its own files, and evicts all others without disturbing their readers', async (context) => {
+test('a job keeps its own cached samples and evicts all others without disturbing their readers', async (context) => {
   const { open, folder } = await aHost(context);
   const first = await open('ab');
   for (const letter of 'ab') await first.keep(letter);
@@ -45,7 +45,7 @@ test('a job keeps its own files, and evicts all others without disturbing their 
   assert.deepEqual([await first.restore('a'), (await readdir(folder)).length], [undefined, 1]);
 });
 
-test('a folder that cannot be written causes one warning, and is used once it can be', async (context) => {
+test('an unwritable cache folder causes one warning and is used once it becomes writable', async (context) => {
   const { open, folder, cacheDirectory, warn } = await aHost(context);
   await writeFiles(cacheDirectory, { [sampleCacheFolder]: 'not a folder' });
   const cache = await open('abc');

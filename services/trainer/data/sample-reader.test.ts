@@ -15,7 +15,7 @@ function aSet(identity: { contents: string[] } | { stamps: string[] }) {
   return { sets: { train, validation: none, test: none } };
 }
 
-test('gives the path of a file that holds what was listed, and refuses one that has changed', async (context) => {
+test('fileOf returns the path of a file that matches the manifest, and rejects a changed file', async (context) => {
   const root = await folderWith(context, { 'a.mp4': 'hello' });
   const samples = localSamples({ manifest: aSet({ contents: [contentOf(Buffer.from('hello'))] }), root });
   assert.equal(await samples.fileOf(place), path.join(root, 'a.mp4'));
@@ -42,7 +42,7 @@ test("returns a sample's byte range in a larger file, and verifies only that ran
   await assert.rejects(samples.fileOf(place), /DataInvalid.*found 4 bytes; expected the 5/);
 });
 
-test('notices that a file which nobody has read before the run changes during it', async (context) => {
+test('a file without a content hash is rejected if it changes during the run', async (context) => {
   const root = await folderWith(context, { 'a.mp4': 'hello' });
   const set = { manifest: aSet({ stamps: ['0'] }), root };
   const samples = detectChanges(localSamples(set), set);

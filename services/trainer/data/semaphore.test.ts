@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { fc } from '../../../test/support/fast-check.ts';
 import { semaphore } from './semaphore.ts';
 
-test('work starts in order and within the capacity, and failed work releases its weight', async () => {
+test('the semaphore starts tasks in order and within capacity, and a failed task releases its weight', async () => {
   const tasks = fc.array(fc.record({ weight: fc.integer({ min: 1, max: 12 }), fails: fc.boolean() }));
   const property = fc.asyncProperty(tasks, async (all) => {
     const run = semaphore(10);
@@ -25,7 +25,7 @@ test('work starts in order and within the capacity, and failed work releases its
   await fc.assert(property);
 });
 
-test('work that fits runs concurrently', () => {
+test('the semaphore runs tasks concurrently while they fit its capacity', () => {
   const run = semaphore(10);
   const started: number[] = [];
   for (const weight of [4, 6, 1]) void run(weight, async () => started.push(weight));

@@ -88,7 +88,7 @@ test('inference decodes the views of a video in one run, and keeps its batch siz
   assert.deepEqual([batches, mock.callCount()], [['vvvvv', 'v----', '--'], 1]);
 });
 
-test('every view of a corrupt video is bad', async (context) => {
+test('every view of a corrupt video is marked as a bad sample', async (context) => {
   const blocks = await inTurn(blocksOf(await aSource(context), [...viewsOf(0, 1), ...viewsOf(1, 3)]));
   assert.deepEqual(
     blocks.flatMap(({ present }) => present),
@@ -105,7 +105,7 @@ test('a block reads its own views if the block that reserved them fails', async 
   assert.deepEqual(await following, await source.loadBlock(others));
 });
 
-test('the buffer refuses views beyond its size, and discards those that are never requested', () => {
+test('the view buffer refuses views beyond its size and discards views that are never requested', () => {
   const buffer = viewBuffer(bufferedBytesMax / 2);
   assert.deepEqual(
     buffer.reserve(viewsOf(0)).map(({ ref }) => ref),
@@ -116,7 +116,7 @@ test('the buffer refuses views beyond its size, and discards those that are neve
   assert.equal(buffer.reserve(viewsOf(1)).length, 2);
 });
 
-test('siblings have the same split and index, and are not windows', () => {
+test('sibling views have the same split and sample index, and exclude windows', () => {
   const [ref, sibling] = viewsOf(3, 2) as [SampleRef, SampleRef];
   const window = { number: 1, timeRange: { start: 0, end: 1 } };
   assert.deepEqual(

@@ -49,7 +49,7 @@ function distance(a: Float32Array, b: Float32Array): number {
   return Math.max(...a.map((value, i) => Math.abs(value - (b[i] as number))));
 }
 
-test('convolutions with and without an activation, before normalizations', () => {
+test('LoRA adapters on convolutions start as a no-op, and merging them preserves the outputs', () => {
   assert.equal(adapted.adapters?.length, 2);
   const drawn = randomWeights(adapted);
   const before = answersOf(plain, drawn);
@@ -61,7 +61,7 @@ test('convolutions with and without an activation, before normalizations', () =>
   assert.ok(distance(answersOf(withoutAdapters(adapted), merged), learned) < 1e-6);
 });
 
-test('convolutions of clips', () => {
+test('merging LoRA adapters into 3D convolutions preserves the outputs', () => {
   const frames = 3;
   const trunk = replaceHead(plain, { cut: 'block3_bn', head: [], inputShape: inputShapeOf(plain) });
   const inflated = inflate(trunk, randomWeights(trunk), frames);

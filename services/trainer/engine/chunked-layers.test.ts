@@ -39,7 +39,7 @@ test("a GPU's chunks have at most 2^28 elements, or one row", () => {
 });
 
 for (const task of ['languageModeling', 'chat'] as const) {
-  test(`on a device, chunks change neither the features, the metrics nor the gradient of ${task}`, {
+  test(`on a device, chunking does not change the features, metrics or gradient for ${task}`, {
     skip,
   }, async (context) => {
     await tensorflowOn('device');

@@ -17,7 +17,7 @@ before(async () => {
   engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
 });
 
-test('the plain engine has no GPU to offer', async () => {
+test('the cpu engine rejects a request for a GPU', async () => {
   await assert.rejects(createEngine({ kind: 'cpu', threads: 1, gpus: 1 }), { name: 'ThawError(EngineUnavailable)' });
 });
 
@@ -25,7 +25,7 @@ for (const [what, options, message] of [
   ['a GPU', { gpus: 1 }, /"wasm" .*gpus: 0$/],
   ['two threads', { threads: 2 }, /"wasm" .*trainers\.threads 2$/],
 ] as const) {
-  test(`the wasm engine does not have ${what}`, async () => {
+  test(`the wasm engine rejects a request for ${what}`, async () => {
     const wanted = createEngine({ kind: 'wasm', threads: 1, gpus: 0, ...options });
     await assert.rejects(wanted, { name: 'ThawError(EngineUnavailable)', message });
   });
@@ -99,7 +99,7 @@ test('reopened programs use the current weights, and a model leaks no tensors', 
   assert.deepEqual(engine.memory(), before);
 });
 
-test('other graphs on the same weights have their own programs and optional input conversion', () => {
+test('onGraph runs another graph on the same weights, optionally with its own input conversion', () => {
   const model = engine.loadModel(graph, weights, toInput);
   const halved: ToInput = (ops, rows) =>
     ops.tensor(
@@ -112,7 +112,7 @@ test('other graphs on the same weights have their own programs and optional inpu
   model.dispose();
 });
 
-test('weights are copied on their way into the engine and out of it', () => {
+test('weights are copied when written to or read from the engine', () => {
   const model = engine.loadModel(graph, weights, toInput);
   const written = scalars({ 'output/bias': 5 });
   model.writeWeights(written);

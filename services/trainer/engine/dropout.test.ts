@@ -54,7 +54,7 @@ function run(graph: Graph, factor: (path: string) => number) {
   return { asked, at: (path: string) => [...(outputs.get(`backbone/${path}`)?.dataSync() ?? [])] };
 }
 
-test('each family drops where transformers does', () => {
+test('each model family applies dropout at the same layers as transformers', () => {
   const vectors = `[1,${positions},${width}]`;
   const shares = `[1,${heads},${positions},${positions}]`;
   const blocks = (...of: string[]): string[] => [0, 1].flatMap((block) => of.map((one) => `block_${block}_${one}`));
@@ -68,7 +68,7 @@ test('each family drops where transformers does', () => {
     assert.deepEqual(run(withDropout(graphOf(family), own), () => 1).asked, expected, family.title);
 });
 
-test('a block whose branches are dropped passes on what it was given', () => {
+test('a block whose residual branches are dropped returns its input unchanged', () => {
   const graph = withDropout(graphOf(gpt2), rates);
   const adapted = withAdapters(graph, adaptersFor(graph, { rank: 2, alpha: 2, layers: ['block_*_output'] }));
   for (const network of [graph, adapted]) {
@@ -85,7 +85,7 @@ test('dropout applies to the attention weights, not to the attention output', ()
   assert.ok(Math.max(...apart) < 1e-5);
 });
 
-test("a text's dropout depends only on that text, and the frozen prefix has none", () => {
+test("a text's dropout mask does not depend on the rest of its batch, and frozen layers have no dropout", () => {
   const microBatch = 2;
   const plain = withTargets(graphOf(gpt2), 'languageModeling');
   const rows = (...firsts: number[]): Uint8Array =>

@@ -53,7 +53,9 @@ async function computedWith(weights: Weights): Promise<readonly Float32Array[]> 
 let expected: Promise<readonly Float32Array[]> | undefined;
 
 for (const type of ['F32', 'F16', 'BF16'] as const) {
-  test(`mapped weights of ${type} give the same features, gradients and logits`, { skip }, async (context) => {
+  test(`memory-mapped ${type} weights give the same features, gradients and logits as float32 copies`, {
+    skip,
+  }, async (context) => {
     const file = path.join(await temporaryFolder(context), 'blob');
     const made = syntheticWeights(graph, type);
     await writeFile(file, piecesAsStored(made));
@@ -69,7 +71,7 @@ for (const type of ['F32', 'F16', 'BF16'] as const) {
   });
 }
 
-test('weights that cannot be mapped are read whole, and the reason is logged', async (context) => {
+test('weights that cannot be memory-mapped are read into memory, and the reason is logged', async (context) => {
   const file = path.join(await temporaryFolder(context), 'blob');
   const made = syntheticWeights(graph, 'BF16');
   await writeFile(file, piecesAsStored(made));

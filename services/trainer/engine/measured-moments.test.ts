@@ -47,7 +47,7 @@ before(async () => {
   engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
 });
 
-test('a block is measured by its present samples, with means before variances and layers by name', () => {
+test("a block's batch norm statistics skip absent samples, ordered by layer name with means first", () => {
   const model = engine.loadModel(graph, weights, toInput);
   const program = model.momentsProgram({ statistics, blockSize: 4 });
   assertNear(program.moments(rows, [true, true, false, true]), expected);
@@ -56,7 +56,7 @@ test('a block is measured by its present samples, with means before variances an
   model.dispose();
 });
 
-test('a micro-batch is measured by its samples of any weight above 0, each counted once', () => {
+test("a micro-batch's batch norm statistics count each sample with a positive weight equally", () => {
   const model = engine.loadModel(graph, weights, toInput);
   const program = model.stageProgram({
     ...{ trainable: ['backbone/output/bias'], statistics, seed: 1, blockSize: 4, microBatch: 4 },

@@ -27,7 +27,7 @@ function partitionOf(select: readonly string[]) {
 
 const bytesOf = ({ buffer, byteOffset, byteLength }: Float32Array) => new Uint8Array(buffer, byteOffset, byteLength);
 
-test("every boundary is bitwise identical to its own program's, from pixels or any earlier boundary", async () => {
+test('a shared pass gives bitwise identical features at every boundary, from pixels or an earlier boundary', async () => {
   const { engine, model } = await theModel();
   const partitions = selections
     .map(partitionOf)
@@ -69,7 +69,7 @@ test("every boundary is bitwise identical to its own program's, from pixels or a
   assert.equal(tensors(), before);
 });
 
-test('boundaries that fold a normalization differently cannot share a pass', async () => {
+test('boundaries that fold batch normalization differently cannot share a forward pass', async () => {
   const { model } = await theModel();
   const whole = partitionOf(['head/**']);
   const atConvolution = partitionFor(graph, ['backbone/block3_bn/gamma']);

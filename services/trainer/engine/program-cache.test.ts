@@ -54,7 +54,7 @@ test('two concurrent users get separate programs', () => {
   assert.equal(open('stage', []).number, 1);
 });
 
-test('only programs in use outlive the cache', () => {
+test('disposing of the program cache frees all programs except those in use', () => {
   const { shelf, freed, open } = aShelf();
   open('a', []).dispose();
   const used = open('b', []);

@@ -104,20 +104,20 @@ test('a gradient is written to the requested buffer and is not overwritten later
   dispose();
 });
 
-test('a softmax of its own at the end trains as one in the last dense layer', () => {
+test('a separate final softmax layer gives the same gradients as a softmax in the last dense layer', () => {
   const expected = gradientOf(aGraph({ activation: 'softmax' }));
   assert.ok(expected.gradient.every((value) => value !== 0));
   assert.deepEqual(gradientOf(aGraph({}, ['head/output', 'Softmax', {}])), expected);
   assert.deepEqual(gradientOf(aGraph({}, ['head/output', 'Activation', { activation: 'softmax' }])), expected);
 });
 
-test('a softmax in the middle is computed, and not taken for the output', () => {
+test('an intermediate softmax is computed and not treated as the output activation', () => {
   const middle = gradientOf(aGraph({ activation: 'softmax' }, ['head/output', 'Softmax', {}]));
   const end = gradientOf(aGraph({ activation: 'softmax' }));
   assert.notDeepEqual(middle.gradient, end.gradient);
 });
 
-test('cross-entropy with a mixed target is the mixture of both', () => {
+test("cross-entropy with a mixed target is the weighted mean of both targets' losses and gradients", () => {
   const graph = aGraph({ activation: 'softmax' });
   const others = Float32Array.of(1, 1, 0, 2);
   const share = 0.375;
@@ -156,7 +156,7 @@ const unsuitable: readonly { readonly name: string; readonly graph: Graph }[] = 
 ];
 
 for (const { name, graph } of unsuitable) {
-  test(`a model that ends in ${name} is not trained`, () => {
+  test(`a model that ends in ${name} is rejected for cross-entropy training`, () => {
     assert.throws(() => gradientOf(graph), {
       name: 'ThawError(HeadMismatch)',
       message: new RegExp(`^${graph.output}: .*crossEntropy .*softmax`),

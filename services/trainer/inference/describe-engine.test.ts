@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import { describeEngine } from './describe-engine.ts';
 
-test('an engine that uses no GPU is described without one, and has no reason to give', async () => {
+test("the cpu engine's description has no GPU and no reason for a missing GPU", async () => {
   const { engineClass, withoutGpu } = await describeEngine('cpu');
   const { engine, device, threads, gpu } = engineClass;
   assert.deepEqual([engine, device, threads, gpu, withoutGpu], ['cpu', 'CPU', 1, '', null]);
 });
 
-test('an engine that loads and computes nonsense is refused', async (context) => {
+test('an engine that loads but computes a wrong test matmul is rejected', async (context) => {
   await describeEngine('cpu');
   context.mock.method(tf.getKernel('BatchMatMul', 'cpu'), 'kernelFunc', () => tf.tensor2d([[7]]));
   await assert.rejects(describeEngine('cpu'), {

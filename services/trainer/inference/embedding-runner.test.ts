@@ -118,7 +118,7 @@ test('an embedding is cached by content, and reused by another process after ver
 
 const engineClass = { engine: 'cpu' } as EngineClass;
 
-test("an embedding at a job's boundary has the same key as the job's features", () => {
+test("an embedding of a job's last frozen layer has the same cache key as the job's features", () => {
   const [graph, { weights, preprocessing }] = [smallGraph(), ofImages];
   const facts = { graph, preprocessing, engineClass, blockSize: 32, rules: imageModality.rules };
   const key = prefixKey(facts, partitionFor(graph, ['head/dense/kernel']), weightDigests(weights));
@@ -126,7 +126,7 @@ test("an embedding at a job's boundary has the same key as the job's features", 
   assert.deepEqual(levelOf(model, engineClass, 32), { key, name: 'head/pool', rowBytes: 8 * 4 });
 });
 
-test('the key of text embeddings does not depend on the tokenizer path', () => {
+test('the cache key of text embeddings does not depend on the tokenizer path', () => {
   const moved = { ...ofTexts, preprocessing: { ...ofTexts.preprocessing, tokenizer: 'elsewhere' } };
   assert.deepEqual(levelOf(moved, engineClass, 32), levelOf(ofTexts, engineClass, 32));
 });
@@ -166,7 +166,7 @@ for (const [change, same] of [
   ['trimmed', 'Abc'],
   ['lowered', 'abc'],
 ] as const) {
-  test(`a text that is ${change ?? 'unchanged'} has the embedding of "${same}"`, async () => {
+  test(`the text " Abc ", ${change ?? 'unchanged'}, has the same embedding as "${same}"`, async () => {
     const [expected] = await (await openEmbedder(ofTexts)).embed([Buffer.from(same)]);
     const { embed } = await openEmbedder(placed(ofTexts, { texts: change }));
     assert.deepEqual(await embed([Buffer.from(' Abc ')]), [expected]);
@@ -194,7 +194,7 @@ const positionEngine: typeof createEngine = async (options) => {
   };
 };
 
-test("on a GPU a sample takes its position in a job, so the cache is verified, and is separate from the CPU's", async (context) => {
+test("GPU embeddings use the same batch positions as in training, and are cached separately from the CPU's", async (context) => {
   const model = { ...ofImages, cacheDirectory: await temporaryFolder(context) };
   const images = await Promise.all([...'abcdefghijkla'].map(image));
   const train = { ids: [], paths: [], labels: [], byteLengths: [], contents: images.map(contentOf) };

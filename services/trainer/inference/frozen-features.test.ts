@@ -31,7 +31,7 @@ async function meansOf({ graph, weights, job, manifest, dataRoot }: PreparedJob,
   return pooled(places as Float32Array, 16, 'mean');
 }
 
-test('features are average-pooled over the boundary grid', { skip }, async (context) => {
+test("frozen features are average-pooled over the last frozen layer's feature map", { skip }, async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const stages = [{ name: 'last', trainable: ['head/**', 'last(1)'], epochs: 1 }];
   const job = await preparedTinyJob(cacheDirectory, { train: { schedule: { stages } } });
@@ -65,7 +65,9 @@ test('an undecodable sample is reported, has no features, and is not counted', {
   assert.equal(computed, 2);
 });
 
-test("the features at the centers of a map's cells average to the pooled features", { skip }, async (context) => {
+test('features sampled at the cell centers of a feature map average to the pooled features', {
+  skip,
+}, async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const stages = [{ name: 'last', trainable: ['head/**', 'last(1)'], epochs: 1 }];
   const job = await preparedTinyJob(cacheDirectory, { train: { schedule: { stages } } });

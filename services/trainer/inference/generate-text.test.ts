@@ -41,13 +41,19 @@ async function saying(context: TestContext, words: string, chat?: ChatSettings, 
 
 const endings = [
   { by: 'the model', request: {}, pieces: ['a', 'é', 'b', 'c'], tokens: 5, isEnded: true },
-  { by: 'the number of tokens', request: { tokens: 3 }, pieces: ['a', 'é'], tokens: 3, isEnded: false },
-  { by: 'a stop', request: { stops: ['éb'] }, pieces: ['a'], tokens: 4, isEnded: true },
-  { by: 'the model within a stop', request: { stops: ['bcd'] }, pieces: ['a', 'é', 'bc'], tokens: 5, isEnded: true },
+  { by: 'the token limit', request: { tokens: 3 }, pieces: ['a', 'é'], tokens: 3, isEnded: false },
+  { by: 'a stop sequence', request: { stops: ['éb'] }, pieces: ['a'], tokens: 4, isEnded: true },
+  {
+    by: 'the model after a partial stop sequence',
+    request: { stops: ['bcd'] },
+    pieces: ['a', 'é', 'bc'],
+    tokens: 5,
+    isEnded: true,
+  },
 ];
 
 for (const { by, request, ...expected } of endings) {
-  test(`a text ended by ${by} is streamed in whole characters as soon as they are final`, async (context) => {
+  test(`generation ended by ${by} streams whole characters as soon as they are final`, async (context) => {
     const { text, pieces, tokens, isEnded, given, givenTokens } = await (await saying(context, 'aébc'))('Hi', request);
     assert.deepEqual({ pieces, tokens, isEnded }, expected);
     assert.deepEqual([text, given, givenTokens], [pieces.join(''), 'Hi', 2]);
@@ -59,7 +65,7 @@ test('a canceled generation ends after the current token', async (context) => {
   assert.deepEqual([text, isEnded], ['a', false]);
 });
 
-test('an empty prompt becomes the end token, and an overlong one is cut to half the context', async (context) => {
+test('an empty prompt becomes the EOS token, and an overlong prompt is truncated to half the context', async (context) => {
   const write = await saying(context, 'a');
   assert.equal((await write('')).given, String.fromCodePoint(end));
   const letters = 'abcdefghijklmnopqrstuvwx';
@@ -68,12 +74,12 @@ test('an empty prompt becomes the end token, and an overlong one is cut to half 
   assert.deepEqual([full.given, full.others], ['mnopqrstuvwx', [{ kind: 'textCut', tokens: 24, kept: 12 }]]);
 });
 
-test('a model without an end token needs a prompt', async (context) => {
+test('a model without an EOS token rejects an empty prompt', async (context) => {
   const write = await saying(context, 'a', undefined, { config: JSON.stringify({ eos_token: '<unknown>' }) });
   await assert.rejects(write(''), { code: 'DataInvalid', message: /prompt is empty/ });
 });
 
-test('a question uses the chat template, and the next turn reuses the KV cache', async (context) => {
+test('a chat prompt uses the chat template, and the next turn reuses the KV cache', async (context) => {
   const write = await saying(context, 'ok!more', { end: '!'.charCodeAt(0), system: 'S' });
   const first = await write('Hi');
   assert.deepEqual([first.given, first.text, first.isEnded, first.others], ['s:S;u:Hi;a:', 'ok', true, []]);
@@ -121,7 +127,7 @@ test('an empty reasoning block is neither streamed nor returned', async (context
   }
 });
 
-test('holds back an incomplete character and a partial stop sequence', () => {
+test('streaming holds back an incomplete character and a partial stop sequence', () => {
   assert.deepEqual(streamableText('a\ufffd', []), { text: 'a', isAtStop: false });
   assert.deepEqual(streamableText('one EN', ['END']), { text: 'one ', isAtStop: false });
   assert.deepEqual(streamableText('one ENT', ['END']), { text: 'one ENT', isAtStop: false });
@@ -129,7 +135,7 @@ test('holds back an incomplete character and a partial stop sequence', () => {
   assert.deepEqual(streamableText('one END. two', ['.', 'END']), { text: 'one ', isAtStop: true });
 });
 
-test('never retracts streamed text, and never streams a stop sequence', () => {
+test('streaming never retracts text and never emits a stop sequence', () => {
   const letters = (minLength: number, maxLength: number) =>
     fc.string({ unit: fc.constantFrom('a', 'b', 'c'), minLength, maxLength });
   fc.assert(

@@ -36,7 +36,7 @@ function aModel(changes: Partial<InferenceModel> = {}): InferenceModel {
 
 const file = (): string => path.join(result.images, 'circle', '000.png');
 
-it('forwards requests and replies, and exits afterward', async () => {
+it('the inference process answers requests and exits afterward', async () => {
   const before = await children();
   const started = async () => (await children()).filter((pid) => !before.includes(pid));
   const probabilities = await withInference(aModel(), {}, async ({ engineClass, predict }) => {
@@ -55,7 +55,9 @@ const predictOn = (engine: EngineKind) => withInference(aModel({ engine }), {}, 
 let onCpu: ReturnType<typeof predictOn> | undefined;
 
 for (const engine of ['tensorflow', 'wasm'] as const) {
-  it(`computes the same on ${engine} as in plain JavaScript`, { skip: engine === 'tensorflow' && skip }, async () => {
+  it(`predictions on ${engine} match those of the JavaScript backend`, {
+    skip: engine === 'tensorflow' && skip,
+  }, async () => {
     onCpu ??= predictOn('cpu');
     const [[plain], [found]] = [await onCpu, await predictOn(engine)];
     assert.ok(plain?.kind === 'predicted' && found?.kind === 'predicted');
@@ -63,8 +65,8 @@ for (const engine of ['tensorflow', 'wasm'] as const) {
   });
 }
 
-describe('throws', () => {
-  it('the error of the callback, after terminating the process', async (context) => {
+describe('withInference throws', () => {
+  it("the callback's error, after terminating the process", async (context) => {
     scriptedModels(context);
     await assert.rejects(
       withInference(aModel(), {}, () => Promise.reject(new Error('mine'))),
@@ -72,7 +74,7 @@ describe('throws', () => {
     );
   });
 
-  it('the error of the process, with its code', async () => {
+  it("the inference process's error, with its code", async () => {
     const gone = { ids: ['gone'], files: ['/no/such/gone.png'], labels: [0] };
     await assert.rejects(
       withInference(aModel(), {}, ({ evaluate }) => evaluate(gone, () => {})),
@@ -80,7 +82,7 @@ describe('throws', () => {
     );
   });
 
-  it('how the process ended, with its last lines, when it ends by itself', async () => {
+  it('an error with the exit code and last output lines if the process exits unexpectedly', async () => {
     const env = { NODE_OPTIONS: '--require /no/such/module.cjs' };
     await assert.rejects(
       withInference(aModel(), env, () => Promise.resolve()),
@@ -97,15 +99,15 @@ const endings: readonly (readonly [
 ])[] = [
   ['is killed', (child) => child.kill('SIGKILL'), 'OutOfMemory', /SIGKILL: .*memory.*; .*more memory$/],
   ['crashes', (child) => child.kill('SIGSEGV'), 'EngineUnavailable', /SIGSEGV$/],
-  ['meets an unknown instruction', (child) => child.kill('SIGILL'), 'EngineUnavailable', /SIGILL \(.*instructions/],
+  ['hits an illegal instruction', (child) => child.kill('SIGILL'), 'EngineUnavailable', /SIGILL \(.*instructions/],
   [
-    'prints many lines',
+    'exits after printing many lines',
     (child) => child.end(3, { stderr: 'a\nb\nc\nd\n' }),
     'EngineUnavailable',
     /code 3: b \/ c \/ d$/,
   ],
   [
-    'prints a long line',
+    'exits after printing a long line',
     (child) => child.end(3, { stderr: `forgotten ${'a'.repeat(4000)}` }),
     'EngineUnavailable',
     /code 3: aaa/,
@@ -114,7 +116,7 @@ const endings: readonly (readonly [
 ];
 
 for (const [how, end, code, message] of endings) {
-  it(`rejects pending requests if the process ${how}`, async (context) => {
+  it(`pending requests are rejected if the inference process ${how}`, async (context) => {
     const children = scriptedModels(context, { prepare: () => new Promise(() => end(children[0] as ScriptedProcess)) });
     await assert.rejects(
       withInference(aModel(), {}, ({ prepare }) => prepare()),
@@ -129,7 +131,7 @@ async function children(): Promise<string[]> {
   return text.split(' ').filter((pid) => pid !== '');
 }
 
-it('prints a warning to stderr once for all its processes', async (context) => {
+it('the same warning from several inference processes is printed to stderr once', async (context) => {
   const processes = scriptedModels(context);
   const { mock } = context.mock.method(process.stderr, 'write', () => true);
   const warn = async () => processes.at(-1)?.emit('message', { kind: 'warning', text: 'the weights are copied' });
@@ -141,7 +143,7 @@ it('prints a warning to stderr once for all its processes', async (context) => {
   );
 });
 
-it('routes notices and replies to overlapping requests in any order', async (context) => {
+it('notices and replies reach the right one of several concurrent requests, in any order', async (context) => {
   scriptedModels(context, {
     async predict({ samples: [sample], isSoon }, tell) {
       if (!isSoon) await new Promise(setImmediate);
@@ -178,7 +180,7 @@ it('an abort signal stops its own generation, but no later one', async (context)
   assert.deepEqual(kinds, ['request', 'request', 'stop']);
 });
 
-it('ends a process at once that is no longer wanted while its model opens', async (context) => {
+it('aborting while the model loads kills the inference process immediately', async (context) => {
   const ending = new AbortController();
   scriptedModels(context, { open: () => new Promise(() => ending.abort()) });
   await assert.rejects(
@@ -187,7 +189,7 @@ it('ends a process at once that is no longer wanted while its model opens', asyn
   );
 });
 
-it("gives its process no token for sources, and leaves the caller's settings of memory", async (context) => {
+it("the inference process gets no HF_TOKEN and keeps the caller's GLIBC_TUNABLES", async (context) => {
   scriptedModels(context);
   const fork = context.mock.fn(childProcess.fork);
   replace(context, childProcess, 'fork', fork);

@@ -58,7 +58,9 @@ test('a corrupt window is reported and skipped, and a video with only corrupt wi
   await assert.rejects(predictLongSample(networkOf('unreadable', () => true).network, windowing, ask), /damaged/);
 });
 
-test('damaged windows are concealed and reported as one range, but a short last window is not', async ({ mock }) => {
+test('adjacent damaged windows get error concealment and are reported as one range; a short last one is not', async ({
+  mock,
+}) => {
   const { network } = networkOf(10);
   const { read } = network.reader;
   mock.method(network.reader, 'read', async (sample: Sample) => {
@@ -73,7 +75,7 @@ test('damaged windows are concealed and reported as one range, but a short last 
   });
 });
 
-test('a last window counts where half of it is there, and the shortest video has one', async () => {
+test("a video's last window counts if it is at least half full, and every video has at least one window", async () => {
   for (const [seconds, windows] of [
     [0.1, 1],
     [4.9, 2],
@@ -87,12 +89,12 @@ test('a last window counts where half of it is there, and the shortest video has
   }
 });
 
-test('a bug while reading a window is not treated as corruption', async () => {
+test('an unexpected error while reading a window is not treated as corruption', async () => {
   const { network } = networkOf(8, (window) => window === 1 && assert.fail('a defect'));
   await assert.rejects(predictLongSample(network, windowing, ask), /a defect/);
 });
 
-test('parts overlap by half, and supply the outputs for their middle windows', () => {
+test("a long video's segments overlap by half, and each supplies the outputs of its middle windows", () => {
   // A window has two features, the second being its index. The outputs are that index and its position in the part.
   const features = Array.from({ length: 9 }, (_, window) => Float32Array.of(-1, window));
   const outputs = (rows: Float32Array) => rows.map((value, i) => (i % 2 === 1 ? value : (i / 2) % 5));
@@ -128,7 +130,7 @@ test('each window is read at its own time range, and the reader gets the file du
   );
 });
 
-test("a server's warm-up gives the head whole parts, and asks for one video at a time", ({ mock }) => {
+test('server warm-up runs the head on full-length segments and sets the batch size to one video', ({ mock }) => {
   const { network } = networkOf(8);
   const { mock: heads } = mock.method(network.program(), 'outputs');
   assert.equal(prepareLong(network, windowing), 1);

@@ -56,7 +56,7 @@ async function computedWith(weights: Weights) {
   return found;
 }
 
-test('a trained model predicts the same from mapped transposed matrices as from copies', { skip }, async (context) => {
+test('memory-mapped transposed matrices give the same predictions as copies', { skip }, async (context) => {
   const { weights, files } = mappedWeights({ graph, weights: await ofResult(context) });
   assert.deepEqual([mappedIn(weights).length, files.length], [4, 1], 'the table and three wide matrices');
   const [found, expected] = [await computedWith(weights), await computedWith(made)];
@@ -65,12 +65,14 @@ test('a trained model predicts the same from mapped transposed matrices as from 
   assert.ok(found.logits.every((logit, i) => Math.abs(logit - (expected.logits[i] as number)) < 1e-5));
 });
 
-test("an exact model's outputs are bitwise identical to those from copies, on any CPU", { skip }, async (context) => {
+test('with isExact, memory-mapped weights give outputs bitwise identical to copies, on any CPU', {
+  skip,
+}, async (context) => {
   const { weights } = mappedWeights({ graph, weights: await ofResult(context), isExact: true });
   assert.deepEqual((await computedWith(weights)).outputs, (await computedWith(made)).outputs);
 });
 
-test('transposed matrices are copied only on a GPU, and for an exact model on a CPU without AVX-512', async (context) => {
+test('transposed matrices are copied instead of mapped only on a GPU, or with isExact and no AVX-512', async (context) => {
   const weights = await ofResult(context);
   const count = (isExact: boolean, ...processor: string[]): number =>
     mappedIn(mappedWeights({ graph, weights, isExact }, { processor }).weights).length;
@@ -78,7 +80,7 @@ test('transposed matrices are copied only on a GPU, and for an exact model on a 
   assert.equal(mappedIn(mappedWeights({ graph, weights, gpus: 1 }, { processor: ['avx512f'] }).weights).length, 1);
 });
 
-test('a mapped matrix has its values in its own order', async (context) => {
+test('a memory-mapped transposed matrix is read back in its logical order', async (context) => {
   const name = 'backbone/block_0_mlp2/kernel';
   const tensor = mappedWeights({ graph, weights: await ofResult(context) }).weights.get(name);
   assert.ok(tensor);
@@ -104,7 +106,7 @@ for (const [type, layouts, isTransposed] of [
   ['F32', ['channelsLast'], undefined],
 ] as const) {
   const how = isTransposed === undefined ? 'copied' : 'mapped, each file once';
-  test(`matrices of ${type} that are ${layouts.join() || 'in their order'} are ${how}`, ({ mock }) => {
+  test(`${type} matrices stored ${layouts.join() || 'row-major'} are ${how}`, ({ mock }) => {
     const file = { descriptor: 9, size: 128, mtimeMs: 0, what: 'the model' };
     const location = { file, range: [64, 66], shape: [1], layouts } as const;
     const lying = largeTensor([1], { type, location, origin: 'there' }, () => assert.fail('it is read'));

@@ -87,11 +87,11 @@ it('marks invalid images as unreadable, and still predicts the others', async ()
   assert.deepEqual(alone[0], found[4]);
 });
 
-it('computes nothing where nothing can be read', async () => {
+it('predicting only a missing file returns it as unreadable', async () => {
   assert.deepEqual(await runner.predict(['/gone.png']), [{ kind: 'unreadable', reason: 'does not exist' }]);
 });
 
-it('gives a calibrated model the probabilities at its temperature', async () => {
+it("a calibrated model's probabilities are temperature-scaled", async () => {
   const files = samples.files.slice(0, 3);
   const { graph, job } = result.prepared;
   const { preprocessing } = job.model;
@@ -137,7 +137,7 @@ it('evaluation matches the predictions, skips undecodable samples, and reports p
   assert.deepEqual([last.phase, last.done, last.total], ['evaluate', withBad.ids.length, withBad.ids.length]);
 });
 
-it('fails on a file that is not there, because that is no property of the sample', async () => {
+it('evaluation fails on a missing file instead of counting it as a bad sample', async () => {
   const gone = { ids: ['gone'], files: ['/gone.png'], labels: [0] };
   await assert.rejects(
     runner.evaluate(gone, () => {}),
@@ -176,8 +176,8 @@ it("averages each image's predictions over its own crops", async () => {
 
 const costs: readonly (readonly [what: string, milliseconds: Readonly<Record<number, number>>, rows: number[]])[] = [
   ['a large model', { 1: 15, 8: 15, 32: 15 }, [1]],
-  ['one that gains from every block', { 1: 14, 8: 8 * 11, 32: 32 * 7 }, [32, 8, 1]],
-  ['one that gains too little from the large block', { 1: 10, 8: 8 * 8.5, 32: 32 * 8.6 }, [8, 1]],
+  ['a model that gains from each larger batch', { 1: 14, 8: 8 * 11, 32: 32 * 7 }, [32, 8, 1]],
+  ['a model that gains too little from the largest batch', { 1: 10, 8: 8 * 8.5, 32: 32 * 8.6 }, [8, 1]],
 ];
 
 for (const [what, milliseconds, expected] of costs) {

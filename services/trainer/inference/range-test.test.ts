@@ -30,7 +30,7 @@ async function tested(range: RateRange, changes: Partial<PreparedJob> = {}) {
   return { ...result, notices };
 }
 
-test('each step has its rate of the range, and the mean loss with the penalty, over the end of an epoch', async () => {
+test("the LR range test records each step's rate and mean loss with L2 penalty, across epoch boundaries", async () => {
   // An output layer of zeros finds all three classes alike, and rates as low as these leave it so.
   const weights = new Map(prepared.weights);
   for (const [name, { shape, data }] of weights) {
@@ -50,17 +50,17 @@ test('each step has its rate of the range, and the mean loss with the penalty, o
 });
 
 for (const [what, range, expected] of [
-  ['a loss that has diverged', { from: 10, to: 20, steps: 9 }, ['diverged', 2]],
-  ['a loss that has diverged in the last step', { from: 10, to: 20, steps: 2 }, ['diverged', 2]],
-  ['weights that are not finite', { from: 1e-3, to: 1e45, steps: 2 }, ['notFinite', 1]],
+  ['a diverged loss', { from: 10, to: 20, steps: 9 }, ['diverged', 2]],
+  ['a loss that diverges in the last step', { from: 10, to: 20, steps: 2 }, ['diverged', 2]],
+  ['non-finite weights', { from: 1e-3, to: 1e45, steps: 2 }, ['notFinite', 1]],
 ] as const) {
-  test(`the test ends with ${what}`, async () => {
+  test(`the LR range test stops on ${what}`, async () => {
     const { ended, points } = await tested(range);
     assert.deepEqual([ended, points.length], expected);
   });
 }
 
-test('a first step that is not finite is a failure, also where the job would skip it', async () => {
+test('the LR range test fails on a non-finite first step, even with onNonFinite: skipStep', async () => {
   const weights = new Map([
     ...prepared.weights,
     ['head/output/bias', { shape: [3], data: Float32Array.of(0, Number.NaN, 0) }],
@@ -72,7 +72,7 @@ test('a first step that is not finite is a failure, also where the job would ski
   });
 });
 
-test('a stage that adapts statistics is tested with them, whatever the source had', async () => {
+test('with batchNorm: adapt, the LR range test does not depend on the pretrained running statistics', async () => {
   const stages = prepared.job.stages.map((stage) => ({ ...stage, batchNorm: 'adapt' as const }));
   const firstLossWith = async (mean: number): Promise<number> => {
     const means = { shape: [8], data: new Float32Array(8).fill(mean) };

@@ -38,7 +38,7 @@ async function ask(number: number, request: Request, weights: Weights = new Map(
   return answer.reply ?? answer;
 }
 
-test('a request that fails is answered under its number, with code and message', async () => {
+test('a failed request gets a reply with its request number, error code and message', async () => {
   for (const request of [{ kind: 'prepare' }, { kind: 'embed', samples: [] }] as const) {
     const { message, ...rest } = await ask(7, request);
     assert.deepEqual(rest, { number: 7, kind: 'failed', code: 'Internal' });

@@ -28,7 +28,7 @@ test('a large tensor is sent as a location in an open file, even a deleted one, 
   assert.deepEqual(asReceived(asSent(weights.get('small') as Tensor, descriptors)), small);
 });
 
-test('each file is inherited once, and a large tensor without a file is sent by value', () => {
+test('the child process inherits each weights file once, and a large tensor without a file is sent by value', () => {
   const lyingIn = (descriptor?: number): Tensor => {
     const location = descriptor && ({ file: { descriptor } } as TensorLocation);
     return largeTensor([1], { type: 'F16', ...(location && { location }) }, () => Float32Array.of(7));

@@ -24,14 +24,14 @@ before(async () => {
 
 const outputsOf = (found: Prediction | undefined): number[] => (found?.kind === 'predicted' ? [...found.outputs] : []);
 
-test('each text gets the same prediction as on its own, and a long one is truncated', { skip }, async () => {
+test('a text gets the same prediction in a batch as alone, and an overlong text is truncated', { skip }, async () => {
   const found = await runner.predict(samples);
   for (const [i, sample] of samples.entries()) assert.deepEqual([found[i]], await runner.predict([sample]), texts[i]);
   assert.deepEqual(found[2], { ...found[4], cut: { tokens: 60, read: 48 } });
   assert.equal(new Set(found.map((one) => outputsOf(one).join())).size, 4);
 });
 
-test('low-latency predictions differ only in their last digits', { skip }, async () => {
+test('low-latency predictions match regular predictions within 1e-5', { skip }, async () => {
   const many = [...samples, ...Array.from({ length: 8 }, (_, i) => Buffer.from(`text ${i}`))];
   const expected = (await runner.predict(many)).flatMap(outputsOf);
   assert.ok([32, 8, 1].includes(await runner.prepare()));

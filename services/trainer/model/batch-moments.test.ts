@@ -4,7 +4,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import { createEngine } from '../engine/create-engine.ts';
 import { batchMoments } from './batch-moments.ts';
 
-test('each channel has the mean and biased variance over all positions of the present rows', async () => {
+test("batchMoments gives each channel's mean and biased variance over the unmasked rows", async () => {
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   const rows = [[[1, 10], [3, 10]], [[99, 99], [-7, 99]], [[5, 30], [7, 30]]]; // biome-ignore format: a table
   const found = tf.tidy(() => {

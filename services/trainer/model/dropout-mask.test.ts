@@ -15,7 +15,7 @@ function rowOf(mask: Float32Array, row: number): number[] {
   return [...mask.subarray(row * floats, (row + 1) * floats)];
 }
 
-test('the values are those of the keyed stream, one number each', () => {
+test('a dropout mask draws one number per element from its keyed random stream', () => {
   for (const [length, rate] of [
     [1, 0.5],
     [67, 0.3],
@@ -28,7 +28,7 @@ test('the values are those of the keyed stream, one number each', () => {
   }
 });
 
-test('the rate is respected, and surviving values are rescaled', () => {
+test('a dropout mask drops values at the given rate and rescales the rest', () => {
   for (const rate of [0, 0.1, 0.5, 0.9]) {
     const ids = Array.from({ length: 400 }, (_, i) => `sample-${i}`);
     const mask = maskOf(ids, { rate });
@@ -39,7 +39,7 @@ test('the rate is respected, and surviving values are rescaled', () => {
   }
 });
 
-test("a sample's mask does not depend on its neighbors, its row, or its shard", () => {
+test("a sample's dropout mask does not depend on the other samples or on its row in the batch", () => {
   const ids = fc.uniqueArray(fc.string({ minLength: 1, maxLength: 6 }), { minLength: 1, maxLength: 12 });
   fc.assert(
     fc.property(ids, fc.nat(11), (sampleIds, place) => {
@@ -52,7 +52,7 @@ test("a sample's mask does not depend on its neighbors, its row, or its shard", 
   );
 });
 
-test('masks differ by sample, layer, epoch and seed', () => {
+test('dropout masks differ by sample, layer, epoch and seed', () => {
   const masks = [
     maskOf(['a']),
     maskOf(['b']),
@@ -63,7 +63,7 @@ test('masks differ by sample, layer, epoch and seed', () => {
   assert.equal(new Set(masks.map((mask) => mask.join())).size, masks.length);
 });
 
-test('padding rows keep everything', () => {
+test('padding rows get no dropout', () => {
   const mask = maskOf(['a'], { shape: [3, floats] });
   assert.ok(mask.subarray(floats).every((value) => value === 1));
 });

@@ -33,7 +33,7 @@ function assertNear(found: readonly number[], expected: readonly number[]): void
   assert.ok(isNear && expected.length > 0, `${found}; expected ${expected}`);
 }
 
-test('a normalization is folded only into a linear layer whose output nothing else needs', () => {
+test('batch normalization is folded only into a linear layer whose output has no other use', () => {
   const reader = { ...layerAt('backbone/block1_relu'), path: 'backbone/other', inputs: ['backbone/block1_conv'] };
   const branching: Graph = { ...graph, layers: [...graph.layers, reader] };
   const activated = {
@@ -57,14 +57,14 @@ test('a normalization is folded only into a linear layer whose output nothing el
   }
 });
 
-test('an output is freed after its last reader, unless it is kept', () => {
+test("a layer's output is freed after its last consumer, unless it is requested as an output", () => {
   const readersOf = (operations: readonly Operation[]): string[] =>
     operations.filter(({ lastReads }) => lastReads.includes('backbone/block1_relu')).map(({ layer }) => layer.path);
   assert.deepEqual(readersOf(whole), ['backbone/block2_add']);
   assert.deepEqual(readersOf(compile(graph, paths, ['backbone/block1_relu'])), []);
 });
 
-test('folding preserves outputs, skips trainable layers, and frees its tensors', () => {
+test('batch norm folding preserves outputs, skips trainable layers and frees its tensors', () => {
   const expected = answerOf(compile(graph, paths, [graph.output], new Set([first, second])));
   assertNear(answerOf(whole), expected);
   const { numTensors } = tf.memory();
@@ -94,7 +94,7 @@ test('the output activation comes from the last layer, whether fused or separate
   assertNear(finished(activation), softmax);
 });
 
-test('folded weights are all that inference reads of their layers, and it keeps no output but the last', (context) => {
+test('inference reads only the folded weights of folded layers, and keeps only the final output', (context) => {
   const constants = tf.tidy(() => foldWeights(whole, { value, compile: runEagerly }) as never);
   context.after(() => disposeFolded(constants));
   const unfolded = (name: string) => (name.startsWith('backbone/block3_bn') ? value(name) : assert.fail(name));
@@ -107,7 +107,7 @@ test('folded weights are all that inference reads of their layers, and it keeps 
   assert.deepEqual(kept, [graph.output]);
 });
 
-test('no more than four million numbers are folded at once', () => {
+test('weights are folded in groups of at most four million values', () => {
   const [folded] = whole as [Operation];
   const groupsOf = (...millions: number[]): number => {
     const operations = millions.map((size) => {

@@ -37,7 +37,7 @@ test('a client sends CONNECT once, with verbose and echo turned off', async (con
   assert.equal(await hear('PONG\r\n'), 'PONG\r\n');
 });
 
-test('messages of any length up to the limit of the broker are sent whole, and longer ones not at all', async (context) => {
+test("messages up to the broker's max_payload are sent whole, and larger ones are rejected", async (context) => {
   const { connection, hear } = await connected(context);
   const publish = (...parts: string[]) =>
     connection.publish(
@@ -51,7 +51,7 @@ test('messages of any length up to the limit of the broker are sent whole, and l
   assert.equal(await hear('abc\r\n'), `PUB to 20000\r\n${long}y\r\nPUB to 3\r\nabc\r\n`);
 });
 
-test('a ping is answered, and a broker that leaves two of them unanswered is lost', async (context) => {
+test('the client answers pings and drops a broker that leaves two pings unanswered', async (context) => {
   const { connection, broker, hear, lost } = await connected(context);
   broker.write('PING\r\n');
   assert.equal(await hear('\r\n'), 'PONG\r\n');
@@ -70,7 +70,7 @@ for (const [response, fatal] of [
   ['Authentication Timeout', false],
   ['Slow Consumer', false],
 ] as const) {
-  test(`"${response}" is the reason of the loss, and ${fatal ? 'not ' : ''}worth another try`, async (context) => {
+  test(`the broker error "${response}" is reported as the reason for disconnecting and is ${fatal ? 'not ' : ''}retryable`, async (context) => {
     const { connection, broker, lost } = await connected(context);
     const message = new RegExp(`-ERR '${response}'$`);
     const flushing = assert.rejects(connection.flush(), { message });
@@ -96,7 +96,7 @@ for (const [response, code, message] of [
   ['MSG to 1 1048577', 'BrokerLost', /limit is 1048576$/],
   ['INFO no JSON', 'Internal', /^SyntaxError: /],
 ] as const) {
-  test(`"${response}" cannot be read, and ends the connection`, async (context) => {
+  test(`the invalid broker message "${response}" closes the connection`, async (context) => {
     const { broker, lost } = await connected(context);
     broker.end(`${response}\r\n`);
     assert.equal((await lost).code, code);
@@ -110,7 +110,7 @@ test('a broken connection is retryable', async (context) => {
   assert.deepEqual([(await lost).code, (await lost).data.fatal], ['BrokerLost', undefined]);
 });
 
-test("a server that shows a trainer's certificate is no broker, and not worth another try", async (context) => {
+test("a server that presents a trainer's certificate instead of a broker's is rejected without retry", async (context) => {
   const validity = { from: new Date(), days: 1 };
   const authority = await makeAuthority(validity);
   const keys = await makeCertificate(authority, { role: 'trainer', job: null }, validity);

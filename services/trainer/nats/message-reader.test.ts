@@ -19,14 +19,14 @@ function read(text: string, pieceBytes: number, payloadBytesMax = 100_000): stri
   return told;
 }
 
-test('messages and lines come out alike, however the bytes are cut', () => {
+test('NATS messages and control lines parse the same however the bytes are split', () => {
   const large = 'x'.repeat(40_000);
   const text = `PING\r\nMSG a.b 7 5\r\nhe\r\nl\r\nMSG a.b 8 reply.to 0\r\n\r\nMSG c 9 40000\r\n${large}\r\n+OK\r\n`;
   const expected = ['PING', '7: he\r\nl', '8: ', `9: ${large}`, '+OK'];
   for (const pieceBytes of [1e6, 5000, 7, 5]) assert.deepEqual(read(text, pieceBytes), expected);
 });
 
-test('a payload above the limit, and a line without an end, are refused', () => {
+test('an oversized payload and an unterminated line are rejected', () => {
   assert.deepEqual(read('MSG a 1 3\r\nabc\r\n', 99, 3), ['1: abc']);
   assert.throws(() => read('MSG a 1 4\r\nabcd\r\n', 99, 3), { code: 'BrokerLost', message: /limit is 3/ });
   assert.throws(() => read('MSG a 1 x\r\n', 99), { code: 'BrokerLost' });

@@ -33,7 +33,7 @@ it('retries after an authentication timeout', { skip }, async (context) => {
   assert.deepEqual(lost, []);
 });
 
-it('gives a slow broker more time with each attempt', { skip }, async (context) => {
+it('the client gives a slow broker a longer timeout with each attempt', { skip }, async (context) => {
   const server = await startNatsServer(file as string, []);
   const { port, connections } = await holdingWire(context, Number(new URL(server.url).port), 400);
   const client = await connectNats({
@@ -66,7 +66,7 @@ async function connected(context: TestContext, reconnectMilliseconds?: number) {
   return { ...rest, client: await client };
 }
 
-it('renews its subscriptions after a loss, drops what is published meanwhile, and wakes senders', async (context) => {
+it('the client drops publishes while disconnected, then resubscribes and wakes senders', async (context) => {
   const { client, first, next, told } = await connected(context);
   const unsubscribe = client.subscribe('old', () => told.push('old'));
   client.subscribe('kept', (payload) => told.push(`kept ${Buffer.from(payload)}`));

@@ -29,7 +29,7 @@ function read(parts: readonly Buffer[], pieceBytes = 1e6): string[] {
   return events;
 }
 
-test('the events do not depend on the boundaries of frames and reads', () => {
+test('parsed messages do not depend on WebSocket frame or read boundaries', () => {
   const large = Array.from({ length: 70_000 }, (_, i) => String.fromCharCode((i * 7 + (i >> 8)) % 256)).join('');
   const text = `INFO {}\r\nMSG a 7 2\r\nhi\r\nMSG a 8 70000\r\n${large}\r\nPING\r\n`;
   for (const frameBytes of [3, 125, 126, 20_000, 65_535, 65_536, text.length]) {
@@ -56,7 +56,7 @@ test("the rest of a large payload is read directly into the subscriber's buffer"
 
 for (const [what, parts, message] of [
   ['a refused upgrade', [Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n')], /400 Bad Request/],
-  ['a response without an end', [Buffer.alloc(10_000, 'x')], /"x{80}"/],
+  ['an unterminated HTTP response', [Buffer.alloc(10_000, 'x')], /"x{80}"/],
   ['a close frame', [upgraded, serverFrame('', 0x88)], /closed/],
   ['a compressed frame', [upgraded, serverFrame('a', 0xc2)], /c201/],
   ['a masked frame', [upgraded, Buffer.from('8281', 'hex')], /8281/],

@@ -22,7 +22,7 @@ const off = { launched: false, isGuest: false, isReplaced: false, isPlaintextAll
 const direct = { httpProxy: '', httpsProxy: '', noProxy: '', certificateFiles: [] };
 const read = (env: NodeJS.ProcessEnv) => readEnvironment({ ...least, ...env });
 
-test('by default a trainer is named after its process, listens on loopback alone, and has 30 s to leave', () => {
+test('by default a trainer is named after its PID, listens only on loopback and has a 30 s grace period', () => {
   const { featureBytes, node, ...found } = read({});
   assert.ok(node.startsWith(`${os.hostname()}-`));
   assert.deepEqual(found, {
@@ -34,7 +34,7 @@ test('by default a trainer is named after its process, listens on loopback alone
   });
 });
 
-test('every variable is read', () => {
+test('every trainer environment variable is parsed into its setting', () => {
   assert.deepEqual(readEnvironment(all), {
     ...{ coordinator: 'a:1', listen: withIpv4Fallback('[::]:2'), metricsListen: 'c:3' },
     ...{ network: { ...direct, httpsProxy: 'd:4' }, name: 'trainer-1', logFile: 'log.jsonl', logLevel: 'debug' },
@@ -45,14 +45,14 @@ test('every variable is read', () => {
   });
 });
 
-test('each switch is turned on by 1 alone', () => {
+test('a boolean environment variable is enabled by "1" but not by "true"', () => {
   for (const [name, field] of Object.entries(switches)) {
     assert.deepEqual(read({ [name]: '1' }), { ...read({}), [field]: true });
     assert.deepEqual(read({ [name]: 'true' }), read({}));
   }
 });
 
-test('an empty variable counts as none, but 0 is a number', () => {
+test('an empty environment variable counts as unset, but 0 is a valid number', () => {
   const empty = Object.fromEntries(Object.keys(all).map((name) => [name, '']));
   const env = { ...empty, ...least, THAW_TRAINER_NAME: undefined, THAW_LOG_FILE: undefined, THAW_TOKEN: ' \n' };
   assert.deepEqual(readEnvironment(env), read({}));
@@ -60,7 +60,7 @@ test('an empty variable counts as none, but 0 is a number', () => {
   assert.deepEqual(zeros, { ...read({}), graceSeconds: 0, featureBytes: 0, diskBytes: 0 });
 });
 
-test("features get a quarter of the machine's memory, or of a lower limit", (context) => {
+test("the feature cache defaults to a quarter of the machine's memory or of a lower memory limit", (context) => {
   let limit = 0;
   context.mock.method(os, 'totalmem', () => 8000);
   context.mock.method(process, 'constrainedMemory', () => limit);

@@ -23,12 +23,12 @@ function ended(context: TestContext, outcome: string | Error, given: Partial<Shu
   return played;
 }
 
-test('a finished trainer closes its link, and lowers its priority if it was released', async (context) => {
+test('a finished trainer closes its connection, and lowers its CPU priority if it was released', async (context) => {
   assert.deepEqual(await ended(context, 'Succeeded').happened(), [['closed'], ['exit', 0]]);
   assert.deepEqual(await ended(context, 'Released').happened(), [['yield'], ['closed'], ['exit', 0]]);
 });
 
-test('on a cluster, it waits for pod deletion: a minute if released, else a day', async (context) => {
+test('on a cluster, a finished trainer waits for pod deletion: a minute if released, otherwise a day', async (context) => {
   for (const [outcome, milliseconds] of [
     ['Released', 60_000],
     ['Succeeded', 24 * 3_600_000],
@@ -39,7 +39,7 @@ test('on a cluster, it waits for pod deletion: a minute if released, else a day'
   }
 });
 
-test('a signal ends that wait, also one that has come before', async (context) => {
+test('a signal ends the wait for pod deletion, even if it arrived earlier', async (context) => {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     const { own, happened } = ended(context, 'Succeeded', { isReplaced: true });
     await happened();

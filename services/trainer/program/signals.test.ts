@@ -8,7 +8,7 @@ import { exitOnEarlySigterm, leaveOnSignal } from './signals.ts';
 const alone = { launched: false, graceSeconds: 30 };
 const leaving = (reason: string) => [['send', { goodbye: { appliedStep: 7, reason } }], ['closed'], ['exit', 143]];
 
-test('SIGTERM ends a trainer at once only while it starts on a cluster', async () => {
+test('SIGTERM exits immediately only while a trainer is starting on a cluster', async () => {
   for (const [isReplaced, hasStarted, expected] of [
     [true, false, [['exit', 143]]],
     [true, true, []],
@@ -22,7 +22,7 @@ test('SIGTERM ends a trainer at once only while it starts on a cluster', async (
   }
 });
 
-test('the first signal asks the coordinator, and any second one ends the process', async (context) => {
+test('the first signal asks the coordinator for permission to leave, and a second one exits immediately', async (context) => {
   for (const [first, second] of [
     ['SIGTERM', 'SIGINT'],
     ['SIGINT', 'SIGINT'],
@@ -54,7 +54,7 @@ test('an unreleased trainer leaves 5 s before SIGKILL, or after half its grace p
   }
 });
 
-test('a trainer without a coordinator leaves on its own', async (context) => {
+test('a signaled trainer that cannot reach the coordinator leaves without waiting', async (context) => {
   for (const isHeard of [async () => false, () => Promise.reject(new Error('the comms thread ended'))]) {
     const { own, link, happened } = fakeTrainerProcess(context, isHeard);
     leaveOnSignal(own, link, alone);
@@ -63,7 +63,7 @@ test('a trainer without a coordinator leaves on its own', async (context) => {
   }
 });
 
-test('the end of stdin means that the launcher is gone, where there is one', async (context) => {
+test('a trainer started by a launcher leaves when stdin closes, and any other trainer ignores stdin', async (context) => {
   for (const [launched, expected] of [
     [true, leaving('the launcher is gone')],
     [false, []],

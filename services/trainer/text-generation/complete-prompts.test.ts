@@ -18,7 +18,7 @@ const counting = {
 } as unknown as EngineModel;
 const next = (token: number): number => (token === 4 ? 0 : token + 1);
 
-it('generates an answer to its end or the sequence length, and reports progress for each token', async () => {
+it('a chat completion runs until EOS or the sequence length, and reports progress for each token', async () => {
   const ticks: (number | undefined)[] = [];
   const board = { tick: (samples?: number) => void ticks.push(samples) };
   const asked = { seed: 1, rank: 0, members: 1, board, checkCanceled: async () => undefined };
@@ -41,7 +41,7 @@ const threePrompts = {
   settings: { tokens: 60, chat: { end } },
 };
 
-it('assigns prompts to members round-robin', async () => {
+it('prompts are assigned to trainers round-robin', async () => {
   const ofMember = (rank: number) => completePrompts(counting, { ...threePrompts, rank, members: 2 });
   assert.deepEqual(await ofMember(0), [
     { prompt: 0, tokens: [7, 8, end] },
@@ -50,12 +50,12 @@ it('assigns prompts to members round-robin', async () => {
   assert.deepEqual(await ofMember(1), [{ prompt: 1, tokens: [8, end] }]);
 });
 
-it('ends as soon as the work is no longer wanted', async () => {
+it('prompt completion stops as soon as it is canceled', async () => {
   const checkCanceled = () => Promise.reject(new Error('superseded'));
   await assert.rejects(completePrompts(counting, { ...threePrompts, checkCanceled }), /superseded/);
 });
 
-it("samples with the job's seed and the prompt's index, at temperature 0.8 and top-p 0.95", async () => {
+it("completions are sampled with the job's seed and the prompt's index, at temperature 0.8 and top-p 0.95", async () => {
   const logits = Float32Array.from({ length: 10 }, (_, token) => -token / 3);
   const model = { ...counting, generator: () => ({ read: () => logits, restart() {}, dispose() {} }) };
   const asked = { ...threePrompts, seed: 7, rank: 1, members: 2, settings: { tokens: 60 } };

@@ -25,13 +25,13 @@ function counting(sequenceLength: number) {
 
 const greedy = (tokens: number) => ({ tokens, temperature: 0, topP: 1, stream: keyedStream(1, 'generate') });
 
-test('each token is read once, and the last one not at all', () => {
+test('generation feeds each token to the model once, except the last generated token', () => {
   const { did, model } = counting(100);
   assert.deepEqual([...generateTokens(model, [3, 4], greedy(3))], [5, 6, 7]);
   assert.deepEqual(did, ['open 5', '3 4', '5', '6', 'close']);
 });
 
-test('a full context continues with its last half', () => {
+test('when the context is full, generation continues from its last half', () => {
   const { did, model } = counting(4);
   assert.deepEqual([...generateTokens(model, [1, 2, 3], greedy(4))], [4, 5, 6, 7]);
   assert.deepEqual(did, ['open 4', '1 2 3', '4', 'restart', '3 4 5', '6', 'close']);
@@ -63,7 +63,7 @@ test('in chat, only the tokens after the common prefix are processed', () => {
   assert.deepEqual(readFor([5, 7]), [1, 'keep 1', '7', 'keep 2', '8'], 'a short one takes over the larger reader');
 });
 
-test('a much larger generator is replaced in chat, and any larger one otherwise', () => {
+test('a cached generator that is too large is replaced, with more tolerance in chat mode', () => {
   const cases = [
     [false, [256, 128], ['open 256', 'open 128']],
     [true, [2048, 1], ['open 2048']],
@@ -81,7 +81,7 @@ test('a much larger generator is replaced in chat, and any larger one otherwise'
   }
 });
 
-test('restarting a cached generator keeps only the common tokens', () => {
+test('restarting a cached generator keeps only the common prefix in the KV cache', () => {
   const { did, model } = counting(100);
   const reader = withKvCache(model, { isChat: false }).generator({ sequenceLength: 4 });
   reader.read([1, 2, 3]);
@@ -92,7 +92,7 @@ test('restarting a cached generator keeps only the common tokens', () => {
   assert.deepEqual(did, ['open 100', 'restart', '1 2 3', 'keep 1', '7', 'restart', '8']);
 });
 
-test('after a failed call, only the common prefix counts as cached', () => {
+test('after a failed forward pass, only the common prefix counts as cached', () => {
   const { model } = counting(100);
   const generator: EngineModel['generator'] = (options) => {
     const reader = model.generator(options);

@@ -14,13 +14,13 @@ function shares(choice: SamplingParams): number[] {
 }
 
 for (const [what, choice, expected] of [
-  ['with the probabilities of the model', { temperature: 1, topP: 1 }, [0.05, 0.5, 0.15, 0.3]],
-  ['among those that reach top-p together', { temperature: 1, topP: 0.7 }, [0, 0.625, 0, 0.375]],
-  ['the most probable one where top-p is small', { temperature: 1, topP: 0.01 }, [0, 1, 0, 0]],
-  ['more greedily at a low temperature', { temperature: 0.5, topP: 1 }, [0.0068, 0.6849, 0.0616, 0.2466]],
-  ['the most probable one at temperature 0', { temperature: 0, topP: 1 }, [0, 1, 0, 0]],
+  ["follows the model's probabilities at temperature 1", { temperature: 1, topP: 1 }, [0.05, 0.5, 0.15, 0.3]],
+  ['is restricted to the top-p nucleus', { temperature: 1, topP: 0.7 }, [0, 0.625, 0, 0.375]],
+  ['picks the most probable token if top-p is small', { temperature: 1, topP: 0.01 }, [0, 1, 0, 0]],
+  ['is greedier at a low temperature', { temperature: 0.5, topP: 1 }, [0.0068, 0.6849, 0.0616, 0.2466]],
+  ['picks the most probable token at temperature 0', { temperature: 0, topP: 1 }, [0, 1, 0, 0]],
 ] as const) {
-  it(`samples tokens ${what}`, () => {
+  it(`sampling ${what}`, () => {
     for (const [token, share] of shares(choice).entries()) {
       const wanted = expected[token] as number;
       assert.ok(Math.abs(share - wanted) < 0.025, `token ${token}: ${share}, expected ${wanted}`);
@@ -28,7 +28,7 @@ for (const [what, choice, expected] of [
   });
 }
 
-it('picks the first of equally probable tokens, and uses no randomness at temperature 0', () => {
+it('greedy sampling picks the first of tied tokens, and uses no randomness at temperature 0', () => {
   const even = Float32Array.of(0, 2, 2, 2, 1);
   const stream = keyedStream(1, 'generate', 'test');
   assert.equal(sampleToken(even, { temperature: 1, topP: 0.01 }, stream), 1);

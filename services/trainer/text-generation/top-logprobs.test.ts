@@ -35,7 +35,7 @@ test('each position lists its top tokens given the preceding ones, with ties in 
   assert.deepEqual(did, ['open 5', '7 8', '20', '21', 'close']);
 });
 
-test('no more tokens are listed than there are', () => {
+test('top logprobs are limited to the vocabulary size', () => {
   assert.deepEqual(listsOf([[0.2, 0.8]], 5).lists, [['1: 0.80', '0: 0.20']]);
   assert.deepEqual(listsOf([[0.2, 0.8]], 5, -800).lists, [['1: 0.80', '0: 0.20']]);
 });

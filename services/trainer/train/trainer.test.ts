@@ -69,7 +69,7 @@ test('a trainer reports ready, trains an epoch, stores it, and finishes', { skip
   assert.equal(await ended, 'Succeeded');
 });
 
-test('rows that only the disk holds are not counted as hits of the memory', { skip }, async (context) => {
+test('features cached only on disk count as disk hits, not memory hits', { skip }, async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const { ask } = await aTrainer(context, { cacheDirectory, featureBytes: 0, diskBytes: 2 ** 24 });
   await ask(epoch(0));
@@ -116,7 +116,7 @@ test('training is bitwise identical after a halt, a restore, or a superseded dir
   assert.equal(sent.filter(({ report }) => report).length, reports + 1, 'what was overtaken is never reported');
 });
 
-test('a member evaluates its own parts with the given state, including the previous task', {
+test('a trainer evaluates its own share of a split with the given state, including the previous task', {
   skip,
 }, async (context) => {
   const job = { ...prepared.job, data: { ...prepared.job.data, testViews: { clips: 1, crops: 2 } } };
@@ -141,7 +141,7 @@ test('a member evaluates its own parts with the given state, including the previ
   await assert.rejects(ask(evaluation('test', { partOwners: [0, 0] })), /1 evaluation blocks, 2 owners/);
 });
 
-test('blocks are measured over all shards, and nothing is trained by it', { skip }, async (context) => {
+test('ranking layer blocks uses all shards and does not change the training result', { skip }, async (context) => {
   const { ask } = await aTrainer(context);
   const straight = resultOf(await ask(epoch(0)));
   const { ranked } = await ask({ rankBlocks: { restoreDigest: sourceState } });
@@ -149,7 +149,7 @@ test('blocks are measured over all shards, and nothing is trained by it', { skip
   assert.deepEqual(resultOf(await ask(epoch(0))), straight);
 });
 
-test('the pass computes each sample of all splits once, and another trainer finds its chunks', {
+test('the feature pass computes each sample of all splits once, and another trainer reuses its chunks', {
   skip,
 }, async (context) => {
   const sharing = { ...served, welcome: { ...served.welcome, sharedFolder: await temporaryFolder(context) } };
@@ -207,7 +207,7 @@ test('a trainer that joins mid-epoch gets the state, and both match a single tra
   for (const { ask } of [first, joining]) await ask({ finish: { outcome: 'Succeeded', reason: '' } });
 });
 
-test('a job whose graph is of another version, or whose weights do not fit it, is refused', async (context) => {
+test('a job is rejected if its graph has another version or its weights have the wrong shape', async (context) => {
   const name = 'head/output/bias';
   const withBias = (length: number) => new Map([...prepared.weights, [name, { shape: [length], data: new Float32Array(length) }]]); // biome-ignore format: one line of thought
   const refused = [
@@ -225,7 +225,7 @@ function servedWith(changes: Partial<PreparedJob>): Promise<ServedJob> {
   return servedJob({ ...prepared, ...changes }, path.join(folder, 'blobs'));
 }
 
-test('a halted member computes the next step unless it leaves or is waited for, and forgets it with its state', {
+test('a halted trainer precomputes the next step unless it leaves or is awaited, and a restore discards it', {
   skip,
 }, async (context) => {
   const { ask, requestHalt, board } = await aTrainer(context);
@@ -262,7 +262,7 @@ test('the baseline is evaluated once for the same data, and is never reused for 
   assert.notDeepEqual((await other.ask(ofSource)).evaluated, evaluated);
 });
 
-test('gradients are summed in the precision of the job, and averages are evaluated in place of weights', {
+test("gradients are summed in the job's gradientPrecision, and evaluation uses the EMA weights", {
   skip,
 }, async (context) => {
   const trainedWith = async (changes: Partial<PreparedJob['job']>) => {
@@ -278,7 +278,7 @@ test('gradients are summed in the precision of the job, and averages are evaluat
   assert.notDeepEqual(averaged.parts, plain.parts);
 });
 
-test('statistics are adapted before the first step of a stage, and before no other', { skip }, async (context) => {
+test('batch norm statistics are adapted only before the first step of a stage', { skip }, async (context) => {
   const stages = prepared.job.stages.slice(0, 1).map((stage) => ({ ...stage, batchNorm: 'adapt' as const }));
   const { ask, board } = await aTrainer(context, {}, await servedWith({ job: { ...prepared.job, stages } }));
   const preparedFor = async (work: Parameters<typeof ask>[0]): Promise<number> => {

@@ -55,7 +55,7 @@ async function aLongAnswer() {
   }
 }
 
-test('ends an answer at any token of generation_config.json, which the result has too', async () => {
+test('generation stops at any EOS token of generation_config.json, and the export keeps those tokens', async () => {
   const { text, finish, usage } = await aLongAnswer();
   assert.deepEqual([finish, usage.prompt_tokens, usage.completion_tokens], ['stop', 8, text.length]);
   assert.doesNotMatch(text, /\P{ASCII}/u);
@@ -63,7 +63,7 @@ test('ends an answer at any token of generation_config.json, which the result ha
   assert.deepEqual(written, { eos_token_id: [256, ...otherEnds] });
 });
 
-test('ends an answer before a stop, and after so many tokens', async () => {
+test('a completion ends before a stop sequence or at max_tokens', async () => {
   const { seed, text } = await aLongAnswer();
   const stopped = await answered({ seed, stop: text.slice(1, 3) });
   assert.deepEqual([stopped.text, stopped.finish], [text.slice(0, 1), 'stop']);
@@ -71,7 +71,7 @@ test('ends an answer before a stop, and after so many tokens', async () => {
   assert.deepEqual([cut.text, cut.finish], [text.slice(0, 2), 'length']);
 });
 
-test('streams the same answer', async () => {
+test('a streamed completion matches the non-streamed one', async () => {
   const { seed, text } = await aLongAnswer();
   const events = (await (await post({ seed, stream: true, stream_options: { include_usage: true } })).text()).split(
     '\n\n',
@@ -110,13 +110,13 @@ test('returns errors in the OpenAI format, also before a stream starts', async (
   assert.deepEqual(await refused(fetch(`http://${server.address}/v1/models`, { method: 'POST' })), [405, null, null]);
 });
 
-test('lists its model', async () => {
+test('/v1/models lists the served model', async () => {
   const { data } = await bodyOf(fetch(`http://${server.address}/v1/models`));
   assert.deepEqual(data, [await bodyOf(fetch(`http://${server.address}/v1/models/tiny`))]);
   assert.equal(data[0].id, 'tiny');
 });
 
-test('ends a stream that breaks off with the error, and not as a whole one', async (context) => {
+test('a stream that fails midway ends with an error event instead of [DONE]', async (context) => {
   const breaking: GenerationQueue = {
     async write(_request, { onText }) {
       onText('A');

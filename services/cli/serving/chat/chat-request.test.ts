@@ -48,7 +48,7 @@ test('rejects unsupported and invalid fields by name', () => {
   assert.throws(() => parseChatRequest([]), /found \[\]; expected JSON: /);
 });
 
-test('has the options that were sent, and the usual ones for the others', () => {
+test('a chat request keeps the options that were sent and uses defaults for the rest', () => {
   const sent = {
     temperature: 0,
     top_p: 0.5,
@@ -79,7 +79,7 @@ test('ignored fields and no-op values do not change the request', () => {
   }
 });
 
-test('takes each option up to its limit, and refuses it beyond', () => {
+test('each chat option is accepted up to its limit and rejected beyond it', () => {
   for (const [field, last, beyond] of [
     ['temperature', 0, -0.1],
     ['temperature', 100, 100.1],
@@ -96,7 +96,7 @@ test('takes each option up to its limit, and refuses it beyond', () => {
   }
 });
 
-test('quotes up to sixty characters of the invalid value', () => {
+test('a validation error quotes up to 60 characters of the invalid value', () => {
   const saying = (message: object) => ({ messages: [...messages, { role: 'user', content: '', ...message }] });
   for (const [sent, message] of [
     [null, /^found null; expected JSON: /],

@@ -22,12 +22,12 @@ function fill(rows: MemoryRows, level: Level, count: number): void {
 const heldBy = (rows: MemoryRows, level: Level): number[] =>
   refs(9).flatMap((ref) => (rows.get(level, ref) ? [ref.index] : []));
 
-describe('a budget of four rows, of which a level holds three', () => {
+describe('a memory budget of four rows, three of them held by one cache level', () => {
   for (const [what, demands, expected] of [
-    ['leaves one to a level that is needed less', [wants(first, 3), wants(second, 4)], [[0, 1, 2], [0]]],
-    ['goes to a level that is needed more', [wants(second, 4), wants(first, 3)], [[], [0, 1, 2, 3]]],
+    ['leaves one row to a lower-priority level', [wants(first, 3), wants(second, 4)], [[0, 1, 2], [0]]],
+    ['goes entirely to a higher-priority level', [wants(second, 4), wants(first, 3)], [[], [0, 1, 2, 3]]],
     [
-      'leaves the newest rows to a level that is not named',
+      'keeps the newest rows of a level that is no longer requested',
       [wants(second, 2)],
       [
         [1, 2],
@@ -47,7 +47,7 @@ describe('a budget of four rows, of which a level holds three', () => {
   }
 });
 
-it('has room for whole rows, of which a bad sample takes none, and keeps copies until a level is dropped', () => {
+it('the memory cache copies whole rows, uses no space for bad samples and frees dropped levels', () => {
   const rows = memoryRows(2.5 * rowBytes);
   const [bad, good] = refs(2) as [SampleRef, SampleRef];
   const row = new Uint8Array(rowBytes).fill(1);

@@ -105,7 +105,7 @@ test('a store that is too small admits the first samples of the first levels', a
   assert.deepEqual(admitted, [[3, 1, 2], [3], []]);
 });
 
-test('a refused write gives a warning, and the next reservation writes again', async (context) => {
+test('a refused write causes a warning, and writing resumes after the next reservation', async (context) => {
   const { tier, store, read, warnings } = await (await aJob(context))();
   context.mock.method(tier.store, 'write', async () => 'the disk is full', { times: 1 });
   await store(1);

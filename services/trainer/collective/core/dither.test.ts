@@ -35,12 +35,12 @@ describe('stochastically rounded gradients', () => {
   const inMemory = new Float32Array(memory.buffer, pagesBytes, length);
   inMemory.set(values);
   const places = {
-    'their own memory': [values, new Int32Array(length)],
-    'the memory that threads share': [inMemory, new Int32Array(memory.buffer, pagesBytes + 4 * length, length)],
+    'private memory': [values, new Int32Array(length)],
+    'shared memory': [inMemory, new Int32Array(memory.buffer, pagesBytes + 4 * length, length)],
   } as const;
 
   for (const [what, [gradient, target]] of Object.entries(places)) {
-    it(`become the integers of plain arithmetic, however a vector is cut, in ${what}`, () => {
+    it(`match a plain JavaScript reference for any range, in ${what}`, () => {
       const exponent = 11;
       for (const [start, end] of [
         [0, length],

@@ -59,7 +59,7 @@ const shapes = fc.record({
   tensorLengths: fc.array(fc.integer({ min: 0, max: 90 }), { minLength: 1, maxLength: 5 }),
 });
 
-test('any number of members holds the sum that BigInt arithmetic gives', () => {
+test('the all-reduce matches a BigInt reference sum for any number of members', () => {
   fc.assert(
     fc.property(shapes, ({ seed, members, moreShards, tensorLengths }) => {
       const shardOwners = Array.from({ length: members + moreShards }, (_, shard) => (shard * 5) % members);
@@ -70,7 +70,7 @@ test('any number of members holds the sum that BigInt arithmetic gives', () => {
   );
 });
 
-test('lost, repeated, reordered, spoiled and forged frames change nothing, and it ends once faults stop', () => {
+test('the all-reduce finishes with exact sums despite lost, repeated, reordered, corrupt and forged frames', () => {
   const chance = fc.double({ min: 0, max: 0.4, noNaN: true });
   const faults = fc.record({ drop: chance, repeat: chance, spoil: chance, forge: chance });
   fc.assert(
@@ -82,7 +82,7 @@ test('lost, repeated, reordered, spoiled and forged frames change nothing, and i
   );
 });
 
-test('members whose gradients are all 0 send no parts, and have the sums all the same', () => {
+test('members with all-zero gradients still receive the exact sums', () => {
   const chance = fc.double({ min: 0, max: 0.4, noNaN: true });
   const faults = fc.record({ drop: chance, repeat: chance, spoil: chance, forge: chance });
   fc.assert(
@@ -144,7 +144,7 @@ test('the sums do not depend on how many members share the shards', () => {
   for (const other of sums) assert.deepEqual(other, sums[0]);
 });
 
-test('one member sends nothing', () => {
+test('an all-reduce with a single member sends nothing', () => {
   const options = aRun(3, { members: 1, tensorLengths: [50, 7] });
   const result = runNetwork(options);
   assertExact(options, result);
@@ -160,7 +160,7 @@ test('every kind of forged frame is counted by its reason', () => {
   }
 });
 
-test('NaN or infinity in one shard is named by every member, and nothing is reduced', () => {
+test('every member reports the tensors with NaN or infinity in one shard', () => {
   const options = aRun(2, { members: 3, tensorLengths: [5, 6, 7], steps: 1 });
   const [shard] = options.gradients[0] as Float32Array[];
   (shard as Float32Array)[6] = Number.NaN;
@@ -169,7 +169,7 @@ test('NaN or infinity in one shard is named by every member, and nothing is redu
   for (const { outcomes } of members) assert.deepEqual(outcomes[0]?.nonFinite, [1, 2]);
 });
 
-test('gradients of nothing but zeros are known to add up to zero: only announcements travel', () => {
+test('if all gradients are zero, only the announcements are sent', () => {
   const zeros = [[new Float32Array(900), new Float32Array(900)]];
   const options = aRun(4, { members: 2, tensorLengths: [600, 300], steps: 1, gradients: zeros });
   const result = runNetwork(options);
@@ -177,7 +177,7 @@ test('gradients of nothing but zeros are known to add up to zero: only announcem
   assert.equal(result.deliveries, 2);
 });
 
-test('members that do not measure the same statistics break the protocol', () => {
+test('members that announce different numbers of statistics cause a protocol violation', () => {
   const options = aRun(4, { members: 2, tensorLengths: [3], steps: 1 });
   assert.throws(() => runNetwork({ ...options, measures: (shard) => (shard === 0 ? 2 : 1) }), {
     code: 'ProtocolViolation',
@@ -204,7 +204,7 @@ test('a two-level reduction gives the same sums for any placement, with faults a
   );
 });
 
-test("a node's link carries the bytes of a ring, and a slow one no retransmissions", () => {
+test('a node sends no more bytes than in a ring all-reduce, and a slow link causes no retransmissions', () => {
   const length = 720;
   fc.assert(
     fc.property(placements, (nodes) => {

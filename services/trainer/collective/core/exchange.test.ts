@@ -33,7 +33,7 @@ function beforeTheSum() {
 const refusals = (effects: readonly Effect[]) =>
   effects.map((effect) => (effect.kind === 'refused' ? effect.refusal.refused : effect.kind));
 
-test('a chunk that cannot be read is missing until it comes', () => {
+test('an unreadable chunk stays missing until it is received again', () => {
   const { exchange, lent } = beforeTheSum();
   const gone: Borrowed = { chunk: () => ({ refused: 'unreadable', message: 'gone' }), isStillValid: () => true };
   assert.deepEqual(refusals(exchange.receive(lent, () => gone)), ['unreadable']);
@@ -42,7 +42,7 @@ test('a chunk that cannot be read is missing until it comes', () => {
   assert.deepEqual(refusals(exchange.receive(lent, () => there)), ['done']);
 });
 
-test('a member that read reused memory finishes no step and stops waiting', () => {
+test('a member that read already-reused shared memory abandons the step and stops waiting', () => {
   const { exchange, lent } = beforeTheSum();
   const used: Borrowed = { chunk: () => Int32Array.of(1, 2, 3, 4), isStillValid: () => false };
   assert.deepEqual(refusals(exchange.receive(lent, () => used)), ['unreadable']);
@@ -75,7 +75,7 @@ for (const [frame, message] of violations) {
   });
 }
 
-test('frames of other steps are refused, but for an announcement of the next one', () => {
+test("frames of other steps are rejected, except for the next step's announcement", () => {
   const { exchange, lent } = beforeTheSum();
   const refusedAt = (step: number, frame = {}) =>
     refusals(exchange.receive({ ...lent, isLent: false, ...frame, step }));
@@ -86,7 +86,7 @@ test('frames of other steps are refused, but for an announcement of the next one
   );
 });
 
-test('a member that trains other tensors is named', () => {
+test('a member that trains a different tensor set causes a protocol violation that names it', () => {
   const { lent } = beforeTheSum();
   for (const other of [{ tensorSet: 'cd'.repeat(32) }, { maxima: Uint32Array.of(1, 2) }]) {
     const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, rank: 0 });
@@ -115,7 +115,7 @@ function amongOthers(own: Partial<Announcement>, ...others: readonly Partial<Ann
 const zeros = { maxima: Uint32Array.of(0) };
 const numbered: Borrowed = { chunk: ({ start }) => Int32Array.of(start), isStillValid: () => true };
 
-test('one frame lends several chunks in a row, to a member that reads memory', () => {
+test('one frame can refer to several consecutive chunks in shared memory', () => {
   const { exchange, lent, vectors } = amongOthers({}, {});
   exchange.quantized(1, 12);
   const three = { ...lent, offset: 2, count: 3 };
@@ -141,11 +141,11 @@ for (const [frame, message] of strays) {
   });
 }
 
-test('a member with all-zero gradients sends parts only if a peer is on another machine', () => {
+test('a member with all-zero gradients sends them only if a peer is on another machine', () => {
   assert.deepEqual([amongOthers(zeros, {}, {}).gives, amongOthers(zeros, {}, { machine: 2n }).gives], [false, true]);
 });
 
-test('a part is retransmitted once sent, or by a sole contributor once quantized', () => {
+test('a chunk can be retransmitted once it was sent or, by a sole contributor, once it is quantized', () => {
   const answered = (other: Partial<Announcement>): number[] => {
     const { exchange, lent } = amongOthers({}, other);
     exchange.quantized(1, 2);
@@ -156,7 +156,7 @@ test('a part is retransmitted once sent, or by a sole contributor once quantized
   assert.deepEqual([answered({}), answered(zeros)], [[0], [0, 1]]);
 });
 
-test('overlapping or non-increasing steps, and parts without a scale, violate invariants', () => {
+test('overlapping or non-increasing steps, and quantizing without a scale, violate invariants', () => {
   const { exchange, lent } = beforeTheSum();
   assert.throws(() => exchange.begin(2, announcement, buffers()), /step 2 started before/);
   assert.throws(() => exchange.quantized(2, 1), /step 2 .*scale/);
@@ -166,7 +166,7 @@ test('overlapping or non-increasing steps, and parts without a scale, violate in
   assert.throws(() => exchange.quantized(2, 1), /step 2 .*scale/);
 });
 
-test('of the announcements that come before the first step the newest is kept until its step begins', () => {
+test('before the first step, the newest early announcement is kept until its step begins', () => {
   const { lent } = beforeTheSum();
   const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, rank: 0 });
   assert.deepEqual(refusals(exchange.receive(lent)), ['aheadStep']);
@@ -176,7 +176,7 @@ test('of the announcements that come before the first step the newest is kept un
   assert.equal(exchange.announcementFrom(1)?.count, 5n);
 });
 
-test('a step ends with the sums of all announcements, and with the lowest plan among them', () => {
+test("a step's outcome has the sums of all announcements and their lowest acknowledged sync point", () => {
   const metrics = (
     acknowledgedSyncPoint: number,
     count: bigint,
@@ -197,7 +197,7 @@ test('a step ends with the sums of all announcements, and with the lowest plan a
   assert.deepEqual(effects.at(-1), { kind: 'done', outcome });
 });
 
-test('the first announcement is repeated once to each member that is heard, and no later one is', () => {
+test("only the first step's announcement is resent, once to each member that announces itself", () => {
   const { exchange, lent, effects } = amongOthers(zeros, zeros, zeros);
   const receivers = (some: readonly Effect[]) => some.flatMap((effect) => (effect.kind === 'send' ? [effect.to] : []));
   const hear = (step: number) => exchange.receive({ ...lent, isLent: false, step, ...announcing(zeros) });
@@ -205,7 +205,7 @@ test('the first announcement is repeated once to each member that is heard, and 
   assert.deepEqual([receivers(exchange.begin(2, announcement, buffers())), hear(2)], [['everyone'], []]);
 });
 
-test('NACKs are sent only after a quiet period, which each part restarts', () => {
+test('NACKs are sent only after a quiet period, which each received chunk restarts', () => {
   const { exchange, lent } = amongOthers({}, {});
   exchange.quantized(1, 12);
   const request = (chunk: number) => {
@@ -218,7 +218,7 @@ test('NACKs are sent only after a quiet period, which each part restarts', () =>
   assert.deepEqual([525, 774, 775].map(exchange.tick), [[], [], request(1)]);
 });
 
-test('only a sole contributor quantizes parts beyond the window', () => {
+test('only a sole contributor quantizes chunks beyond the flow-control window', () => {
   const isDue = (other: Partial<Announcement>): boolean => {
     const { exchange } = amongOthers({}, other);
     exchange.quantized(1, 1);

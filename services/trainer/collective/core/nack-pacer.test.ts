@@ -5,7 +5,7 @@ import { geometryDefaults, geometryOf, sendOrder } from './geometry.ts';
 import { nackPacer } from './nack-pacer.ts';
 import { magnitudeExponent, scaleExponent, scaleOf } from './scale.ts';
 
-test('the first request comes soon, the next ones each after twice the time, up to two seconds', () => {
+test('the first NACK is sent after 25 ms, and later ones back off exponentially up to 2 s', () => {
   const pacer = nackPacer();
   const asked: number[] = [];
   for (let now = 0; now < 9000; now += 5) if (pacer.tick(now, false) !== null) asked.push(now);
@@ -13,7 +13,7 @@ test('the first request comes soon, the next ones each after twice the time, up 
   assert.deepEqual(asked, [25, 525, 1525, 3525, 5525, 7525]);
 });
 
-test('progress puts the next request off, for longer where progress usually takes longer', () => {
+test('progress delays the next NACK, and for longer if progress is usually slow', () => {
   const soon = nackPacer();
   for (const now of [0, 10, 20]) assert.equal(soon.tick(now, true), null);
   assert.deepEqual([soon.tick(269, false), soon.tick(270, false)], [null, 0]);
@@ -33,7 +33,7 @@ test('NACKs are numbered, and progress resets the count and the backoff', () => 
   assert.deepEqual(quietAt(849, 850), [null, 0]);
 });
 
-test('the usual gap moves a tenth of the way to each new one', () => {
+test('the typical gap between progress events is a moving average with weight 0.1', () => {
   const pacer = nackPacer();
   // The usual gap is 100 ms and then 190 ms, of which four are waited.
   for (const now of [5000, 6000, 7000]) pacer.tick(now, true);
@@ -57,7 +57,7 @@ test('dropped frames are counted by reason and reported once a second', () => {
 
 const bitsOf = (value: number): number => new Uint32Array(Float32Array.of(value).buffer)[0] as number;
 
-test('the exponent of a magnitude is the least power of two above it', () => {
+test("a magnitude's exponent is that of the smallest power of two above it", () => {
   const values = [1, 0.75, 2, 3, 2 ** -126, 2 ** -149, 2 ** -127 + 2 ** -149];
   assert.deepEqual(
     values.map((value) => magnitudeExponent(bitsOf(value))),
@@ -65,7 +65,7 @@ test('the exponent of a magnitude is the least power of two above it', () => {
   );
 });
 
-test('scaled gradients have room for the sum of all shards', () => {
+test('the quantization scale leaves headroom for the sum of all shards', () => {
   // 1 has the exponent 1, so one shard gets 2^29; 8 shards need three bits more, and 9 four.
   assert.deepEqual(
     [1, 2, 8, 9].map((shards) => scaleExponent(bitsOf(1), shards)),
@@ -74,7 +74,7 @@ test('scaled gradients have room for the sum of all shards', () => {
   assert.deepEqual([scaleExponent(bitsOf(1), 8, 16), scaleExponent(0, 8), scaleExponent(1, 1)], [10, 0, 125]);
 });
 
-test('a scale follows from the largest magnitude of any member, and names tensors that are not finite', () => {
+test('the scale is derived from the largest magnitude of any member, and non-finite tensors are listed', () => {
   const maxima = [
     Uint32Array.of(bitsOf(1), bitsOf(4), 0),
     Uint32Array.of(bitsOf(3), bitsOf(Number.POSITIVE_INFINITY), 0),
@@ -83,7 +83,7 @@ test('a scale follows from the largest magnitude of any member, and names tensor
   assert.deepEqual([exponents[0], exponents[2], nonFinite], [28, 0, [1]]);
 });
 
-test('a vector has as many slices as there are members, where each is worth a frame', () => {
+test('a vector is split into at most one slice per member, and only if it exceeds one frame', () => {
   const slices = (elements: number, members: number) => {
     return geometryOf(elements, members).slices.map(({ owners, start, end }) => [owners.join(), start, end]);
   };
@@ -111,7 +111,7 @@ test("data in flight fits in a quarter of the broker's buffer for one client", (
   assert.equal(geometryOf(2 ** 24, 3).windowChunks, 8);
 });
 
-test('more members get smaller windows, and smaller frames in place of a window of one, down to 4 KiB', () => {
+test('more members get smaller flow-control windows, and then smaller frames, down to 4 KiB', () => {
   const cutFor = (members: number): string => {
     const { chunkElements, windowChunks } = geometryOf(1, members);
     return `${windowChunks} x ${(4 * chunkElements) / 1024} KiB`;
@@ -137,7 +137,7 @@ test('a member sends chunk by chunk over all slices, its own slice last', () => 
   ]);
 });
 
-test('a slice that is shorter than the others is left out once its chunks are sent', () => {
+test('the send order skips a shorter slice once all its chunks are sent', () => {
   const order = sendOrder(geometryOf(10, 3, { ...geometryDefaults, sliceBytesMin: 8, frameBytes: 8 }), 0);
   assert.deepEqual(
     order.map(({ start, end }) => `${start}-${end}`),

@@ -23,7 +23,7 @@ const asked = (record: ReturnType<typeof recordOf>, attempt = 0): readonly strin
     }),
   );
 
-test("announcements are requested first, then the contributors' next parts", () => {
+test("missing announcements are requested first, then each contributor's next gradient chunk", () => {
   const begun = recordOf(0, null);
   begun.received[0] = {} as never;
   begun.received[2] = {} as never;
@@ -35,7 +35,7 @@ test("announcements are requested first, then the contributors' next parts", () 
   assert.deepEqual(asked(record), []);
 });
 
-test('a contributor waits only for sums of sent parts, and asks peers after two unanswered NACKs', () => {
+test('a contributor waits only for the sums of sent chunks, and asks peers after two unanswered NACKs', () => {
   const record = recordOf(0);
   record.contributions.fill(3);
   record.sent[1] = 1;
@@ -48,18 +48,18 @@ test('a contributor waits only for sums of sent parts, and asks peers after two 
   assert.deepEqual(asked(listener), ['1: sum 1.0', '1: sum 1.1', '2: sum 2.0', '2: sum 2.1']);
 });
 
-test('members that are waited for are named in their order', () => {
+test('pending members are listed in rank order', () => {
   assert.deepEqual(waitingFor(recordOf(0, [2])), [1, 2]);
 });
 
-test('one request names 1024 chunks at most', () => {
+test('one NACK lists at most 1024 chunks', () => {
   const geometry = geometryOf(1100, 2, { ...geometryDefaults, frameBytes: 4 }, 1);
   const record = newRecord(1, 0, geometry, { parts: new Int32Array(1100), sums: new Int32Array(1100) });
   Object.assign(record, { contributors: [1], scale: {} });
   assert.equal(missingOf(record, 0).get(1)?.length, 1024);
 });
 
-test('a part is sent once it is quantized and the previous one is acknowledged', () => {
+test('a chunk is sent once it is quantized and the previous chunk is acknowledged', () => {
   const record = recordOf(0);
   assert.equal(takeNextPart(record, 1), null);
   record.isPartReady.fill(1);
@@ -76,7 +76,7 @@ test('a part is sent once it is quantized and the previous one is acknowledged',
   assert.equal(takeNextPart(record, 1), null, 'the slice has no further chunk');
 });
 
-test('parts are added once each, in any order, and the last one completes the sum', () => {
+test("each member's contribution is added once, in any order, and the last one completes the sum", () => {
   const place = { slice: 0, chunk: 0, start: 0, end: 2 };
   for (const order of [
     [0, 1, 2],
@@ -93,7 +93,7 @@ test('parts are added once each, in any order, and the last one completes the su
   }
 });
 
-test('the sole contributor of two members uses its part as the sum, but waits for acknowledgments', () => {
+test('the sole contributor of two members uses its own gradient as the sum, but waits for acknowledgments', () => {
   const geometry = geometryOf(2, 2, { ...geometryDefaults, frameBytes: 4, windowChunks: 1 });
   const record = newRecord(1, 0, geometry, { parts: Int32Array.of(5, 6), sums: new Int32Array(2) });
   record.contributors = [0];

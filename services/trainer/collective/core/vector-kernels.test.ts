@@ -91,7 +91,7 @@ test('dequantizing rounds once, at every exponent', () => {
 
 const anyGradient = fc.array(fc.integer({ min: 0, max: infinityBits - 1 }), { minLength: 1, maxLength: 50 });
 
-test('several shards add up to the sum of their single integers, whatever their magnitudes', () => {
+test('the quantized sum of several shards equals the sum of their quantized values, at any magnitude', () => {
   fc.assert(
     fc.property(fc.array(anyGradient, { minLength: 1, maxLength: 4 }), fc.nat(), (bits, signs) => {
       const length = Math.min(...bits.map((shard) => shard.length));
@@ -115,7 +115,7 @@ test('several shards add up to the sum of their single integers, whatever their 
 
 /** Room for vectors of that many floats, one after the other: where the kernels reach them, and where they do not. */
 const rooms = {
-  'where the kernels reach them': (vectors: number, length: number): Float32Array[] => {
+  'in kernel memory': (vectors: number, length: number): Float32Array[] => {
     const memory = kernelMemory(pagesBytes + vectors * length * 4);
     attachKernelMemory(memory, 1);
     return Array.from(
@@ -123,14 +123,14 @@ const rooms = {
       (_, i) => new Float32Array(memory.buffer, pagesBytes + i * length * 4, length),
     );
   },
-  elsewhere: (vectors: number, length: number): Float32Array[] =>
+  'outside kernel memory': (vectors: number, length: number): Float32Array[] =>
     Array.from({ length: vectors }, () => new Float32Array(new SharedArrayBuffer(length * 4))),
 };
 
 for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
   Object.entries(rooms).map((room) => [range, room] as const),
 )) {
-  test(`[${start}, ${end}) of vectors ${where} is covered, and nothing outside it`, () => {
+  test(`the kernels write exactly the range [${start}, ${end}) of vectors ${where}`, () => {
     const length = 40_010;
     const [gradient, made, floats] = roomFor(3, length) as [Float32Array, Float32Array, Float32Array];
     gradient.set(Array.from({ length }, (_, i) => ((i * 7919) % 2003) - 1001.5));
@@ -159,7 +159,7 @@ for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
     );
   });
 
-  test(`[${start}, ${end}) of vectors ${where} travels in 16 bits, and comes back whole`, () => {
+  test(`the range [${start}, ${end}) of vectors ${where} survives a round trip through int16`, () => {
     const length = 40_010;
     const [wide, other] = roomFor(2, length).map(
       ({ buffer, byteOffset }) => new Int32Array(buffer, byteOffset, length),
@@ -190,7 +190,7 @@ for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
   });
 }
 
-test('NaN and infinity are larger than every number', () => {
+test('NaN and infinity have a larger magnitude than every finite number', () => {
   const number = sharedFloats([1, floatOf(infinityBits - 1)]);
   for (const value of [Number.NaN, Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY]) {
     assert.ok(largestMagnitude(sharedFloats([3, value, 1]), { start: 0, end: 3 }) >= infinityBits);

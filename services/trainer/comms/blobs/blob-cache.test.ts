@@ -6,7 +6,7 @@ import { digestOf } from '@thaw/common/data/digest.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { blobCache } from './blob-cache.ts';
 
-test('a blob is held until its bytes change, and a changed one is removed', async (context) => {
+test("the blob cache verifies a file's digest and deletes a file whose bytes have changed", async (context) => {
   const directory = await temporaryFolder(context);
   const cache = blobCache(directory);
   const bytes = new Uint8Array([1, 2, 3]);

@@ -154,7 +154,7 @@ test('a joining trainer downloads from peers, even from their warm caches', asyn
   assert.equal(egress(), bytes.length);
 });
 
-test('trainers of one host fetch a blob once, and leave nothing but the blob', async (context) => {
+test('trainers on one host fetch a blob once and leave no temporary files', async (context) => {
   const bytes = someBytes(3);
   const { address, digest, egress } = await coordinatorWith(context, bytes);
   const cacheFolder = await temporaryFolder(context);
@@ -235,7 +235,7 @@ function claims(coordinator: string, address: string, digest: string): Promise<v
   });
 }
 
-test('a trainer that sends other bytes, too many, none, or is not there, is named and not asked again', async (context) => {
+test('a peer that is unreachable or sends wrong, excess or no bytes is reported and dropped', async (context) => {
   const bytes = someBytes(3);
   const damaged = Buffer.from(bytes);
   damaged[pieceBytes + 7] = (damaged[pieceBytes + 7] as number) ^ 1;
@@ -287,7 +287,7 @@ test('a full disk is reported with its path, and leaves no partial file', async 
   }
 });
 
-test('200 MB pass through a trainer in a few MB of memory', async (context) => {
+test('relaying a 200 MB blob takes less than 100 MB of extra memory', async (context) => {
   const blobBytes = 200 * 1024 * 1024;
   const { address, digest } = await coordinatorWith(context, Buffer.alloc(blobBytes, 'thaw'));
   const folder = await temporaryFolder(context);

@@ -51,14 +51,14 @@ async function namingTrainers(context: TestContext, handlers: BlobsHandlers): Pr
     reply(null, { ...located, source: failed.length < 10 ? { incarnation: `${failed.length}`, address } : null });
 }
 
-test('after eight trainers have failed the coordinator itself is asked', async (context) => {
+test('a download falls back to the coordinator after eight peers have failed', async (context) => {
   const { blob, file } = await aGrowingBlob(context);
   const dropped = await downloaded(context, blob, await namingTrainers(context, noBlobs));
   const eight = Array.from({ length: 8 }, (_, trainer) => `${trainer} damaged`);
   assert.deepEqual([dropped, await readFile(file)], [eight, data]);
 });
 
-test('a full disk is not blamed on the trainer that sends', async (context) => {
+test('a full local disk fails the download instead of trying another peer', async (context) => {
   const { blob } = await aGrowingBlob(context);
   const full = new ThawError('StorageFailed', 'no space left');
   const append = context.mock.method(blob, 'append', () => Promise.reject(full));
@@ -66,7 +66,7 @@ test('a full disk is not blamed on the trainer that sends', async (context) => {
   assert.equal(append.mock.callCount(), 1);
 });
 
-test('a blob that the coordinator does not know, or whose pieces lack digests, is not fetched', async (context) => {
+test('a download fails if the coordinator does not know the blob or omits piece digests', async (context) => {
   const { blob } = await aGrowingBlob(context);
   await assert.rejects(
     downloaded(context, blob, (_, reply) => reply({ code: status.NOT_FOUND, details: 'unknown' })),
@@ -92,7 +92,7 @@ test('an abandoned blob rejects waiting readers and leaves no file', async (cont
   assert.deepEqual(await readdir(folder), []);
 });
 
-test('reading a truncated growing file fails instead of hanging', async (context) => {
+test('reading a partly downloaded file that was truncated fails instead of hanging', async (context) => {
   const { blob, part } = await aGrowingBlob(context);
   await blob.append(data);
   await truncate(part, 3);

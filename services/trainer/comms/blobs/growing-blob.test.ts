@@ -14,7 +14,7 @@ async function aBlob(context: TestContext) {
   return { ...place, folder, blob: await growingBlob(place) };
 }
 
-test('a reader gets each piece as it comes, also after the blob is whole, and the last one closes the file', async (context) => {
+test('a reader gets each piece as it arrives, even after the download ends, and then the file is closed', async (context) => {
   const { blob, folder, file } = await aBlob(context);
   const reading = blob.read(1, 6);
   const first = reading.next();
@@ -28,7 +28,7 @@ test('a reader gets each piece as it comes, also after the blob is whole, and th
   assert.deepEqual(await filesOpenIn(folder), []);
 });
 
-test('a blob is read in chunks, no further than its pieces are whole, and grows on after its reader', async (context) => {
+test('a partly downloaded blob is read in chunks up to its last complete piece, and can still be appended to', async (context) => {
   const { blob, part, folder } = await aBlob(context);
   await blob.append(Buffer.alloc(blobChunkBytes + 2));
   await appendFile(part, 'half a piece');

@@ -36,7 +36,7 @@ test('the newest 32 blobs are advertised to the coordinator', async (context) =>
   assert.deepEqual([said.at(-1)?.stored, said.at(-1)?.fetching], [digests.slice(1), []]);
 });
 
-test('a file of the cache is served only once this trainer has verified it', async (context) => {
+test('a cached blob is served to peers only after this trainer has verified it', async (context) => {
   const { exchange, said, digests } = await aTrainer(context, 2);
   const [verified = '', other = ''] = digests;
   await exchange.fetch(verified);
@@ -61,7 +61,7 @@ test('blobs are advertised every ten seconds, from the first blob until closing'
   assert.equal(saidAfter(10_000), 2);
 });
 
-test('a file that another trainer of the host has brought is verified too', async (context) => {
+test('a blob downloaded by another trainer on the host is also verified', async (context) => {
   const { exchange, cache, said } = await aTrainer(context, 0);
   const digest = digestOf('blob');
   cache.has = () => writeFile(cache.fileOf(digest), 'other').then(() => true);

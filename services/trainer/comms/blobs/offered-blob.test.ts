@@ -12,7 +12,7 @@ async function taken(offered: ReturnType<typeof offeredBlob>, offset: number): P
   return Buffer.concat(parts);
 }
 
-test('a blob that is offered has its digest, however much of it was fetched, and from where', async () => {
+test("an offered blob's digest does not depend on which byte ranges were fetched", async () => {
   assert.equal(offeredBlob(bytes).digest(), expected);
   const offered = offeredBlob(bytes);
   assert.ok((await taken(offered, 0)).equals(bytes));

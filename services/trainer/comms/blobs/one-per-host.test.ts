@@ -7,7 +7,7 @@ import { type LockTiming, onePerHost } from './one-per-host.ts';
 
 const patience: LockTiming = { pollMilliseconds: 5, staleMilliseconds: 250 };
 
-test('one of several callers does the work, and the next takes over if it fails', async (context) => {
+test('the per-host lock lets one caller do the work, and the next takes over if it fails', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'lock');
   let [done, atOnce, calls] = [false, 0, 0];
@@ -26,7 +26,7 @@ test('one of several callers does the work, and the next takes over if it fails'
   assert.deepEqual(await readdir(folder), []);
 });
 
-test('an owner that touches its lock file is awaited, and a dead one is not', async (context) => {
+test("a caller waits while the lock's owner refreshes it, but takes over a stale lock", async (context) => {
   const file = path.join(await temporaryFolder(context), 'lock');
   let [done, calls] = [false, 0];
   const isDone = async (): Promise<boolean> => done;

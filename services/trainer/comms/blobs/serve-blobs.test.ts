@@ -40,7 +40,7 @@ async function aServer(context: TestContext) {
   return { client, fetch, sent, grow: () => growth.abort() };
 }
 
-test('a blob is served from any byte on, and one that is not held is not found', async (context) => {
+test('a blob is served from any offset, and an unknown or deleted blob gives NOT_FOUND', async (context) => {
   const { fetch, sent } = await aServer(context);
   assert.deepEqual([await fetch('held', 2), sent], ['cdef', [4]]);
   await assert.rejects(fetch('other'), { code: status.NOT_FOUND, details: /other is not / });

@@ -22,7 +22,7 @@ async function aTrainer(context: TestContext, Pull: BlobsHandlers['Pull']) {
   return { ...stateUploader({ coordinator, self: {}, patienceSeconds: () => undefined, unreachable }), reasons };
 }
 
-test('a state that is stored under another digest is refused, and not on offer any more', async (context) => {
+test('a state upload fails and is withdrawn if the coordinator reports a different digest', async (context) => {
   const { store, offered } = await aTrainer(context, (_, reply) => reply(null, { digest: 'sha256:other' }));
   const storing = store(state);
   assert.equal(offered('offer:1')?.totalBytes, 5);
@@ -31,7 +31,7 @@ test('a state that is stored under another digest is refused, and not on offer a
   assert.equal(offered('offer:1'), null);
 });
 
-test('a coordinator that declines to fetch is sent states for ten minutes, and then asked again', async (context) => {
+test('if the coordinator declines to pull, states are pushed for ten minutes before pulling is retried', async (context) => {
   const declining = ['FAILED_PRECONDITION', 'UNIMPLEMENTED', 'PERMISSION_DENIED'] as const;
   const { store, reasons } = await aTrainer(context, (_, reply) => {
     const details = declining[reasons.length] ?? 'INVALID_ARGUMENT';

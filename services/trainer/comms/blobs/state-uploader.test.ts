@@ -100,7 +100,7 @@ const megabyte = 1024 * 1024;
 /** Bytes that a gRPC server of Node lets a caller send ahead, with the frames around them. */
 const ownWindowBytes = 70_000;
 
-it('a state reaches a distant coordinator at link speed, not at 64 KiB per round trip', async (context) => {
+it('a state upload over a high-latency link is not limited to 64 KiB per round trip', async (context) => {
   let most = 0;
   const underWay = (bytes: number): void => {
     most = Math.max(most, bytes);
@@ -139,7 +139,7 @@ it('states are pushed if the coordinator cannot reach the trainer', async (conte
   assert.match(unreachable.join('\n'), new RegExp(`^.* ${closed}: .+$`));
 });
 
-it('a connection that breaks is made again, and no byte is lost or doubled', async (context) => {
+it('a state upload reconnects after a broken connection without losing or duplicating bytes', async (context) => {
   const { store, exchange, calls } = await aTrainer(context, {
     towards: (address) => cuttingWire(context, address, 1),
   });
@@ -158,7 +158,7 @@ it('a full disk at the coordinator is reported, without falling back to a push',
   assert.deepEqual([calls, failed], [['Pull'], ['no space left']]);
 });
 
-it('with certificates the coordinator may fetch from a trainer', async (context) => {
+it('the coordinator can pull a state from a trainer over mutual TLS', async (context) => {
   const now = { from: new Date(), days: 1 };
   const authority = await makeAuthority(now);
   const of = async (role: 'coordinator' | 'trainer'): Promise<Certificates> => ({

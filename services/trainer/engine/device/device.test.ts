@@ -23,7 +23,9 @@ test('a function with an intermediate tensor of 2^31 elements is rejected before
   });
 });
 
-test("a trainer is loading during a function's first run only, and keeps its progress", { skip }, async (context) => {
+test('the phase is "loading" only during a kernel\'s first run, and the progress count is kept', {
+  skip,
+}, async (context) => {
   const [device, board, phases] = [await aDevice(), progressBoard(newBoardBuffer()), [] as string[]];
   context.mock.method(device, 'onCompiling', (isCompiling: boolean) => {
     board.setCompiling(isCompiling);

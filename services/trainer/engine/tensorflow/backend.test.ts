@@ -8,14 +8,14 @@ import type { Library } from './library.ts';
 
 const skip = await skipWithoutTensorflow();
 
-it('keeps operations apart that differ in one number alone, also where it is infinite', { skip }, async () => {
+it('the operation cache distinguishes fill values, including -0 and infinities', { skip }, async () => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
   for (const value of [1, 2, -0, 0, Infinity, -Infinity]) {
     assert.deepEqual([...tf.fill([2], value).dataSync()], [value, value]);
   }
 });
 
-it('frees values with the last tensor that has them', { skip }, async () => {
+it('the backend frees a buffer when its last reference is disposed', { skip }, async () => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const sum = tf.tidy(() => tf.add(tf.tensor1d([1, 2]), tf.tensor1d([10, 20])));
   const { dataId } = sum;
@@ -26,7 +26,7 @@ it('frees values with the last tensor that has them', { skip }, async () => {
   assert.equal(tf.backend().refCount(dataId), 0);
 });
 
-it('takes over a tensor that another engine has made', { skip }, async () => {
+it('the backend accepts a tensor created by another engine', { skip }, async () => {
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   const made = tf.tensor2d([[1, 2, 3]]);
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
@@ -37,7 +37,7 @@ it('takes over a tensor that another engine has made', { skip }, async () => {
   made.dispose();
 });
 
-it('caches 512 operations and closes the least recently used', () => {
+it('the backend caches 512 operations and closes the least recently used', () => {
   const [types, closed] = [[] as string[], [] as unknown[]];
   // A library that computes nothing. A session is known by the type of its operation.
   const functions: Partial<Record<string | symbol, unknown>> = {

@@ -21,7 +21,7 @@ const columns = 2 ** 14;
 const drawn = (length: number): Float32Array =>
   new Float32Array(length).map((_, i) => ((i * 7919) % 1013) / 1013 - 0.5);
 
-test('chunks have as few rows as possible without making the matmul narrow', () => {
+test('row chunks are as small as possible without making the matmul too narrow', () => {
   const cases = [
     ['GPT-2', 1024, 50_257, 768, 528],
     ['GPT-2, long texts', 8192, 50_257, 768, 528],
@@ -36,7 +36,9 @@ test('chunks have as few rows as possible without making the matmul narrow', () 
     assert.equal(rowsPerChunk({ rows, columns, depth }), expected, what);
 });
 
-test('chunks are bitwise identical to the whole matmul, at a depth where 512 rows would not be', { skip }, async () => {
+test('a row-chunked matmul is bitwise identical to the whole one, even where 512-row chunks would differ', {
+  skip,
+}, async () => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const [rows, depth] = [1024, 896];
   const [vectors, table] = [

@@ -11,7 +11,9 @@ const skip = await skipWithoutTensorflow();
 const size = 5000;
 
 for (const isBrief of [false, true]) {
-  it(`keeps large constants for as long as a ${isBrief ? 'brief' : 'lasting'} graph lives`, { skip }, async () => {
+  it(`a ${isBrief ? 'short-lived' : 'long-lived'} compiled graph keeps its large constants until it is disposed`, {
+    skip,
+  }, async () => {
     await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
     const backend = tensorflowBackend();
     const weights = tf.tensor1d(Float32Array.from({ length: size }, (_, i) => i));
@@ -29,7 +31,7 @@ for (const isBrief of [false, true]) {
   });
 }
 
-it('lets signals through again once a graph has run', { skip }, async () => {
+it('signals are unblocked after a graph has run', { skip }, async () => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const program = compileGraphs(tensorflowBackend())<number>((feed) => [feed((given) => tf.scalar(given))]);
   program.run(1);
@@ -38,7 +40,9 @@ it('lets signals through again once a graph has run', { skip }, async () => {
   assert.equal(BigInt(`0x${blocked}`), 0n);
 });
 
-it('frees the outputs of each run, and gives memory back after the first', { skip }, async ({ mock }) => {
+it('a compiled graph frees its tensors after each run and trims the heap after the first', { skip }, async ({
+  mock,
+}) => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const backend = tensorflowBackend();
   const givenBack = mock.method(backend.library, 'trimHeap', () => undefined).mock;

@@ -27,7 +27,7 @@ const load: LoadFunctions = (file) => (declaration) => {
 const withDriver = (version: string) =>
   Promise.resolve(`NVRM version: NVIDIA UNIX x86_64 Kernel Module  ${version}  Thu Jan 23 2025\nGCC version: 12.2.0`);
 
-test('names everything that determines the results of a GPU', async () => {
+test('the GPU description includes the model, driver, library versions and TF32 setting', async () => {
   const driverInfo = withDriver('570.86.15');
   const h100 =
     'NVIDIA H100 PCIe, compute capability 9.0, 114 multiprocessors, driver 570.86.15, cuBLAS 12.9.1, cuDNN 9.3.0';
@@ -35,7 +35,7 @@ test('names everything that determines the results of a GPU', async () => {
   assert.equal(await describeGpu(load, { allowsTf32: true, driverInfo }), `${h100}, TF32`);
 });
 
-test('refuses a driver that is too old for the GPU', async () => {
+test('a driver that is too old for the GPU is rejected', async () => {
   await assert.rejects(describeGpu(load, { allowsTf32: true, driverInfo: withDriver('550.54') }), {
     code: 'EngineUnavailable',
     message: /H100.*550\.54.*555/,

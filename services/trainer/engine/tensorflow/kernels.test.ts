@@ -15,16 +15,16 @@ const counting = (...shape: number[]) =>
 
 // biome-ignore format: a table
 const cases: readonly [what: string, compute: () => tf.Tensor | tf.Tensor[], expected: number[][]][] = [
-  ['a pool that is wider than high', () => tf.maxPool(counting(1, 2, 3, 1) as tf.Tensor4D, [1, 2], 1, 'valid'), [[2, 3, 5, 6]]],
-  ['a pool with padding', () => tf.avgPool(counting(1, 2, 3, 1) as tf.Tensor4D, [1, 2], [1, 2], 'same'), [[1.5, 3, 4.5, 6]]],
-  ['a slope below zero', () => tf.leakyRelu([-8, 3], 0.25), [[-2, 3]]],
-  ['another slope for the same shape', () => tf.leakyRelu([-8, 3], 0.5), [[-4, 3]]],
-  ['a convolution that skips rows', () => tf.conv2d(counting(1, 3, 2, 1) as tf.Tensor4D, counting(2, 2, 1, 1) as tf.Tensor4D, 1, 'valid', 'NHWC', [2, 1]), [[1 + 4 + 15 + 24]]],
-  ['unequal parts', () => tf.split(counting(2, 3), [1, 2], -1), [[1, 4], [2, 3, 5, 6]]],
-  ['lists of other shapes', () => [1, 2].map((length) => tf.concat([counting(length), counting(2)])), [[1, 1, 2], [1, 2, 1, 2]]],
-  ['one matrix times two', () => tf.matMul(counting(1, 1, 2), counting(2, 2, 1)), [[5, 11]]],
-  ['two matrices times one', () => tf.matMul(counting(2, 1, 2), counting(1, 2, 1)), [[5, 11]]],
-  ['no numbers at all', () => tf.neg(counting(0)), [[]]],
+  ['max pooling with a 1x2 window', () => tf.maxPool(counting(1, 2, 3, 1) as tf.Tensor4D, [1, 2], 1, 'valid'), [[2, 3, 5, 6]]],
+  ['average pooling with padding', () => tf.avgPool(counting(1, 2, 3, 1) as tf.Tensor4D, [1, 2], [1, 2], 'same'), [[1.5, 3, 4.5, 6]]],
+  ['a leaky ReLU', () => tf.leakyRelu([-8, 3], 0.25), [[-2, 3]]],
+  ['a leaky ReLU with another slope on the same shape', () => tf.leakyRelu([-8, 3], 0.5), [[-4, 3]]],
+  ['a dilated convolution', () => tf.conv2d(counting(1, 3, 2, 1) as tf.Tensor4D, counting(2, 2, 1, 1) as tf.Tensor4D, 1, 'valid', 'NHWC', [2, 1]), [[1 + 4 + 15 + 24]]],
+  ['a split into unequal parts', () => tf.split(counting(2, 3), [1, 2], -1), [[1, 4], [2, 3, 5, 6]]],
+  ['concatenations of different input shapes', () => [1, 2].map((length) => tf.concat([counting(length), counting(2)])), [[1, 1, 2], [1, 2, 1, 2]]],
+  ['a batched matmul that broadcasts the left matrix', () => tf.matMul(counting(1, 1, 2), counting(2, 2, 1)), [[5, 11]]],
+  ['a batched matmul that broadcasts the right matrix', () => tf.matMul(counting(2, 1, 2), counting(1, 2, 1)), [[5, 11]]],
+  ['an operation on an empty tensor', () => tf.neg(counting(0)), [[]]],
 ];
 
 describe('TensorFlow', { skip }, () => {

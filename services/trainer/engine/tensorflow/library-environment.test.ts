@@ -22,13 +22,13 @@ const inherited = {
 const kept = { PATH: '/bin', THAW_CACHE: '/cache', TF_CPP_MIN_LOG_LEVEL: '0', ONEDNN_VERBOSE: '1' };
 const always = { TF_NUM_INTRAOP_THREADS: '2', TF_NUM_INTEROP_THREADS: '1', TF_ENABLE_ONEDNN_OPTS: '1' };
 
-it('removes variables that affect numerics, and hides GPUs from a CPU engine', () => {
+it("a CPU engine's environment drops variables that affect numerics and hides the GPUs", () => {
   const env: NodeJS.ProcessEnv = { ...inherited };
   setEnvironment(env, { threads: 2, gpus: 0 });
   assert.deepEqual(env, { ...kept, ...always, CUDA_VISIBLE_DEVICES: '-1' });
 });
 
-it('uses only the given GPU, deterministically and with memory growth', () => {
+it("a GPU engine's environment selects the given GPU, deterministic operations and memory growth", () => {
   const env: NodeJS.ProcessEnv = { ...inherited };
   setEnvironment(env, { threads: 2, gpus: 1 });
   assert.deepEqual(env, {
@@ -44,20 +44,20 @@ it('uses only the given GPU, deterministically and with memory growth', () => {
   });
 });
 
-it("quotes the compiler's folder for XLA", () => {
+it("the CUDA compiler's folder is quoted in XLA_FLAGS", () => {
   const env: NodeJS.ProcessEnv = {};
   setEnvironment(env, { threads: 1, gpus: 1, compilerFolder: '/a b/"c"\\d' });
   assert.equal(env.XLA_FLAGS, '--xla_gpu_enable_command_buffer= --xla_gpu_cuda_data_dir="/a b/\\"c\\"\\\\d"');
 });
 
-it('silences TensorFlow by default, and preserves logging and GPU allocator settings', () => {
+it('TensorFlow logging is silenced by default, and cuBLAS, cuDNN and allocator settings are kept', () => {
   const own = { TF_GPU_ALLOCATOR: 'cuda_malloc_async', CUBLAS_LOGINFO_DBG: '1', CUDNN_LOGLEVEL_DBG: '3' };
   const env: NodeJS.ProcessEnv = { ...own };
   setEnvironment(env, { threads: 2, gpus: 0 });
   assert.deepEqual(env, { ...own, ...always, CUDA_VISIBLE_DEVICES: '-1', TF_CPP_MIN_LOG_LEVEL: '2' });
 });
 
-it("does not set the driver's kernel cache path if it is already set or there is no cache folder", () => {
+it('CUDA_CACHE_PATH is left alone if it is already set or there is no cache folder', () => {
   const callers: NodeJS.ProcessEnv[] = [{ THAW_CACHE: '/cache', CUDA_CACHE_PATH: '/own' }, {}];
   for (const env of callers) setEnvironment(env, { threads: 2, gpus: 1 });
   assert.deepEqual(
@@ -66,7 +66,7 @@ it("does not set the driver's kernel cache path if it is already set or there is
   );
 });
 
-it('turns TF32 off only for an explicit float32', () => {
+it('TF32 is turned off only if float32 matmul precision is set explicitly', () => {
   const overrides = ([undefined, 'bfloat16', 'float32'] as const).map((products) => {
     const env: NodeJS.ProcessEnv = { ...inherited };
     setEnvironment(env, { threads: 1, gpus: 1, products });

@@ -28,7 +28,7 @@ const end = performance.now() + 4000;
 while (performance.now() < end) tf.tidy(() => tf.matMul(a, b).dataSync());
 `;
 
-it('keeps computing while signals arrive', { skip }, async (context) => {
+it('TensorFlow keeps computing while the process receives signals', { skip }, async (context) => {
   const child = spawn(process.execPath, [await compiledScript(context, products)]);
   const ended = new Promise((resolve) => child.once('exit', (...how) => resolve(how)));
   await new Promise((resolve) => child.stdout.once('data', resolve));
@@ -38,7 +38,7 @@ it('keeps computing while signals arrive', { skip }, async (context) => {
   assert.deepEqual(how, [0, null]);
 });
 
-it('lets the process end by itself, while threads of the library still run', { skip }, async (context) => {
+it("the process exits normally while TensorFlow's threads are still running", { skip }, async (context) => {
   const args = [await compiledScript(context, program)];
   const { stdout } = await promisify(execFile)(process.execPath, args); // throws for a signal
   assert.equal(stdout, 'CPU\n');
@@ -60,7 +60,7 @@ for (const [line, features] of [
   });
 }
 
-it('has a different engine class with bfloat16 matmuls', { skip }, async (context) => {
+it('bfloat16 matmuls give a different engine class', { skip }, async (context) => {
   withCpuInfo(context, `flags\t\t: ${ofIntel}`);
   assert.match((await loadTensorflow({ ...options, products: 'bfloat16' })).version, /, products in bfloat16$/);
 });

@@ -50,7 +50,7 @@ it('does not fall back to the CPU if no GPU is left for a trainer', { skip }, as
   });
 });
 
-it('reports why the library is missing', async (context) => {
+it('the error for a missing TensorFlow library gives the reason', async (context) => {
   setForTest(context, { THAW_CACHE: await temporaryFolder(context), THAW_WITHOUT_TENSORFLOW: '1' });
   await assert.rejects(loadTensorflow({ kind: 'tensorflow', threads: 1, gpus: 0 }), {
     code: 'SetupMissing',
@@ -58,7 +58,7 @@ it('reports why the library is missing', async (context) => {
   });
 });
 
-it('finds a GPU listed after the CPU', { skip }, async (context) => {
+it('GPU detection finds a GPU that is listed after the CPU', { skip }, async (context) => {
   setForTest(context, {});
   await loadTensorflow({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const hasGpuAmong = (...kinds: string[]): boolean =>

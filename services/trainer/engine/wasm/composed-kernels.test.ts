@@ -50,24 +50,24 @@ function gradients(run: (x: tf.Tensor, filter: tf.Tensor) => tf.Tensor, at: tf.T
 type Whole = (...shape: number[]) => tf.Tensor;
 
 const laws: Readonly<Record<string, Compute>> = {
-  'a convolution': ({ batch, size, window, strides, pad, channels, outputs }, whole) =>
+  'convolution gradients': ({ batch, size, window, strides, pad, channels, outputs }, whole) =>
     gradients(
       (x, filter) => tf.conv2d(x as tf.Tensor4D, filter as tf.Tensor4D, strides, pad),
       [whole(batch, ...size, channels), whole(...window, channels, outputs)],
       whole,
     ),
-  'a depthwise convolution': ({ batch, size, window, strides, pad, channels, outputs }, whole) =>
+  'depthwise convolution gradients': ({ batch, size, window, strides, pad, channels, outputs }, whole) =>
     gradients(
       (x, filter) => tf.depthwiseConv2d(x as tf.Tensor4D, filter as tf.Tensor4D, strides, pad),
       [whole(batch, ...size, channels), whole(...window, channels, outputs)],
       whole,
     ),
-  'max pooling, of equal and of negative values': ({ batch, size, window, strides, pad, channels }, whole) => {
+  'max pooling gradients with ties and negative values': ({ batch, size, window, strides, pad, channels }, whole) => {
     const run = (x: tf.Tensor): tf.Tensor => tf.maxPool(x as tf.Tensor4D, window, strides, pad);
     const x = tf.sub(whole(batch, ...size, channels), 2);
     return [tf.grad(run)(x, whole(...run(x).shape))];
   },
-  'products of matrices': ({ batch, size: [rows, columns], window: [inner] }, whole) =>
+  'matrix multiplications': ({ batch, size: [rows, columns], window: [inner] }, whole) =>
     [false, true].flatMap((transposeA) =>
       [false, true].flatMap((transposeB) =>
         [[], [batch]].map((stack) => {
@@ -84,7 +84,7 @@ const laws: Readonly<Record<string, Compute>> = {
 };
 
 for (const [what, compute] of Object.entries(laws)) {
-  test(`the same as in plain JavaScript: ${what}`, () => {
+  test(`the wasm backend matches the JavaScript backend for ${what}`, () => {
     fc.assert(
       fc.property(cases, (one) => {
         const [found, expected] = [resultsOn('wasm', compute, one), resultsOn('cpu', compute, one)];
@@ -98,11 +98,15 @@ for (const [what, compute] of Object.entries(laws)) {
 const matrix = [[1, 2], [10, 20], [100, 200], [1000, 2000], [7, 8]]; // biome-ignore format: a table
 const byHand: readonly (readonly [what: string, compute: () => tf.Tensor, expected: unknown])[] = [
   [
-    'rows are summed by their segments, and those without one are left out',
+    'unsortedSegmentSum on wasm sums rows by segment and skips out-of-range segment IDs',
     () => tf.unsortedSegmentSum(matrix, [2, 0, 2, -1, 3], 3),
     [[10, 20], [0, 0], [101, 202]], // biome-ignore format: a table
   ],
-  ['whole numbers are summed exactly', () => tf.sum(tf.tensor([[2 ** 24], [1]], [2, 1], 'int32'), 0), [2 ** 24 + 1]],
+  [
+    'int32 values are summed exactly on wasm',
+    () => tf.sum(tf.tensor([[2 ** 24], [1]], [2, 1], 'int32'), 0),
+    [2 ** 24 + 1],
+  ],
 ];
 
 for (const [what, compute, expected] of byHand) {

@@ -55,7 +55,7 @@ test('the chosen member uploads the best epoch while training continues', async 
   assert.deepEqual(sent, [reportOf(1, 1)]);
 });
 
-test('the report is repeated with the newest revision until a directive no longer asks for the upload', async () => {
+test("the best epoch's upload is reported with the newest revision for as long as directives request it", async () => {
   const { best, follow, finish, sent, seen } = aMember();
   await follow({ member: rank });
   await follow({ member: rank });
@@ -67,7 +67,7 @@ test('the report is repeated with the newest revision until a directive no longe
   assert.deepEqual([sent, seen.started], [[2, 3, 3].map((revision) => reportOf(1, revision)), [1]]);
 });
 
-test('another member keeps its copy without uploading it, and can take over later', async () => {
+test('a trainer not chosen to upload the best epoch keeps a copy and can take over later', async () => {
   const { best, train, follow, finish, sent, seen } = aMember();
   await follow({ member: other });
   await best.uploaded();
@@ -78,7 +78,7 @@ test('another member keeps its copy without uploading it, and can take over late
   assert.deepEqual(sent, [reportOf(1, 2)]);
 });
 
-test('the state is freed once it is stored, and the weights for the test when no directive names them', async () => {
+test("the best epoch's state is freed once stored, and its test weights once no directive needs them", async () => {
   const { best, train, follow, seen, weights } = aMember();
   await follow({ member: other, isTested: true });
   train(2);
@@ -89,7 +89,7 @@ test('the state is freed once it is stored, and the weights for the test when no
   assert.deepEqual([best.weights(), seen.disposed, weights.disposed], [null, [1], [1]]);
 });
 
-test('no weights are kept unless the test needs them', async () => {
+test("the best epoch's weights are kept only if the test evaluation needs them", async () => {
   const { best, follow } = aMember();
   await follow({ member: other });
   assert.equal(best.weights(), null);
@@ -105,7 +105,7 @@ test('a superseded epoch is still reported if its upload has started, and is ski
   assert.deepEqual(sent, [reportOf(1, 1), reportOf(3, 3)]);
 });
 
-test("a member copies nothing unless its state is that epoch's, and cannot be asked for the upload", async () => {
+test("a trainer whose state is not the best epoch's copies nothing and rejects an upload request", async () => {
   const { best, follow, state, seen } = aMember();
   await follow({ epoch: 0, member: other, isTested: true });
   state.changes += 1;
@@ -114,7 +114,7 @@ test("a member copies nothing unless its state is that epoch's, and cannot be as
   await assert.rejects(follow({ member: rank }), { code: 'Internal' });
 });
 
-test('a failed upload fails the link', async () => {
+test('a failed upload of the best epoch is a fatal error', async () => {
   const { follow, finish, sent, failures } = aMember();
   const full = new ThawError('StorageFailed', 'disk full');
   await follow({ member: rank });

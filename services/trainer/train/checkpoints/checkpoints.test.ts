@@ -51,7 +51,7 @@ function aTrainer(size?: 'small') {
   return { checkpoints, uploads, after, open, halt, finish, state, seen, sent, failures, observed, calls };
 }
 
-test('a plan runs once, after all members acknowledge it, and the chosen member stores the checkpoint', async () => {
+test('a requested checkpoint is taken once, after all members acknowledge it, and the chosen member stores it', async () => {
   const { checkpoints, after, open, finish, sent, seen } = aTrainer();
   await after(1);
   open(7, 1);
@@ -65,14 +65,14 @@ test('a plan runs once, after all members acknowledge it, and the chosen member 
   assert.deepEqual(sent, [{ ...position, ...blobOf(3), stateDigest: 'state 3', pauseSeconds: 0.25 }]);
 });
 
-test('a member that does not store makes no copy, and reports only its digest', async () => {
+test('a member not chosen to store a checkpoint makes no copy and reports only its state digest', async () => {
   const { after, open, sent, seen } = aTrainer();
   open(1, 0);
   await after(1);
   assert.deepEqual([seen.copied, sent[0]?.stateDigest, sent[0]?.digest, sent[0]?.bytes], [[], 'state 1', '', 0]);
 });
 
-test('the end of an epoch takes one checkpoint, even if a plan also requests one', async () => {
+test('the end of an epoch takes one checkpoint, even if a sync point also requests one', async () => {
   const { after, open, finish, sent } = aTrainer();
   open(2, 0);
   await after(9, { endStoredBy: 1 });
@@ -135,7 +135,7 @@ test('store() shares the queued upload of a checkpoint, and repeats it only if t
   assert.deepEqual(seen.started, [1, 2, 2]);
 });
 
-test('store() replaces a waiting checkpoint before it waits for room in the queue, but not the best epoch', async () => {
+test('store() replaces a queued checkpoint instead of waiting for room, but keeps a queued best epoch', async () => {
   const { checkpoints, uploads, after, finish, state, seen } = aTrainer();
   for (const step of [1, 2]) await after(step, { endStoredBy: 1 });
   state.changes = 3;
@@ -161,7 +161,7 @@ for (const [size, started, disposed] of [
   });
 }
 
-test("a checkpoint's pause is measured, and its report follows that of the best epoch", async () => {
+test("a checkpoint's training pause is measured, and the best epoch is reported before the checkpoint", async () => {
   const { after, observed, calls } = aTrainer();
   await after(1, { endStoredBy: 0 });
   assert.deepEqual(observed, [{ kind: 'checkpoint', pauseSeconds: 0.25, bytes: 2 }]);
@@ -178,7 +178,7 @@ test('a halt needs all members to acknowledge it, applies only to its directive,
   assert.deepEqual([seen.copied, sent], [[], []]);
 });
 
-test('a member with a newer plan reports its digest for the acknowledged one, and stores nothing', async () => {
+test('a member with a newer sync point reports its digest for the acknowledged one and stores nothing', async () => {
   const { after, open, halt, seen, sent } = aTrainer();
   open(2, 1);
   await after(1, { acknowledgedSyncPoint: 1 });

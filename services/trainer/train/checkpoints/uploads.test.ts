@@ -50,7 +50,7 @@ for (const [size, started, disposed] of [
   ['large', [1, 3], [2]],
   ['small', [1, 2, 3], []],
 ] as const) {
-  test(`a ${size} copy that is released before its turn is ${size === 'large' ? 'skipped' : 'uploaded'}`, async () => {
+  test(`a ${size} state copy that is released while queued is ${size === 'large' ? 'skipped' : 'uploaded'}`, async () => {
     const queue = slowUploads(size);
     for (const _ of [1, 2]) (await uploadNext(queue)).release();
     await uploadNext(queue);
@@ -63,7 +63,7 @@ for (const [size, copies, when] of [
   ['small', 3, 'two uploads are queued'],
   ['large', uploadLagMax - 1, 'the running upload would become too old for the coordinator'],
 ] as const) {
-  test(`a ${size} copy waits if ${when}`, async () => {
+  test(`copying a ${size} state waits if ${when}`, async () => {
     const queue = slowUploads(size);
     for (let i = 0; i < copies; i++) (await uploadNext(queue)).release();
     const next = uploadNext(queue);

@@ -17,12 +17,12 @@ test('every sample is in exactly one chunk, together with the other samples of i
   );
 });
 
-test('a file above the limit is divided among chunks', () => {
+test('a file with more samples than the limit is split across chunks', () => {
   const layout = chunkLayout([0, 1, 2, 3, 4], { chunks: 3, fileOf: () => 'long.mp4', blockSize: 2, fileSamplesMax: 4 });
   assert.deepEqual(layout, [[0, 1], [2, 3], [4]]);
 });
 
-test("chunks have about equal work, and use nine tenths of a GPU's fixed positions", () => {
+test("chunks have about equal work and fill at least 90% of a GPU's batch positions", () => {
   const samples = [...permutation(keyedStream(1, 'order'), 4000)];
   const blocks = { blockSize: 8, positionOf: (sample: number) => sample % 8 };
   const layout = chunkLayout(samples, { ...blocks, chunks: chunkCount(4000, 8), fileOf: String, fileSamplesMax: 1 });

@@ -32,7 +32,7 @@ function aPass() {
   return { inbox, reports, extracted, uploads, ended, assign };
 }
 
-test('a chunk is computed once, and is reported only after its upload, which the next chunk does not wait for', async () => {
+test('a feature chunk is computed once and reported after its upload, which does not block the next chunk', async () => {
   const { reports, extracted, uploads, assign } = aPass();
   await assign([2, 1]);
   await assign([2, 1]);
@@ -48,7 +48,7 @@ test('a chunk that a lost trainer stored without reporting it is reported again 
   assert.deepEqual([reports, extracted], [[[0], [0]], []]);
 });
 
-test('the chunks of another pass are ignored, and the next directive ends the loop', async () => {
+test('chunks of another feature pass are ignored, and the next directive ends the extraction loop', async () => {
   const { inbox, extracted, ended, assign } = aPass();
   await assign([1], 7);
   inbox.receive({ kind: 'directive', directive: { revision: 8 } as never });

@@ -19,7 +19,7 @@ const engine: EngineClass = {
 };
 const [one, other] = ['a'.repeat(64), 'b'.repeat(64)];
 
-test('a probe result is reused only for the same inputs, engine and reader, and never on a GPU', async (t) => {
+test('a determinism check is reused only for the same inputs, engine and reader, and never on a GPU', async (t) => {
   const cache = await temporaryFolder(t);
   const open = (changes: Partial<EngineClass> = {}, reader = 'decoder 1') =>
     probeCache(cache, { ...engine, ...changes }, reader) as DigestCache;
@@ -38,7 +38,7 @@ test('a probe result is reused only for the same inputs, engine and reader, and 
   assert.equal(probeCache(cache, { ...engine, gpu: 'NVIDIA H200' }, 'decoder 1'), null);
 });
 
-test('machines that share a cache folder do not share probe results', (context) => {
+test('machines that share a cache folder do not share determinism check results', (context) => {
   const keyOf = () => probeCache('/never/opened', engine, 'decoder 1')?.keyOf({ graph: 1 });
   const here = keyOf();
   const hostname = context.mock.method(os, 'hostname', () => 'another machine');

@@ -44,12 +44,12 @@ test('with fixed positions, features may depend on the position but on no other 
   }
 });
 
-test('a block must give the same features twice', () => {
+test("the determinism check fails if a block's features differ between two runs", () => {
   let rows = 0;
   assert.throws(() => verified(() => rows++, true), { message: /prefix differs/ });
 });
 
-test('one pass serves the boundaries on the way to the deepest, and none of another branch', () => {
+test('one forward pass checks all boundaries on the path to the deepest, but none on another branch', () => {
   const passes: string[] = [];
   const prefixProgram = ({ targets }: PrefixPass) => {
     passes.push(targets.map(({ boundary }) => boundary).join());
@@ -61,7 +61,7 @@ test('one pass serves the boundaries on the way to the deepest, and none of anot
   assert.deepEqual(passes, ['c,b,a']);
 });
 
-test('a boundary is checked once, with a progress tick after each block', ({ mock }) => {
+test("a boundary's features are checked for determinism only once, with a progress tick per block", ({ mock }) => {
   const [tick, features] = [mock.fn(), mock.fn((block: Uint8Array) => Float32Array.from(block))];
   const model = { graph: { layers: [] } } as unknown as EngineModel;
   const featuresOf = prefixFeatures({ model, partitions: [], input, hasFixedPositions: false, tick });

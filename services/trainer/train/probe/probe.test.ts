@@ -136,7 +136,7 @@ const measuring: readonly Stage[] = [
   { select: ['**'], microBatch: 4, batchNorm: 'train' },
 ];
 
-test('every distinct pair of trainable tensors and micro-batch size is checked and disposed', async () => {
+test('the determinism check runs and frees one program per distinct trainable set and micro-batch size', async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const probe = await runProbe({ model, context: aContext(headThenAll), loadBlock, tick: () => {} });
@@ -155,7 +155,7 @@ test('every distinct pair of trainable tensors and micro-batch size is checked a
   );
 });
 
-test("a stage's own digest is that of its program, whatever the other stages are", async () => {
+test("a stage's determinism digest depends only on its own program, not on the other stages", async () => {
   const probed = (stages: readonly Stage[]) =>
     runProbe({ model: aModel().model, context: aContext(stages), loadBlock, tick: () => {} });
   const { digest, stageDigests } = await probed(headThenAll);
@@ -177,7 +177,7 @@ const unfreezing: readonly Stage[] = [
   { select: ['head/**'], microBatch: 2 },
 ];
 
-test("two passes check all boundaries, and each stage's digest is independent of the others", async () => {
+test("two forward passes check all boundaries, and each stage's digest is independent of the others", async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const { stageDigests } = await runProbe({ model, context: aContext(unfreezing), loadBlock, tick: () => {} });
@@ -192,7 +192,7 @@ test("two passes check all boundaries, and each stage's digest is independent of
   }
 });
 
-test('exactly the cached checks are skipped', async () => {
+test('a determinism check is skipped if and only if its result is cached', async () => {
   const proofs = new Map<string, string>();
   const cache = {
     keyOf: (facts: object) => JSON.stringify(facts),
@@ -224,7 +224,7 @@ test('exactly the cached checks are skipped', async () => {
   }
 });
 
-test('boundaries that fold otherwise do not share a pass, and keep their digests', async () => {
+test('boundaries that cannot share a forward pass are checked separately and give the same digests', async () => {
   const { model, seen } = aModel();
   const apart = { ...model, canPass: () => false };
   const context = aContext(unfreezing.slice(0, 3));
@@ -234,7 +234,7 @@ test('boundaries that fold otherwise do not share a pass, and keep their digests
   assert.deepEqual(stageDigests, shared.stageDigests);
 });
 
-test('refused: one boundary of a shared pass whose features depend on the row', async () => {
+test('the determinism check rejects position-dependent features at any one boundary of a shared pass', async () => {
   const { model } = aModel();
   const { tensors } = engine.memory();
   const prefixProgram = (options: PrefixProgramOptions): PrefixProgram => {
@@ -271,12 +271,12 @@ const unstable: readonly {
   readonly spoil: (program: StageProgram) => Partial<StageProgram>;
 }[] = [
   {
-    what: 'features that depend on the row',
+    what: 'features that depend on the position in the batch',
     said: /on its position/,
     spoil: (program) => (hasPrefix(program) ? { features: (input) => nudged(program.features(input), 3) } : {}),
   },
   {
-    what: 'features that depend on neighbours',
+    what: 'features that depend on other samples in the batch',
     said: /on the other samples/,
     spoil: (program) => ({
       // Black images anywhere in the block change its first row.
@@ -318,7 +318,7 @@ const unstable: readonly {
 ];
 
 for (const { what, said, spoil } of unstable) {
-  test(`refused: ${what}`, async () => {
+  test(`the determinism check rejects ${what}`, async () => {
     runs = 0;
     const { model, seen } = aModel(spoil);
     await assert.rejects(runProbe({ model, context: aContext(headThenAll), loadBlock, tick: () => {} }), {
@@ -329,7 +329,7 @@ for (const { what, said, spoil } of unstable) {
   });
 }
 
-test('different results in any stage change the digest', async () => {
+test('different results in any stage change the determinism digest', async () => {
   const digestOf = async (spoil?: (program: StageProgram) => Partial<StageProgram>) =>
     (await runProbe({ model: aModel(spoil).model, context: aContext(headThenAll), loadBlock, tick: () => {} })).digest;
   const honest = await digestOf();
@@ -350,7 +350,7 @@ test('different results in any stage change the digest', async () => {
   assert.equal(new Set(digests).size, digests.length);
 });
 
-test('updating running statistics is a separate program, and adapted statistics are checked first', async () => {
+test('the determinism check covers both updated and adapted batch norm statistics', async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const { digest } = await runProbe({ model, context: aContext(measuring), loadBlock, tick: () => {} });
@@ -387,12 +387,12 @@ test('updating running statistics is a separate program, and adapted statistics 
   assert.equal(new Set(digests).size, 3);
 });
 
-test("a windowed sample uses the block's rows from its own onward, wrapping around", () => {
+test('a windowed sample takes consecutive rows of the block, starting at its own and wrapping around', () => {
   const rows = Float32Array.of(1, 10, 2, 20, 3, 30);
   assert.deepEqual([...withWindows(rows, { blockSize: 3, windows: 2 })], [1, 10, 2, 20, 2, 20, 3, 30, 3, 30, 1, 10]);
 });
 
-test('a cached check is keyed by samples, labels, model and training settings', async () => {
+test('a cached determinism check is keyed by samples, labels, model and training settings', async () => {
   const context = aContext([{ select: ['head/**'], microBatch: 4 }]);
   const keyOf = async (changes: object, options: Partial<ProbeOptions> = {}) => {
     const cache = { keyOf: (facts: object) => JSON.stringify(facts), find: (key: string) => key, keep: () => {} };
@@ -421,7 +421,7 @@ test('a cached check is keyed by samples, labels, model and training settings', 
   );
 });
 
-test('a cached check reads no samples of known content, and is keyed by content and augmentation', async (t) => {
+test('a cached determinism check is keyed by sample content and augmentation, so it reads no samples', async (t) => {
   const proofs = new Map<string, string>();
   const cache = { keyOf: JSON.stringify, find: proofs.get.bind(proofs), keep: proofs.set.bind(proofs) };
   const context = aContext(headThenAll);
@@ -446,7 +446,7 @@ test('a cached check reads no samples of known content, and is keyed by content 
     assert.equal((await probed(other)).reads, 1, JSON.stringify(other));
 });
 
-test('the probe takes a block of the first shard in first-epoch order, wrapping around', () => {
+test('the determinism check uses one block of the first shard in first-epoch order, wrapping around', () => {
   const rows = Uint32Array.of(4, 5, 6, 7, 8);
   const order = epochOrder({ seed: 1, epoch: 0, shard: 0, rows });
   assert.deepEqual(

@@ -17,7 +17,7 @@ const decodingTo = (value: number) => async (refs: readonly SampleRef[]) => ({
   present: refs.map(() => true),
 });
 
-test('one sample of each further file format is checked', () => {
+test('the runtime check decodes one sample of each additional file format', () => {
   const ids = ['a.jpg', 'b.JPG', 'c.webp', 'd.webp', 'e.mp4#3', 'row 7', 'version 1.25'];
   assert.deepEqual(
     samplesOfOtherFormats(aContext(ids)).map(({ index }) => ids[index]),
@@ -25,13 +25,13 @@ test('one sample of each further file format is checked', () => {
   );
 });
 
-test('the digest depends on the decoders of further formats', async () => {
+test('the runtime digest depends on the decoders of additional file formats', async () => {
   const mixed = aContext(['a.jpg', 'b.webp']);
   assert.notEqual(await checkRuntime(mixed, decodingTo(1)), await checkRuntime(mixed, decodingTo(2)));
 });
 
 for (const name of ['cos', 'sin', 'log', 'exp', 'hypot'] as const) {
-  test(`the digest depends on the last bit of Math.${name}`, async (context) => {
+  test(`the runtime digest depends on the last bit of Math.${name}`, async (context) => {
     const check = () => checkRuntime(aContext(['a.jpg']), () => assert.fail('no sample is needed'));
     const [before, original] = [await check(), Math[name] as (...args: number[]) => number];
     assert.equal(await check(), before);

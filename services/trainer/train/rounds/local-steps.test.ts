@@ -168,7 +168,7 @@ for (const optimizer of [
   { ...adam, kind: 'adamw', weightDecay: 2 },
   { kind: 'rmsprop', rho: 0.9, epsilon: 1e-7, momentum: 0.5 },
 ] as const) {
-  test(`rounds of ${optimizer.kind} average the weights and second moments, and derive the momentum`, async () => {
+  test(`local-step rounds of ${optimizer.kind} average the weights and second moments, and derive the momentum`, async () => {
     const options = { optimizer, steps: 14, localSteps: 4 };
     const [{ tensor }, expected] = [await trained(options), expectedElements(options)];
     const distance = relativeDistance(changeOf(tensor.value), changeOf(expected.map(({ w }) => w)));
@@ -193,7 +193,7 @@ for (const optimizer of [adam, { kind: 'rmsprop', rho: 0.9, epsilon: 1e-7, momen
     [20, 1.05],
     [1, 1.15],
   ] as const) {
-    test(`${optimizer.kind} gets as far with local steps as without, on 4 to 128 shards with noise of ${noise}`, async () => {
+    test(`${optimizer.kind} makes as much progress with local steps as without, on 4 to 128 shards with noise ${noise}`, async () => {
       for (const shards of [4, 8, 32, 128]) {
         const ratio = await relativeProgress({ optimizer, shards, noise, normalizesRounds: true });
         assert.ok(ratio > 0.9 && ratio < ratioMax, `${shards} shards: ${ratio}`);
@@ -202,7 +202,7 @@ for (const optimizer of [adam, { kind: 'rmsprop', rho: 0.9, epsilon: 1e-7, momen
   }
 }
 
-test('rounds that are not normalized are bitwise identical to those of release 0.3.0', async () => {
+test('unnormalized local-step rounds are bitwise identical to those of release 0.3.0', async () => {
   const { tensor } = await trained({ optimizer: adam, steps: 14, localSteps: 4 });
   assert.equal(
     stateDigest(new Map([['kernel', tensor]])),
@@ -210,7 +210,7 @@ test('rounds that are not normalized are bitwise identical to those of release 0
   );
 });
 
-test('the average of the weights decays by the steps of a round', async () => {
+test("the weight EMA's decay is compounded over the steps of a local-step round", async () => {
   const after = async (steps: number) =>
     (await trained({ optimizer: adam, steps, localSteps: 4, emaDecay: 0.5 })).tensor;
   const [first, second] = [await after(4), await after(7)];
@@ -218,7 +218,7 @@ test('the average of the weights decays by the steps of a round', async () => {
   assert.ok(relativeDistance(changeOf(second.average?.values ?? []), changeOf(expected)) < 1e-4);
 });
 
-test('a shard skips a step with NaN or without samples, and the sums count only the others', async () => {
+test('a shard skips a local step with NaN or no samples, and the sums count only the other steps', async () => {
   const trouble = (step: number, shard: number) => {
     if (shard === 3 || step === 6) return 'empty';
     return step === 2 && shard === 1 ? 'NaN' : null;
@@ -231,7 +231,7 @@ test('a shard skips a step with NaN or without samples, and the sums count only 
   await assert.rejects(trained(options), { code: 'NonFinite', data: { stage: 0, step: 2, tensor: 'kernel' } });
 });
 
-test('the progress moves during a round, and reaches its last step only with the average', async () => {
+test('the displayed step advances during a round and reaches its last step only after averaging', async () => {
   const { shown } = await trained({ optimizer: adam, steps: 8, localSteps: 4 });
   assert.deepEqual(shown, shown.toSorted());
   assert.deepEqual([...new Set(shown)], [0, 1, 2, 3, 4, 5, 6, 7]);

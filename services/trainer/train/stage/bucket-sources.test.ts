@@ -71,7 +71,9 @@ async function openStage(test: TestContext, changes: Fields, { memoryBytes = 2 *
 const lastBlock = { train: { schedule: { stages: [stageOf('last', 'last(1)')] } } };
 
 for (const changes of [textClassChanges, entityChanges]) {
-  test(`${changes.task}: buckets give the gradients of full-length rows, from a smaller cache`, { skip }, async (t) => {
+  test(`${changes.task}: length buckets give the same gradients as full-length sequences, with a smaller cache`, {
+    skip,
+  }, async (t) => {
     const [short, full] = [
       await openStage(t, changes, lastBlock),
       await openStage(t, changes, { ...lastBlock, defaults: 2 }),
@@ -104,7 +106,9 @@ test("a text's features do not depend on the texts that are computed with it", {
   }
 });
 
-test("rows for a later stage do not evict the current stage's rows of another bucket", { skip }, async (t) => {
+test("caching a later stage's features does not evict the current stage's from another length bucket", {
+  skip,
+}, async (t) => {
   const train = { schedule: { stages: [stageOf('head'), stageOf('last', 'last(1)')] } };
   const { source, refs, counts, store } = await openStage(t, textClassChanges, { train, memoryBytes: 8000 });
   await source.fill(refs);

@@ -61,7 +61,7 @@ const filled = (value: number, length: number): Tensor => ({
   data: new Float32Array(length).fill(value),
 });
 
-test('a job has no previous-task model or shared folder unless the welcome names them', async (context) => {
+test('a job has no previous-task model or shared folder unless the welcome message names them', async (context) => {
   const { source, manifest, shards, ...rest } = await fetched(context, new Map());
   assert.deepEqual(rest, { job, graph: JSON.parse(JSON.stringify(graph)), dataRoot: '/data', stageGpuBytes: [] });
   assert.deepEqual(
@@ -70,14 +70,14 @@ test('a job has no previous-task model or shared folder unless the welcome names
   );
 });
 
-test('the weights of the old classifier have to be there too', async (context) => {
+test("a job is rejected if the previous task's classifier weights are missing", async (context) => {
   await assert.rejects(fetched(context, new Map(), { previousGraphDigest: 'previousGraph' }), {
     code: 'ModelInvalid',
     message: 'old/kernel: found shape none; expected 2x3',
   });
 });
 
-test('large tensors that nothing trains stay in their file, each under the digest of its values', async (context) => {
+test('large frozen tensors stay memory-mapped and keep the digest of their values', async (context) => {
   const more = {
     small: filled(1, smallFloatsMax),
     one: filled(2, smallFloatsMax + 1),
@@ -90,13 +90,13 @@ test('large tensors that nothing trains stay in their file, each under the diges
     assert.equal(tensorDigest(source.get(name) as Tensor), tensorDigest(more[name]));
 });
 
-test("programs get the job's seed, loss and number of loss positions", () => {
+test("stage programs get the job's seed, loss and number of loss positions", () => {
   const ofStage = { trainable: ['head/output/bias'], microBatch: 4 };
   const expected = { ...ofStage, seed: 5, blockSize: 32, task: job.task, loss, lossPositionsMax: 7 };
   assert.deepEqual(programOptions({ job, graph, lossPositionsMax: 7 } as never, ofStage), expected);
 });
 
-test('a chat job has the typical and maximum number of supervised tokens', async (context) => {
+test("a chat job's context has the typical and maximum number of supervised tokens", async (context) => {
   const { usualWeight, lossPositionsMax } = await fetched(context, new Map(), {
     jobDigest: 'chat',
     manifestDigest: 'replies',

@@ -111,31 +111,31 @@ const routes: readonly (readonly [
   passes: readonly string[],
 ])[] = [
   [
-    'a stage starts from the deepest cached boundary',
+    'a stage computes its features from the deepest cached layer',
     ['block1_relu', 'block2_add', 'pool'],
     {},
     ['pixels: block1_relu', 'block1_relu: block2_add', 'block2_add: pool'],
   ],
   [
-    'a stage starts from no boundary that would change its features',
+    'a stage does not start from a cached layer that would give different features',
     ['block1_relu', 'block2_add', 'pool'],
     { noWayFrom: 'block2_add' },
     ['pixels: block1_relu', 'block1_relu: block2_add', 'block1_relu: pool'],
   ],
   [
-    'a pass from a boundary caches the later boundaries that future stages need',
+    'a pass from a cached layer also caches the later layers that future stages need',
     ['block1_relu', 'pool', 'block2_add'],
     {},
     ['pixels: block1_relu', 'block1_relu: pool block2_add'],
   ],
   [
-    'a pass from a boundary computes neither that one nor an earlier one',
+    'a pass from a cached layer does not recompute that layer or earlier ones',
     ['block2_add', 'pool', 'block2_add', 'block1_relu'],
     {},
     ['pixels: block2_add block1_relu', 'block2_add: pool'],
   ],
   [
-    'a pass keeps the boundaries that other jobs begin with',
+    'a pass also caches the layers that other jobs start from (cache.alsoFor)',
     ['pool'],
     { job: { trainers: { cache: { alsoFor: [behind.block1_relu] } } } },
     ['pixels: pool block1_relu'],
@@ -149,7 +149,7 @@ for (const [what, stages, given, passes] of routes) {
   });
 }
 
-test('features that are stored in 16 bits are rounded, and the finer ones before them stay known', async () => {
+test('float16 features are rounded, and the earlier full-precision cache levels are retained', async () => {
   const plain = smallGraph();
   const layers = plain.layers.map((one) =>
     one.path === 'head/pool' ? { ...one, config: { ...one.config, stored_as: 'float16' } } : one,
@@ -168,7 +168,7 @@ test('on a GPU only the requested sample is read, with or without frozen layers'
   }
 });
 
-test('a video is computed window by window, under a key that does not depend on their number', async () => {
+test("a video's features are computed per window, under a cache key independent of the window count", async () => {
   const inWindows = (windows: number) => {
     const preprocessing = { frames: 4, framesPerSecond: 2, windows };
     return through(['pool'], { job: { task: 'actionDetection', model: { preprocessing } } });
@@ -180,7 +180,7 @@ test('a video is computed window by window, under a key that does not depend on 
 
 const twoShards = [Uint32Array.of(0, 1), Uint32Array.of(2)];
 const keyed: readonly (readonly [what: string, one: Given, other: Given, changed: readonly string[]])[] = [
-  ['another preprocessing', {}, { job: { model: { preprocessing: { scale: 2 } } } }, ['head/pool']],
+  ['different preprocessing', {}, { job: { model: { preprocessing: { scale: 2 } } } }, ['head/pool']],
   ['another engine', {}, { device: 'CPU' }, ['head/pool']],
   ['another reader', {}, { readerKey: 'other' }, ['pixels']],
   ['other shards on a CPU', {}, { shards: twoShards }, []],
@@ -188,7 +188,7 @@ const keyed: readonly (readonly [what: string, one: Given, other: Given, changed
 ];
 
 for (const [what, one, other, changed] of keyed) {
-  test(`with ${what} the cache has other keys for ${changed.join() || 'nothing'}`, async () => {
+  test(`with ${what}, the cache key changes for ${changed.join() || 'nothing'}`, async () => {
     const [before, after] = [await through(['pool'], one), await through(['pool'], other)];
     assert.deepEqual(
       after.levels.filter(({ key }, i) => key !== before.levels[i]?.key).map(({ name }) => name),

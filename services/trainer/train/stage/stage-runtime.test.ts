@@ -148,7 +148,7 @@ test('EMA weights are swapped in temporarily, and the next stage starts from the
   near(1.5);
 });
 
-test('layerDecay halves the rate with every block further from the output', async () => {
+test('a layerDecay of 0.5 halves the learning rate with each block further from the output', async () => {
   const { model, stages } = await theStages();
   apply(stages.enter(1, { resetOptimizer: false, revision: 1 }), 16);
   const moved = (name: string): number => {
@@ -164,7 +164,7 @@ test('layerDecay halves the rate with every block further from the output', asyn
   assert.deepEqual(names.map(moved), [16, 8, 4, 2]);
 });
 
-test('a state that is not finite any more names its stage by number and name', async () => {
+test('the error for non-finite weights names the stage by index and name', async () => {
   const { stages } = await theStages();
   const runtime = stages.enter(1, { resetOptimizer: false, revision: 1 });
   assert.throws(() => apply(runtime, 1, { step: 12, rate: 1e41 }), {
@@ -184,7 +184,7 @@ test('frozen tensors stay unchanged, and a change is detected', async () => {
   assert.throws(() => stages.assertFrozenIntact(), { name: 'ThawError(FrozenChanged)', message: new RegExp(name) });
 });
 
-test('restoring an earlier state takes later tensors back to the source', async () => {
+test('restoring an earlier state resets tensors trained later to their pretrained values', async () => {
   const { model, stages } = await theStages();
   apply(stages.enter(0, { resetOptimizer: false, revision: 1 }), 1);
   const [bytes, digest] = [encodeState(stages.current()), stages.digest()];
@@ -254,7 +254,7 @@ test('features match the current weights across unfreezing, refreezing and resto
   }
 });
 
-test('features outlive a stage that trains the same tensors, as nothing before the boundary was ever trained', async () => {
+test('cached features are reused by a later stage that trains the same tensors', async () => {
   const { stages, counts } = await theStages([aStage('a', ['head/**']), aStage('b', ['head/**'])]);
   await assertFresh(stages.enter(0, { resetOptimizer: false, revision: 1 }));
   assert.deepEqual([...takeCounts(counts).computed], [['pixels', 6]]);
@@ -296,7 +296,7 @@ for (const { order, later } of [
   });
 }
 
-test('features that do not fit are logged once per stage, in samples and megabytes', async () => {
+test('features that do not fit in the cache are logged once per stage, in samples and megabytes', async () => {
   const { stages, warnings } = await theStages(headThenWhole, 3 * 8 * 4);
   const runtime = stages.enter(0, { resetOptimizer: false, revision: 1 });
   await assertFresh(runtime);
@@ -308,7 +308,7 @@ const mean = 'backbone/block3_bn/moving_mean';
 const frozenMean = 'backbone/block1_bn/moving_mean';
 const firstOf = (values: Weights, name: string): number => values.get(name)?.data[0] as number;
 
-test('running statistics are state: in the engine, in the digest, in later stages and after a restore', async () => {
+test('running batch norm statistics reach the engine and digest, and survive stage changes and restores', async () => {
   const last = ['head/**', 'last(1)'];
   const { model, stages } = await theStages([aStage('a', last, 'train'), aStage('b', last)]);
   const engineMean = () => firstOf(model.readWeights([mean]), mean);
@@ -330,7 +330,7 @@ test('running statistics are state: in the engine, in the digest, in later stage
   assert.equal(engineMean(), moved);
 });
 
-test('adapted statistics are refolded and invalidate the cached features', async () => {
+test('adapted batch norm statistics are folded again and invalidate the cached features', async () => {
   const { model, stages } = await theStages([aStage('a', ['head/**'], 'adapt'), aStage('b', ['head/**'])]);
   const entered = stages.enter(0, { resetOptimizer: false, revision: 1 });
   await assertFresh(entered);
@@ -351,7 +351,7 @@ test('adapted statistics are refolded and invalidate the cached features', async
 const bias = 'head/output/bias';
 const entering = { resetOptimizer: false, revision: 1 };
 
-test("the job's clip and penalty, and the stage's own penalty, reach the update", async () => {
+test("the job's gradient clipping and L2 penalty and the stage's L2-SP penalty apply to the update", async () => {
   const kernel = 'head/output/kernel';
   const cases = [
     // The layer has 40 weights with the same gradient, which is cut to a norm of 1.
@@ -377,7 +377,7 @@ const withMomentum = headThenWhole.map((stage): ResolvedStage => {
   return { ...stage, optimizer: { kind: 'momentum', momentum: 0.5, nesterov: false } };
 });
 
-test('the open stage stays open, unless its optimizer is reset', async () => {
+test('re-entering the current stage reuses its runtime, unless the optimizer is reset', async () => {
   const { model, stages } = await theStages(withMomentum);
   const runtime = stages.enter(0, entering);
   apply(runtime, 1);
@@ -398,7 +398,7 @@ for (const [sent, open] of [
   [0, 1],
   [1, 0],
 ] as const) {
-  test(`a state of stage ${sent} that is taken over in stage ${open} replaces all that was there`, async () => {
+  test(`a stage-${sent} state received during stage ${open} replaces the whole local state`, async () => {
     const [sender, taker] = [await theStages(withMomentum), await theStages(withMomentum)];
     apply(sender.stages.enter(sent, entering), 1);
     const runtime = taker.stages.enter(open, entering);
@@ -413,7 +413,7 @@ for (const [sent, open] of [
   });
 }
 
-test('a state that fits the open stage does not keep what an earlier stage has trained here', async () => {
+test('a received state discards tensors that the receiver had trained in another stage', async () => {
   const [sender, taker] = [await theStages(), await theStages()];
   sender.stages.enter(0, entering);
   for (const index of [1, 0]) apply(taker.stages.enter(index, entering), 1);
@@ -421,7 +421,7 @@ test('a state that fits the open stage does not keep what an earlier stage has t
   assert.equal(taker.stages.digest(), sender.stages.digest());
 });
 
-test('every change of the state is counted, and reaches the engine', async () => {
+test('an update, bit flip or restore increments the change counter and reaches the engine', async () => {
   const { model, stages } = await theStages([aStage('a', ['head/output'])]);
   const runtime = stages.enter(0, entering);
   const start = encodeState(stages.current());
@@ -439,7 +439,7 @@ test('every change of the state is counted, and reaches the engine', async () =>
   }
 });
 
-test('entering a stage and the arrival of a state count as changes, and warming up changes nothing', async () => {
+test('entering a stage and receiving a state count as state changes, but a warm-up does not', async () => {
   const { stages } = await theStages(withMomentum);
   const runtime = stages.enter(0, entering);
   apply(runtime, 1);
@@ -453,7 +453,9 @@ test('entering a stage and the arrival of a state count as changes, and warming 
   }
 });
 
-test('a stage knows its steps and grids, and measures statistics for a micro-batch of each shard', async ({ mock }) => {
+test('a stage runtime has its step counts and feature grids, and measures batch statistics per shard', async ({
+  mock,
+}) => {
   const stage = aStage('a', ['head/**', 'last(1)'], 'train');
   const { model, stages } = await theStages([{ ...stage, length: { kind: 'epochs', epochs: 2 } }]);
   const opened = mock.method(model, 'stageProgram').mock;
@@ -468,7 +470,9 @@ test('a stage knows its steps and grids, and measures statistics for a micro-bat
   assert.deepEqual(measure(runtime, moments, 3), shardStatistics(rule, moments, 3));
 });
 
-test('features are computed for the newest directive, also in a stage that stays open', async ({ mock }) => {
+test('feature computation checks for cancellation with the newest directive, even in a reused stage', async ({
+  mock,
+}) => {
   const { stages, link } = await theStages([aStage('whole', ['**'])]);
   mock.method(link, 'check', (revision: number) => assert.fail(`${revision} is superseded`));
   stages.enter(0, entering);

@@ -13,7 +13,7 @@ function aJob(augment: readonly object[]) {
 
 const flipped = [{ kind: 'flip', axis: 'horizontal' }];
 
-test('with only flips, a sample has two distinct views, each named by its first occurrence', () => {
+test('with only flips, a sample has two distinct views, each identified by its first occurrence', () => {
   const data = aJob(flipped);
   const [refsOf, newIn] = [trainRefs(data), rowsNewIn(data)];
   const named = new Set<string>();
@@ -28,7 +28,7 @@ test('with only flips, a sample has two distinct views, each named by its first 
   assert.equal(distinctViews(data.job), 2);
 });
 
-test('with another augmentation every view is one of its own', () => {
+test('with an augmentation other than flips, every view is distinct', () => {
   const data = aJob([...flipped, { kind: 'brightness', amount: 0.1 }]);
   assert.deepEqual(
     trainRefs(data)(rows.subarray(0, 2), 5),

@@ -50,7 +50,7 @@ const scale = fc.constantFrom(1e-4, 1, 300);
 const sample = fc.array(fc.double({ min: -1, max: 1, noNaN: true }), { minLength: 3, maxLength: 3 });
 const shards = fc.array(fc.array(sample, { minLength: 1, maxLength: 8 }), { minLength: 1, maxLength: 8 });
 
-test('pooled statistics are those of all values, whatever the shards and the scale', () => {
+test('batch statistics pooled over shards match those of all values, for any sharding and scale', () => {
   fc.assert(
     fc.property(shards, scale, fc.double({ min: -2, max: 2, noNaN: true }), (drawn, size, shift) => {
       const values = drawn.map((samples) => samples.flat().map((value) => (value + shift) * size));
@@ -69,7 +69,7 @@ test('pooled statistics are those of all values, whatever the shards and the sca
   );
 });
 
-test('the sums are the same integers in any order and grouping', () => {
+test('summed batch statistics are bitwise identical in any order and grouping', () => {
   fc.assert(
     fc.property(shards, fc.nat(), (drawn, turn) => {
       const rule = aRule(0.1, 1);
@@ -81,7 +81,7 @@ test('the sums are the same integers in any order and grouping', () => {
   );
 });
 
-test('non-finite or out-of-range statistics name their layer', () => {
+test('non-finite or out-of-range batch statistics are reported with their layer', () => {
   const rule = aRule(0, 1);
   const sound = shardStatistics(rule, Float32Array.of(0, 60_000, 1, 1), 8);
   assert.deepEqual(invalidStatistics(layout, sound), []);
@@ -115,7 +115,7 @@ test('running statistics are updated with momentum, or replaced', () => {
   assert.deepEqual([...(source.get('bn/moving_mean')?.data ?? [])], [1, 2]);
 });
 
-test('sums have 30 bits for all values of a channel, in units of its deviation as a power of two', () => {
+test('fixed-point statistics use 30 bits per channel, scaled by a power of two near its standard deviation', () => {
   const reference = new Map([
     ['bn/moving_mean', { shape: [2], data: Float32Array.of(1, 0) }],
     ['bn/moving_variance', { shape: [2], data: Float32Array.of(1.5, 20) }],
@@ -128,6 +128,6 @@ test('sums have 30 bits for all values of a channel, in units of its deviation a
   assert.deepEqual(Array.from(sums, Number), expected);
 });
 
-test('rounding makes no variance negative', () => {
+test('rounding never makes a variance negative', () => {
   assert.deepEqual([...pooledMoments(aRule(0, 1), BigInt64Array.of(1n, -1n, 0n, 0n), 1).slice(2)], [0, 0]);
 });

@@ -141,7 +141,7 @@ describe(`after ${updates} updates`, () => {
     });
   }
 
-  test('values and slots have the recorded bits, in every run and on every machine', async () => {
+  test('weights and optimizer slots are bitwise identical to the golden digests', async () => {
     const digests = Object.fromEntries(cases.map(({ name, optimizer }) => [name, digestOf(optimizer)]));
     assert.deepEqual(Object.fromEntries(cases.map(({ name, optimizer }) => [name, digestOf(optimizer)])), digests);
     const text = `${JSON.stringify(digests, null, 2)}\n`;

@@ -37,13 +37,13 @@ function transferred(words: number, before: TrainState = new Map()) {
 /** Words of the header and the outline. */
 const outlineWords = 14;
 
-test('a state arrives whole for every size of the parts, and both sides count the same parts', () => {
+test('a state transfers intact for any part size, and both sides agree on the number of parts', () => {
   for (let words = outlineWords; words <= outlineWords + 10; words++) {
     assert.deepEqual(transferred(words), { received: state, parts: Math.ceil((outlineWords + 9) / words) });
   }
 });
 
-test('memory of the right length is used again', () => {
+test('receiving a state reuses existing buffers of the right length', () => {
   const [fitting, short] = [bits(0), bits(0)];
   const tensor = (value: Float32Array): TensorState => ({ shape: [1], value, slots: new Map(), updates: 0 });
   const { received } = transferred(100, new Map(Object.entries({ a: tensor(short), b: tensor(fitting) })));
@@ -51,11 +51,11 @@ test('memory of the right length is used again', () => {
   assert.equal(received.get('b')?.value, fitting);
 });
 
-test('a part has two words of its own, and room for all bytes of a state that is smaller', () => {
+test('a state part has a two-word header, and shrinks to fit a state smaller than the part size', () => {
   const lengths = [1000, 9].map((bytes) => partLayout({ bytes, partBytes: 16 }).length);
   assert.deepEqual(lengths, [2 + 4, 2 + 3]);
 });
 
-test('an outline has to fit into the first part', () => {
+test('a state transfer fails if the tensor layout does not fit in the first part', () => {
   assert.throws(() => transferred(outlineWords - 1), /outline .* 4\d bytes.* 44/);
 });

@@ -40,7 +40,7 @@ function trainedKernel(optimizer: Optimizer): TrainState {
   return state;
 }
 
-test('a stage starts what it trains at the source, with zero slots, and leaves the source alone', () => {
+test('a stage initializes trainable tensors from a copy of the source weights, with zero optimizer slots', () => {
   const state: TrainState = new Map();
   enterStage(state, [kernel, bias], { optimizer: adam, reset: false, source });
   const tensor = state.get(kernel.name) as TensorState;
@@ -62,7 +62,7 @@ const entries: readonly { first: Optimizer; next: Optimizer; reset: boolean; slo
 ];
 
 for (const { first, next, reset, slots, updates } of entries) {
-  test(`from ${first.kind} to ${next.kind}, ${reset ? 'reset' : 'kept'}: slots [${slots}], ${updates} updates`, () => {
+  test(`switching from ${first.kind} to ${next.kind} with the state ${reset ? 'reset' : 'kept'} gives slots [${slots}] and ${updates} updates`, () => {
     const state = trainedKernel(first);
     enterStage(state, [kernel, bias], { optimizer: next, reset, source });
     const tensor = state.get(kernel.name) as TensorState;
@@ -99,7 +99,7 @@ const anyState = fc.dictionary(fc.stringMatching(/^(head|backbone)\/[a-z/]{1,8}$
     ),
 );
 
-test('a state that was stored and read is the same, bit for bit', () => {
+test('a training state is bitwise identical after encoding and decoding', () => {
   fc.assert(
     fc.property(anyState, (state) => {
       const bytes = encodeState(state);
@@ -110,7 +110,7 @@ test('a state that was stored and read is the same, bit for bit', () => {
   );
 });
 
-test('the digest sees value, slot, count and name', () => {
+test('the state digest depends on values, optimizer slots, update counts and tensor names', () => {
   const change = (alter: (tensor: TensorState) => void): string => {
     const state = trainedKernel(adam);
     alter(state.get(kernel.name) as TensorState);
@@ -130,7 +130,7 @@ test('the digest sees value, slot, count and name', () => {
   assert.equal(digests[0], stateDigest(trainedKernel(adam)));
 });
 
-test('another version, or another kind of file, is refused by name', () => {
+test('decoding rejects a state of another version or file kind, and names the file', () => {
   for (const metadata of [{ kind: 'thaw-state', version: '2' }, { kind: 'weights', version: '1' }, {}]) {
     const bytes = writeSafetensors(new Map(), metadata as Record<string, string>);
     assert.throws(() => decodeState(bytes, 'out/best'), {
@@ -140,7 +140,7 @@ test('another version, or another kind of file, is refused by name', () => {
   }
 });
 
-test('a stage is entered where the state has just its tensors, its slots, and no average of another stage', () => {
+test("a stage counts as entered only if the state has exactly its tensors and slots, and no other stage's EMA", () => {
   const state = trainedKernel(adam);
   const isEnteredWith = (specs: WeightSpec[], optimizer: Optimizer, stage = 1) => isEntered(state, specs, { optimizer, stage }); // biome-ignore format: one line
   assert.deepEqual(
@@ -160,7 +160,7 @@ test('a stage is entered where the state has just its tensors, its slots, and no
   assert.equal(isEnteredWith([kernel, bias], adam), false, 'one tensor has the slots of another optimizer');
 });
 
-test('moving averages are stored with their stage, and the digest sees both', () => {
+test('EMA weights are stored with their stage index, and the digest depends on both', () => {
   const averaged = (stage: number, ...values: number[]): TrainState => {
     const state = trainedKernel(adam);
     (state.get(kernel.name) as TensorState).average = { stage, values: Float32Array.from(values) };
@@ -171,7 +171,7 @@ test('moving averages are stored with their stage, and the digest sees both', ()
   assert.equal(new Set(states.map((state) => stateDigest(state))).size, states.length);
 });
 
-test('a state has the same bytes and the same digest in whatever order it came about', () => {
+test("a state's bytes and digest do not depend on the insertion order of tensors and slots", () => {
   const state = trainedKernel(adam);
   enterStage(state, [bias], { optimizer: adam, reset: false, source });
   const reversed: TrainState = new Map(
@@ -180,13 +180,13 @@ test('a state has the same bytes and the same digest in whatever order it came a
   assert.deepEqual([stateDigest(reversed), encodeState(reversed)], [stateDigest(state), encodeState(state)]);
 });
 
-test('statistics that the state holds already keep their values', () => {
+test('holdStatistics keeps the values of tensors that are already in the state', () => {
   const state = trainedKernel(sgd);
   holdStatistics(state, [kernel.name, bias.name], source);
   assert.deepEqual(Array.from(state.values(), ({ value, updates }) => [...value, updates]), [[7, 7, 5], [3, 0]]); // biome-ignore format: one tensor a row
 });
 
-test('a stored state has the names by which stopped runs of a release are read', () => {
+test('a stored state keeps the tensor names and metadata that released checkpoints use', () => {
   const state = trainedKernel(momentum);
   (state.get(kernel.name) as TensorState).average = { stage: 2, values: Float32Array.of(3, 4) };
   const { metadata, tensors } = readSafetensors(encodeState(state), 'a state');

@@ -107,7 +107,7 @@ test('L2-SP pulls the backbone toward its pretrained values, and the head toward
   assert.equal(applied.penalty, (0.5 / 2) * (0.25 + 0.25 + 9 + 16));
 });
 
-test('one norm over all tensors is clipped, penalties included', () => {
+test('gradient clipping uses the global norm over all tensors, including penalties', () => {
   const given: Readonly<Record<string, Named>> = {
     'head/b/bias': { role: 'bias', value: [0], gradient: [3] },
     'head/b/kernel': { role: 'kernel', value: [8], gradient: [0] },
@@ -121,7 +121,7 @@ test('one norm over all tensors is clipped, penalties included', () => {
   }
 });
 
-test('a tensor of several blocks is fully measured and updated, even at an odd gradient offset', () => {
+test('a tensor larger than one kernel block is fully measured and updated, even at an odd gradient offset', () => {
   const value = Array.from({ length: 4096 + 5 }, (_, i) => i % 7);
   const [gradient, anchor] = [value.map((_, i) => i % 5), value.map((_, i) => i % 3)];
   const given: Readonly<Record<string, Named>> = {
@@ -140,7 +140,7 @@ test('a tensor of several blocks is fully measured and updated, even at an odd g
   );
 });
 
-test('decay is decoupled from the gradient and spares biases', () => {
+test("AdamW's weight decay is decoupled from the gradient and skips biases", () => {
   const optimizer: Optimizer = { kind: 'adamw', beta1: 0.9, beta2: 0.999, epsilon: 1e-7, weightDecay: 0.25 };
   const { values } = update({ tensors: still, learningRate: 0.5, rule: { optimizer } });
   assert.deepEqual(values, {
@@ -150,7 +150,7 @@ test('decay is decoupled from the gradient and spares biases', () => {
   });
 });
 
-test('each tensor has its factor on the learning rate', () => {
+test("each tensor's learning rate is scaled by its own factor", () => {
   const { values } = update({ learningRate: 0.5, rule: { rateFactors: [0.25, 1, 1] } });
   assert.deepEqual(values, {
     'backbone/a/kernel': [1 - 0.25, -2],
@@ -159,7 +159,7 @@ test('each tensor has its factor on the learning rate', () => {
   });
 });
 
-test('every tensor counts its updates', () => {
+test("an update increments every tensor's update count", () => {
   const { state } = update();
   assert.deepEqual(
     [...state.values()].map(({ updates }) => updates),
@@ -169,13 +169,13 @@ test('every tensor counts its updates', () => {
 
 const nonFinite: readonly { name: string; changes: Changes; tensor: string; message: RegExp }[] = [
   {
-    name: 'a value',
+    name: 'weight',
     changes: { learningRate: 1e39 },
     tensor: 'backbone/a/kernel',
     message: /^stage "blocks", step 3: backbone\/a\/kernel became NaN or infinite/,
   },
   {
-    name: "an optimizer's slot",
+    name: 'optimizer slot',
     changes: {
       tensors: { 'head/b/kernel': { role: 'kernel', value: [1e30], gradient: [1] } },
       rule: { l2: 1, optimizer: { kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-7 } },
@@ -186,16 +186,16 @@ const nonFinite: readonly { name: string; changes: Changes; tensor: string; mess
 ];
 
 for (const { name, changes, tensor, message } of nonFinite) {
-  test(`${name} that is not finite any more fails the job and names stage, step and tensor`, () => {
+  test(`a non-finite ${name} fails the job with the stage, step and tensor`, () => {
     assert.throws(() => update(changes), { code: 'NonFinite', message, data: { stage: 1, step: 3, tensor } });
   });
 }
 
-test('there is no update without samples', () => {
+test('an update without samples throws', () => {
   assert.throws(() => update({ weight: 0 }), /an update without samples/);
 });
 
-test("Adam corrects by a tensor's own updates, so that the first one moves it by the rate at any step", () => {
+test("Adam's bias correction uses the tensor's own update count, not the global step", () => {
   const optimizer: Optimizer = { kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-12 };
   assert.deepEqual(update({ step: 40, learningRate: 0.25, rule: { optimizer } }).values, {
     'backbone/a/kernel': [1 - 0.25, -2],
@@ -212,7 +212,7 @@ test('neither L2 nor weight decay applies to normalization layers', () => {
   }
 });
 
-test('an average begins with the updated values, and belongs to its stage', () => {
+test('the EMA starts from the updated weights and records its stage', () => {
   const { state } = update({ rule: { emaDecay: 0.5 } });
   assert.deepEqual(state.get('head/b/kernel')?.average, { stage: 1, values: Float32Array.of(2, 3) });
 });

@@ -29,7 +29,7 @@ function aState(start: readonly number[]): TrainState {
   return state;
 }
 
-test("averages are those of Keras' use_ema after every update", () => {
+test("the weight EMA matches Keras' use_ema after every update", () => {
   const state = aState(keras.start);
   const layout = tensorLayout([spec]);
   const rule = { optimizer, rateFactors: [1], roles: ['kernel' as const], l2: 0, l2sp: 0, pretrained: new Map() };
@@ -60,7 +60,7 @@ function averagedState(): TrainState {
   return state;
 }
 
-test('a stored state holds both, whole, and the digest covers both', () => {
+test('a stored state keeps both the weights and their EMA, and the digest covers the EMA', () => {
   const state = averagedState();
   const again = decodeState(encodeState(state), 'stored');
   assert.deepEqual(again, state);
@@ -69,7 +69,7 @@ test('a stored state holds both, whole, and the digest covers both', () => {
   assert.notEqual(stateDigest(again), stateDigest(state));
 });
 
-test('averages become values in another stage, once, and stay averages in their own', () => {
+test('the EMA replaces the weights once when another stage begins, but not within its own stage', () => {
   const state = averagedState();
   assert.equal(settleAverages(state, 1).size, 0);
   assert.deepEqual([state.get(spec.name)?.value[0], averagesOf(state).get(spec.name)?.data[0]], [3, 2]);
@@ -78,7 +78,7 @@ test('averages become values in another stage, once, and stay averages in their 
   assert.equal(settleAverages(state, 3).size, 0);
 });
 
-test('a stage that is opened again keeps its averages', () => {
+test('re-entering a stage keeps its EMA', () => {
   const state = averagedState();
   enterStage(state, [spec], { optimizer, reset: true, source: new Map() });
   assert.equal(averagesOf(state).get(spec.name)?.data[0], 2);

@@ -78,13 +78,13 @@ function adapting(values: Values, { views = 1, check = (_revision: number): void
 const adaptedTo = async (...values: Values): Promise<number[]> => [...(await adapting(values).found)];
 const zeros = (length: number): number[] => Array<number>(length).fill(0);
 
-test('statistics are those of the samples that could be read, however many each shard lacks', async () => {
+test('adapted batch norm statistics cover only the readable samples of all shards', async () => {
   // Of 0, 3 and 3 the mean is 2, and the variance (4 + 1 + 1) / 3.
   assert.deepEqual(await adaptedTo([0, null], [3, 3]), [2, 2]);
   assert.deepEqual(await adaptedTo([null, null], [0, 3, 3]), [2, 2]);
 });
 
-test('a shard is read in all views, in the order of the epoch and in even blocks', async () => {
+test('batch norm adaptation reads each shard in all views, in epoch order and in evenly sized blocks', async () => {
   const { found, did, loaded, shards } = adapting([[null, ...zeros(34)], zeros(3)], { views: 2 });
   await found;
   const expected = shards.flatMap((rows, shard) => {
@@ -102,7 +102,7 @@ test('a shard is read in all views, in the order of the epoch and in even blocks
   assert.deepEqual(did, ['dispose after 76 of 76 in features', 'step 6 in exchange, with weights 68,6']);
 });
 
-test('with each block the next 512 samples are named', async () => {
+test('each block load passes the next 512 samples as a prefetch hint', async () => {
   const { found, loaded } = adapting([zeros(18 * 32)]);
   await found;
   assert.deepEqual(
@@ -112,7 +112,7 @@ test('with each block the next 512 samples are named', async () => {
   assert.deepEqual(loaded[0]?.following[0], loaded[1]?.refs[0]);
 });
 
-test('values far from those of the source are summed over many views, and those that are too far are refused', async () => {
+test('adaptation handles values far from the pretrained statistics, and rejects overflow and NaN', async () => {
   const far = (value: number) => adapting([Array<number>(32).fill(value)], { views: 4 }).found;
   assert.deepEqual([...(await far(2 ** 16))], [2 ** 16, 0]);
   for (const value of [3 * 2 ** 16, Number.NaN]) {
@@ -124,13 +124,13 @@ test('values far from those of the source are summed over many views, and those 
   }
 });
 
-test('work that is no longer wanted ends before the exchange, and frees its program', async () => {
+test('a superseded adaptation stops before the all-reduce and frees its program', async () => {
   const { found, did } = adapting([zeros(3)], { check: (revision) => assert.fail(`${revision} is superseded`) });
   await assert.rejects(found, /9 is superseded/);
   assert.deepEqual(did, ['dispose after 0 of 3 in features']);
 });
 
-test('a training set of which nothing can be read is refused', async () => {
+test('batch norm adaptation fails if no training sample is readable', async () => {
   await assert.rejects(adaptedTo([null], [null, null]), {
     code: 'TooManyBadSamples',
     message: /^stage "head", adapting .*no sample/,

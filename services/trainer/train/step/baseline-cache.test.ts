@@ -17,7 +17,7 @@ function reported(cacheDirectory: string, found: Tested, { weights = 'a', rank =
   return baselineCache({ cacheDirectory, findings, ofJob: { weights } })({ rank }, async () => found);
 }
 
-test('the next trainer reuses a baseline evaluation, unless the job or its share differs', async (context) => {
+test('a new trainer reuses a cached baseline evaluation, unless the weights or its rank differ', async (context) => {
   const cache = await temporaryFolder(context);
   assert.deepEqual(await reported(cache, tested(1)), tested(1));
   assert.deepEqual(await reported(cache, tested(2)), tested(1));
@@ -25,7 +25,7 @@ test('the next trainer reuses a baseline evaluation, unless the job or its share
   assert.deepEqual(await reported(cache, tested(4), { rank: 1 }), tested(4));
 });
 
-test('an evaluation is repeated if it had bad samples or its file is corrupt', async (context) => {
+test('a baseline evaluation is repeated if it had bad samples or its cache file is corrupt', async (context) => {
   const cache = await temporaryFolder(context);
   await reported(cache, tested(1, 1));
   assert.deepEqual(await reported(cache, tested(2)), tested(2));
@@ -36,7 +36,7 @@ test('an evaluation is repeated if it had bad samples or its file is corrupt', a
   assert.deepEqual(await reported(cache, tested(4)), tested(3));
 });
 
-test('a trainer without a probe cache or write access always evaluates', async (context) => {
+test('a trainer without a determinism-check cache or write access always evaluates the baseline', async (context) => {
   const file = path.join(await temporaryFolder(context), 'no-folder');
   await writeFile(file, '');
   const onCard = baselineCache({ cacheDirectory: path.dirname(file), findings: null, ofJob: {} });

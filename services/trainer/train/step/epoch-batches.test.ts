@@ -53,7 +53,7 @@ function takenAt(step: number, shard: number): number[] {
   return [...order].slice(3 * (step - 11), 3 * (step - 10));
 }
 
-test("a micro-batch has the samples of its step in the epoch's view, and the epoch for its dropout", async () => {
+test("a micro-batch has its step's samples in the epoch's augmentation view, and the epoch for dropout", async () => {
   const { cached, make } = batchesOf(null);
   const taken = takenAt(12, 2);
   assert.deepEqual(
@@ -70,7 +70,7 @@ test("a micro-batch has the samples of its step in the epoch's view, and the epo
   assert.deepEqual(await make(12, 2), { shard: 2, batch, count: 3 });
 });
 
-test('whole rows are mixed, with the share and the partners of their step and shard', async () => {
+test('mixup blends whole feature rows, with the ratio and partners drawn for the step and shard', async () => {
   const rules = { seed, mixup: { alpha: 5, at: 'boundary' }, cutmix: null } as const;
   for (const place of [1, 2].map((shard) => ({ step: 12, shard }))) {
     const taken = takenAt(place.step, place.shard);
@@ -83,7 +83,7 @@ test('whole rows are mixed, with the share and the partners of their step and sh
   }
 });
 
-test('pixels that are mixed are read one micro-batch ahead, and not beyond the last step', async () => {
+test('images for pixel-level mixup are prefetched one micro-batch ahead, but not past the last step', async () => {
   const { make, loaded } = batchesOf({ alpha: 1, at: 'pixels' });
   const places = [[11, 1], [11, 2], [12, 1], [12, 2]] as const; // biome-ignore format: a table
   const all = places.map(([step, shard]) => takenAt(step, shard));

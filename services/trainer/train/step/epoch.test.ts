@@ -23,7 +23,7 @@ test('an epoch resumed after any step uses the same samples and reaches the same
   assert.equal(whole.done.length, perEpoch);
 });
 
-test('an epoch ends after the step whose announcements agree to halt, and the rest makes it whole', async () => {
+test('an epoch stops after the step at which all members agree to halt, and resuming completes it', async () => {
   const { trained, seen, done } = anEpoch({ plan: (step) => (step < 2 ? 0 : haltingPlan) });
   assert.equal((await trained).appliedStep, 2);
   assert.deepEqual(seen.applied, [1, 2]);
@@ -49,7 +49,7 @@ test('gradients precomputed during a membership change are reused', async () => 
   assert.deepEqual(rest.asked, ['fill', '0 then 7', '7 then 0']);
 });
 
-test('each step reports the acknowledged plan, and the last one also the member that stores the state', async () => {
+test('each step reports the acknowledged sync point, and the last step also the member that stores the state', async () => {
   const { trained, done } = anEpoch({ plan: (step) => (step < 2 ? 0 : 4) });
   await trained;
   assert.deepEqual(
@@ -62,7 +62,7 @@ test('each step reports the acknowledged plan, and the last one also the member 
   );
 });
 
-test('a member that is halted knows the last step that it applied, and the sums up to it', async () => {
+test('each applied step is recorded with the running sums, for use after a halt', async () => {
   const { trained, done, places } = anEpoch({ steps: [2, perEpoch] });
   await trained;
   assert.deepEqual(
@@ -88,7 +88,7 @@ function samplesOf(steps: number): number[] {
 
 const ascending = (a: number, b: number): number => a - b;
 
-test('an epoch takes every sample once, in micro-batches padded with weight 0', async () => {
+test('an epoch uses every sample once, in micro-batches padded with zero-weight rows', async () => {
   const { trained, seen } = anEpoch();
   const { sums, reducedBytes } = await trained;
   const { count, stepsSkipped, totals } = sums;
@@ -108,7 +108,7 @@ test('an epoch takes every sample once, in micro-batches padded with weight 0', 
 });
 
 for (const steps of [1, 2]) {
-  test(`an epoch of ${steps} of ${perEpoch} steps loads the samples of these and no others`, async () => {
+  test(`an epoch shortened to ${steps} of ${perEpoch} steps loads only the samples of those steps`, async () => {
     const { trained, seen } = anEpoch({ steps: [1, steps] });
     await trained;
     assert.deepEqual(seen.loaded.sort(ascending), samplesOf(steps).sort(ascending));
@@ -124,7 +124,7 @@ test('a stage first caches all views that its epochs use, and the validation set
   assert.equal(seen.order.length, 19 + 2 + 19);
 });
 
-test('a bad sample keeps its row with weight 0 and counts nowhere', async () => {
+test('a bad sample keeps its row with weight 0 and is excluded from all counts', async () => {
   const [bad = -1] = samplesOf(1);
   const { trained, seen, contributed } = anEpoch({ bad: [bad] });
   const { count } = (await trained).sums;
@@ -142,7 +142,7 @@ test('a bad sample keeps its row with weight 0 and counts nowhere', async () => 
   );
 });
 
-test('class weights weigh the samples, and the sum is still divided by their number', async () => {
+test('class weights scale each sample, and the sum is still divided by the sample count', async () => {
   const classWeights = Array.from({ length: 19 }, (_, label) => 0.5 + label);
   const { trained, seen, contributed } = anEpoch({ classWeights });
   assert.equal((await trained).sums.count, 19);
@@ -159,7 +159,7 @@ test('class weights weigh the samples, and the sum is still divided by their num
 });
 
 for (const at of ['boundary', 'pixels'] as const) {
-  test(`mixup at the ${at} blends features, classes and weights of partners alike, but of no bad sample`, async () => {
+  test(`mixup at the ${at} blends features, labels and weights with the same ratio, and skips bad samples`, async () => {
     const [bad = -1] = samplesOf(1);
     const classWeights = Array.from({ length: 19 }, (_, label) => 1 + label);
     const { trained, seen } = anEpoch({ mixup: { alpha: 5, at }, bad: [bad], classWeights });
@@ -189,7 +189,7 @@ for (const at of ['boundary', 'pixels'] as const) {
   });
 }
 
-test('micro-batches with mixed pixels decode their samples once a step, and fill no cache', async () => {
+test('micro-batches with pixel-level mixing decode their samples once per step and fill no cache', async () => {
   const { trained, seen } = anEpoch({ mixup: { alpha: 1, at: 'boundary' }, cutmix: { alpha: 1, at: 'pixels' } });
   await trained;
   assert.deepEqual(
@@ -198,7 +198,7 @@ test('micro-batches with mixed pixels decode their samples once a step, and fill
   );
 });
 
-test('a micro-batch of bad samples only gives zero, and is not computed', async () => {
+test('a micro-batch with only bad samples contributes zero and is not computed', async () => {
   const bad = samplesOf(1).slice(0, 3);
   const { trained, seen, contributed } = anEpoch({ bad });
   assert.equal((await trained).sums.count, 16);
@@ -238,26 +238,26 @@ const notFinite: readonly {
   readonly said: RegExp;
   readonly tensor?: string;
 }[] = [
-  { what: 'a loss of NaN', agreed: { loss: Number.NaN }, said: /^stage "head", step 2: .*NaN.* the loss;/ },
+  { what: 'loss (NaN)', agreed: { loss: Number.NaN }, said: /^stage "head", step 2: .*NaN.* the loss;/ },
   {
-    what: 'an endless loss',
+    what: 'loss (Infinity)',
     agreed: { loss: Number.POSITIVE_INFINITY },
     said: /^stage "head", step 2: .*NaN.* the loss;/,
   },
   {
-    what: 'a gradient',
+    what: 'gradient',
     agreed: { nonFinite: [0] },
     said: /step 2: .*NaN.* gradient of head\/kernel;/,
     tensor: 'head/kernel',
   },
   {
-    what: 'a batch statistic',
+    what: 'batch statistic',
     agreed: unsound,
     said: /^stage "head", step 2: .*NaN.* statistics of head\/bn;/,
     tensor: 'head/bn',
   },
   {
-    what: 'a gradient and the loss',
+    what: 'gradient and loss',
     agreed: { nonFinite: [0], loss: Number.NaN },
     said: /step 2: .*NaN.* head\/kernel and 1 more;/,
     tensor: 'head/kernel',
@@ -267,7 +267,7 @@ const notFinite: readonly {
 for (const { what, agreed, said, tensor } of notFinite) {
   const inStep2 = (step: number): Partial<StepResult> => (step === 2 ? agreed : {});
 
-  test(`${what} that is not finite fails with its stage and step, and is not applied`, async () => {
+  test(`a non-finite ${what} fails with its stage and step, and the update is not applied`, async () => {
     const { trained, seen } = anEpoch({ moved: normalization, agreed: inStep2 });
     await assert.rejects(trained, (thrown: { code?: string; message?: string; data?: object }) => {
       assert.equal(thrown.code, 'NonFinite');
@@ -278,7 +278,7 @@ for (const { what, agreed, said, tensor } of notFinite) {
     assert.deepEqual(seen.applied, [1]);
   });
 
-  test(`${what} that is not finite is left out when steps may be skipped`, async () => {
+  test(`with skipStep, a step with a non-finite ${what} is skipped`, async () => {
     const { trained, seen, contributed, board } = anEpoch({
       moved: normalization,
       onNonFinite: 'skipStep',
@@ -292,14 +292,14 @@ for (const { what, agreed, said, tensor } of notFinite) {
   });
 }
 
-test('a skipped last step leaves the loss that was measured on the board', async () => {
+test('a skipped last step leaves the previous loss on the progress board', async () => {
   const agreed = (step: number): Partial<StepResult> => (step === perEpoch ? { loss: Number.NaN } : {});
   const { trained, board } = anEpoch({ onNonFinite: 'skipStep', agreed });
   await trained;
   assert.equal(board.get('loss'), 0.75);
 });
 
-test('an epoch of skipped steps only fails, and reports no loss', async () => {
+test('an epoch fails if all of its steps are skipped as non-finite', async () => {
   const { trained } = anEpoch({ onNonFinite: 'skipStep', agreed: () => ({ loss: Number.NaN }) });
   await assert.rejects(trained, {
     code: 'NonFinite',
@@ -307,7 +307,7 @@ test('an epoch of skipped steps only fails, and reports no loss', async () => {
   });
 });
 
-test('an epoch of bad samples only fails, and reports no loss', async () => {
+test('an epoch fails if all of its samples are unreadable', async () => {
   const { trained } = anEpoch({ bad: samplesOf(perEpoch) });
   await assert.rejects(trained, {
     code: 'TooManyBadSamples',
@@ -319,7 +319,7 @@ test('a halt after a step of bad samples is not a failure, because the epoch con
   assert.equal((await anEpoch({ bad: samplesOf(1), plan: () => haltingPlan }).trained).appliedStep, 1);
 });
 
-test('losses that no longer add up exactly have diverged', async () => {
+test('a loss sum too large for exact fixed-point addition fails as divergence', async () => {
   const { trained } = anEpoch({ agreed: () => ({ loss: 2 ** 28 }) });
   await assert.rejects(trained, {
     code: 'NonFinite',
@@ -327,7 +327,7 @@ test('losses that no longer add up exactly have diverged', async () => {
   });
 });
 
-test('the learning rate follows the steps of the stage, wherever the epoch starts or resumes', async () => {
+test("the learning rate schedule follows the stage's step count, wherever the epoch starts or resumes", async () => {
   const { trained, updates } = anEpoch({
     ...{ steps: [15, 16], directive: { stageFirstStep: 11, epochFirstStep: 14 }, stageEpochs: 3 },
     stage: { learningRate: 8, warmupSteps: 1, curve: 'linear' },

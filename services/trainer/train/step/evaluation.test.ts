@@ -104,7 +104,7 @@ async function naive(program: StageProgram, part: number) {
   return { part, count, badSamples, sums, counts: { confusion: sparseOf(confusion) }, kept: {} };
 }
 
-test('the sums of each part are those of its samples one by one, whoever owns which parts', async () => {
+test('evaluation sums match a per-sample reference, however the parts are divided among trainers', async () => {
   const program = await aProgram();
   const expected = await Promise.all(parts.map((_, part) => naive(program, part)));
   assert.equal(
@@ -150,7 +150,7 @@ test('the test set has additional metrics, which do not change its sums', async 
   );
 });
 
-test('parts are reported in the order of their numbers, and one may have several blocks', async () => {
+test('evaluation parts are reported in numeric order, and a part may span several blocks', async () => {
   const asked: number[] = [];
   // A sample's only feature is its number, and so is its loss.
   const features = {
@@ -205,7 +205,7 @@ const spoilt: readonly (readonly [loss: number, said: RegExp])[] = [
 ];
 
 for (const [loss, message] of spoilt) {
-  test(`a loss of ${loss} fails the job`, async () => {
+  test(`an evaluation loss of ${loss} fails the job`, async () => {
     const program = await aProgram();
     const evaluated = {
       outputs: new Float32Array(blockSize * smallClasses),
@@ -215,7 +215,7 @@ for (const [loss, message] of spoilt) {
   });
 }
 
-test('in several views, loss and confusion are those of the mean probabilities', async () => {
+test('with several test views, the loss and confusion matrix use the mean probabilities', async () => {
   const program = await aProgram();
   const views = { clips: 2, crops: 3 };
   for (const { part, count, badSamples, sums, counts } of (await evaluate(program, [0, 1, 2], { views })).parts) {
@@ -240,7 +240,7 @@ test('in several views, loss and confusion are those of the mean probabilities',
 });
 
 for (const [kind, schema] of Object.entries(classLosses)) {
-  test(`the ${kind} of a prediction equals that of its logits`, async () => {
+  test(`the ${kind} loss computed from probabilities equals that computed from logits`, async () => {
     const smoothed = schema.safeParse({ labelSmoothing: 0.1 }).data ?? schema.parse({});
     const program = await aProgram({ kind, ...smoothed });
     const refs = labels.slice(0, blockSize).map((_, index): SampleRef => ({ set: 'test', index, view: 0 }));
@@ -253,7 +253,7 @@ for (const [kind, schema] of Object.entries(classLosses)) {
   });
 }
 
-test('each block prefetches the next, and is followed by a cancellation check', async () => {
+test('each evaluation block prefetches the next and is followed by a cancellation check', async () => {
   const did: string[] = [];
   const named = (refs: readonly SampleRef[]) => refs.map(({ index }) => index).join();
   const features = {

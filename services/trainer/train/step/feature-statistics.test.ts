@@ -10,7 +10,7 @@ function wordsOf(width: number, sample: readonly number[]): BigInt64Array {
 }
 
 for (const scale of [1e-5, 1, 1e6]) {
-  test(`features of scale ${scale} are pooled and summed over shards, and constant ones get a floor`, () => {
+  test(`the mean and variance of features of scale ${scale} are pooled over shards, with a variance floor`, () => {
     const shards = [
       [-2, 7, -4, 7],
       [0, 7, 2, 7],
@@ -30,6 +30,6 @@ for (const scale of [1e-5, 1, 1e6]) {
   });
 }
 
-test('a sum that would overflow is marked', () => {
+test('a feature sum that would overflow is marked as NaN', () => {
   assert.ok(wordsOf(1, [1e9]).includes(notANumber));
 });

@@ -9,7 +9,7 @@ const present = fc.array(fc.boolean(), { minLength: 1, maxLength: 24 });
 const rules = { seed: 3, mixup: { alpha: 0.4, at: 'boundary' }, cutmix: null } as const;
 const cutRules = { seed: 3, mixup: null, cutmix: { alpha: 1, at: 'pixels' } } as const;
 
-test('partners are a permutation of the present samples, and absent ones are not mixed', () => {
+test('mixup partners are a permutation of the readable samples, and unreadable samples are not mixed', () => {
   fc.assert(
     fc.property(place, present, (at, isThere) => {
       const partners = partnersOf(rules, at, isThere);
@@ -25,7 +25,7 @@ test('partners are a permutation of the present samples, and absent ones are not
   );
 });
 
-test('mixing depends only on seed, step and shard', () => {
+test('mixup and CutMix depend only on the seed, step and shard', () => {
   const at = { step: 7, shard: 2 };
   const drawn = (seed: number, where = at) => {
     const of = { ...cutRules, seed };
@@ -36,7 +36,7 @@ test('mixing depends only on seed, step and shard', () => {
   assert.equal(drawn(3), all[0]);
 });
 
-test('a job without mixing gets none, and one with both methods uses each half of the time', () => {
+test('a job without mixing gets none, and a job with mixup and CutMix uses each half of the time', () => {
   assert.equal(mixOf({ seed: 3, mixup: null, cutmix: null }, { step: 1, shard: 0 }), null);
   const both = { ...cutRules, mixup: rules.mixup };
   const drawn = Array.from({ length: 400 }, (_, step) => mixOf(both, { step, shard: 0 }) as Mix);
@@ -65,7 +65,7 @@ const rowsOf = (): Float32Array =>
   Float32Array.from({ length: samples * length }, (_, i) => Math.floor(i / length) * 10);
 const partners = Int32Array.of(1, 0, 3, 4, 2);
 
-test('mixup keeps the sum over all samples and gives each its share', () => {
+test('mixup blends each row with its partner by the mixing ratio and preserves the total', () => {
   fc.assert(
     fc.property(fc.double({ min: 0, max: 1, noNaN: true }), (wanted) => {
       const rows = rowsOf();
@@ -112,7 +112,7 @@ test("CutMix pastes the partner's box into every tensor, and the ratio is the re
   );
 });
 
-test('a centered box has the sampled area', () => {
+test('a centered CutMix box has the sampled area', () => {
   const side = 200;
   const grid = { offset: 0, height: side, width: side, channels: 1 };
   for (const share of [0, 0.25, 0.5, 0.9, 1]) {
@@ -123,7 +123,7 @@ test('a centered box has the sampled area', () => {
   }
 });
 
-test('a box surrounds its center, and covers all channels of its cells', () => {
+test('a CutMix box is placed around its center, clipped to the grid, and covers all channels', () => {
   const rows = Uint8Array.from({ length: 2 * 32 }, (_, i) => Number(i >= 32));
   const mix: Mix = { at: 'pixels', share: 0.75, cut: { x: 0.75, y: 0 } };
   const grid = { offset: 0, height: 4, width: 4, channels: 2 };
@@ -132,7 +132,7 @@ test('a box surrounds its center, and covers all channels of its cells', () => {
   assert.deepEqual([share, rows.subarray(0, 32).join('')], [14 / 16, '00001111'.padEnd(32, '0')]);
 });
 
-test('mixed bytes are rounded to the nearest', () => {
+test('mixed uint8 pixels are rounded to the nearest integer', () => {
   const rows = Uint8Array.of(10, 13);
   const share = mixRows(rows, 1, {
     mix: { at: 'pixels', share: 0.75, cut: null },
@@ -148,7 +148,7 @@ test('mixed features are not rounded', () => {
   assert.deepEqual([...rows], [10.75, 12.25]);
 });
 
-test('the center and the edges of a box are rounded down to the grid', () => {
+test('the center and edges of a CutMix box are rounded down to the grid', () => {
   const rows = Uint8Array.from({ length: 2 * 35 }, (_, i) => Number(i >= 35));
   const mix: Mix = { at: 'pixels', share: 0.75, cut: { x: 0.5, y: 0.7 } };
   const grid = { offset: 0, height: 5, width: 7, channels: 1 };
@@ -158,7 +158,7 @@ test('the center and the edges of a box are rounded down to the grid', () => {
   assert.deepEqual(lines, ['0000000', '0000000', '0111000', '0111000', '0000000']);
 });
 
-test('each method uses its own alpha, and boxes can be anywhere', () => {
+test('mixup and CutMix each use their own alpha, and CutMix boxes fall in all quadrants', () => {
   const both = { seed: 3, mixup: { alpha: 1000, at: 'boundary' }, cutmix: { alpha: 0.1, at: 'pixels' } } as const;
   const drawn = Array.from({ length: 100 }, (_, step) => mixOf(both, { step, shard: 0 }) as Mix);
   const farFromHalf = drawn.filter(({ share }) => Math.abs(share - 0.5) > 0.1);

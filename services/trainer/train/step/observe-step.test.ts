@@ -47,7 +47,7 @@ function aTrainer(hasAccuracy = true) {
   return { board, observed, steps, begin, clock };
 }
 
-test('the board shows the loss with its penalty, the accuracy, and the total throughput', () => {
+test('the progress board shows the loss including its penalty, the accuracy and the total throughput', () => {
   const { board, observed, steps } = aTrainer();
   steps(7);
   const fields = ['loss', 'accuracy', 'samplesPerSecond', 'stepSeconds', 'gradientBytes', 'step', 'epoch'] as const;
@@ -61,7 +61,7 @@ test('the board shows the loss with its penalty, the accuracy, and the total thr
   assert.deepEqual([observation.samples, observation.reducedBytes, observation.steps], [4, 42, 1]);
 });
 
-test('the times of a round are spread over its steps', () => {
+test("a local-step round's times are divided by its number of steps", () => {
   const { board, observed, steps } = aTrainer();
   steps(4, { round: { first: 1, last: 4 } });
   steps(8, { round: { first: 5, last: 8 } });
@@ -75,7 +75,7 @@ test('the times of a round are spread over its steps', () => {
   assert.deepEqual([observation.steps, observation.seconds.compute], [4, 0.25]);
 });
 
-test('only a first round shows local values, and its times stay out of the averages', () => {
+test('only the first round shows per-trainer values, and its times are excluded from the averages', () => {
   const { board, steps, begin, clock } = aTrainer();
   const shown = () =>
     (['step', 'loss', 'gradientNorm', 'samplesPerSecond', 'ownSeconds'] as const).map((field) => board.get(field));
@@ -105,7 +105,7 @@ test('a step without samples or with an infinite loss keeps the last loss, and i
   );
 });
 
-test('seconds are smoothed from the second step of a generation or stage on', () => {
+test('step times are smoothed from the second step after a membership or stage change', () => {
   const { board, steps } = aTrainer();
   const pace = () => [board.get('ownSeconds'), board.get('exchangeSeconds')];
   steps(1, {}, 9);

@@ -130,9 +130,9 @@ function byHand(model: EngineModel, bad: number): Map<string, number> {
 
 for (const [what, bad] of [
   ['over all samples of every shard', -1],
-  ['without one that cannot be read', 4],
+  ['excluding an unreadable sample', 4],
 ] as const) {
-  test(`the norm of a block is that of its mean gradient, ${what}`, async () => {
+  test(`a layer block's ranking uses the norm of its mean gradient, ${what}`, async () => {
     const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
     const model = engine.loadModel(graph, source, imageInput(preprocessing));
     const { blocks, count, ticks } = await measured(model, bad);
@@ -173,13 +173,13 @@ const reading =
   (isPresent: boolean): RankBlocksWork['loadBlock'] =>
   async (refs) => ({ input: new Uint8Array(), present: refs.map(() => isPresent) });
 
-test('no more than a block of each shard is measured', async () => {
+test('layer ranking uses at most one block of samples from each shard', async () => {
   const large = { ...context, shards: [new Uint32Array(blockSize + 8), ...shards.slice(1)] };
   const { count } = await measured(withGradient(1, 1), -1, { context: large, loadBlock: reading(true) });
   assert.equal(count, blockSize + 3);
 });
 
-test('nothing is ranked by a gradient that is not finite, or without a sample', async () => {
+test('layer ranking fails on a non-finite gradient or without a readable sample', async () => {
   await assert.rejects(measured(withGradient(1, Number.NaN), -1, { loadBlock: reading(true) }), {
     code: 'NonFinite',
     message: /^ranking .*gradient of b .*NaN/,
@@ -191,7 +191,7 @@ test('nothing is ranked by a gradient that is not finite, or without a sample', 
   });
 });
 
-test('samples are measured in the order of the first epoch, and an empty shard reads nothing', async () => {
+test('layer ranking reads samples in first-epoch order, and an empty shard reads nothing', async () => {
   const loaded: (readonly SampleRef[])[] = [];
   const loadBlock: RankBlocksWork['loadBlock'] = (refs) => {
     loaded.push(refs);
@@ -205,7 +205,7 @@ test('samples are measured in the order of the first epoch, and an empty shard r
   );
 });
 
-test('a newer directive ends the wait for samples', async () => {
+test('a newer directive interrupts layer ranking while it waits for samples', async () => {
   const link = {
     board: progressBoard(newBoardBuffer()),
     interruptible: () => Promise.reject(new Superseded()),
@@ -213,7 +213,7 @@ test('a newer directive ends the wait for samples', async () => {
   await assert.rejects(measured(withGradient(1, 1), -1, { link, loadBlock: () => new Promise(() => {}) }), Superseded);
 });
 
-test('a measurement that is no longer wanted ends, and frees its program', async ({ mock }) => {
+test('a superseded layer ranking stops and frees its program', async ({ mock }) => {
   const model = withGradient(1, 1);
   const dispose = mock.method(model.stageProgram({} as never), 'dispose');
   const board = progressBoard(newBoardBuffer());

@@ -52,7 +52,7 @@ test('the state reaches a receiver in parts, on a collective of the sender and t
   assert.deepEqual([generation.members.map(({ incarnation }) => incarnation), rank, from], [['0', '2', '3'], 2, 1]);
 });
 
-test('a state whose last part is missing does not count as arrived', async () => {
+test('a state transfer that is missing its last part does not count as complete', async () => {
   const parts: Int32Array[] = [];
   await takePart(2, parts).done;
   const { member, done } = takePart(0, parts.slice(0, -1));

@@ -38,7 +38,7 @@ test('gradients of another step, stage or state are dropped', () => {
   }
 });
 
-test('a shard without a gradient takes no room', () => {
+test('a shard without a gradient uses no gradient buffer', () => {
   const { gradients, compute } = someGradients();
   gradients.begin(stage, 7, [0, 1]);
   const nothing: ShardContribution = { shard: 0, gradient: null, count: 0, weight: 0, loss: 0 };
