@@ -3,17 +3,17 @@ import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { errorText, withCommandName } from './error-text.ts';
 
-it('prints user errors without a stack trace', () => {
+it('a user error is printed without a stack trace', () => {
   assert.equal(errorText(new ThawError('JobInvalid', 'line 3')), 'error [JobInvalid] line 3\n');
 });
 
-it('suggests commands as this program was called', () => {
+it('an error message spells suggested commands as the CLI was invoked', () => {
   const error = new ThawError('OutputConflict', 'go on with `thaw run --resume out`');
   assert.equal(errorText(error, './thaw'), 'error [OutputConflict] go on with `./thaw run --resume out`\n');
 });
 
 for (const defect of [new TypeError('x is undefined'), new ThawError('Internal', 'x is undefined')]) {
-  it(`shows a ${defect.name} as a defect, its message and its trace once`, () => {
+  it(`a ${defect.name} is printed as an internal error, with its message and stack trace once`, () => {
     const [first, ...frames] = errorText(defect).trimEnd().split('\n');
     assert.equal(first, 'error [Internal] x is undefined');
     assert.match(frames[0] ?? '', /^ {4}at .*error-text\.test\.ts/);
@@ -25,12 +25,12 @@ for (const defect of [new TypeError('x is undefined'), new ThawError('Internal',
   });
 }
 
-it('changes every command that a message suggests, and no other mention of Thaw', () => {
+it('only suggested commands get the invoked program name, not other mentions of thaw', () => {
   assert.equal(
     withCommandName('thaw says: `thaw plan`, `thaw run`', './thaw'),
     'thaw says: `./thaw plan`, `./thaw run`',
   );
 });
 
-it('formats a thrown value that is not an Error', () =>
+it('a thrown value that is not an Error is printed as an internal error', () =>
   assert.equal(errorText('boom').split('\n')[0], 'error [Internal] boom'));

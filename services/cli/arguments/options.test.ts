@@ -17,7 +17,7 @@ import {
 
 const misunderstood = { code: 'commander.invalidArgument' };
 
-test('values of options are read as people write them, and others are refused', () => {
+test('option parsers accept valid integers, scores and addresses, and reject invalid ones', () => {
   const cases: readonly (readonly [(text: string) => unknown, Readonly<Record<string, unknown>>, readonly string[]])[] =
     [
       [positiveInteger, { 1: 1, 250: 250, 999999999: 999_999_999 }, ['0', '-1', '1.5', '1e3', '', '1234567890']],
@@ -38,13 +38,13 @@ test('values of options are read as people write them, and others are refused', 
   }
 });
 
-test('the number of epochs comes after other fields, and so wins', () => {
+test('--epochs is applied after the --set overrides, so it takes precedence', () => {
   assert.deepEqual(fieldOverrides({ set: ['train.seed=2'] }), ['train.seed=2']);
   const fields = fieldOverrides({ set: ['train.seed=2'], epochs: 3 });
   assert.deepEqual([fields.length, fields[0], fields[1]?.endsWith('=3')], [2, 'train.seed=2', true]);
 });
 
-test('reports a job file that is a folder, is missing, or has another encoding', async (context) => {
+test('reading a job file fails for a folder, a missing file or a non-UTF-8 encoding', async (context) => {
   const folder = await folderWith(context, {
     'job.yaml': 'kind: é',
     'latin.yaml': Buffer.from('a: 1\nb: \xe9', 'latin1'),
@@ -56,7 +56,7 @@ test('reports a job file that is a folder, is missing, or has another encoding',
   await assert.rejects(read('latin.yaml'), { code: 'JobInvalid', message: /latin\.yaml:2: found .*saved as UTF-8/ });
 });
 
-test('origins are collected as browsers name them', () => {
+test("CORS origins are normalized to the browser's form, and invalid origins are rejected", () => {
   const typed = ['HTTPS://Shop.example:443/', 'http://localhost:3000', '*', 'null', 'moz-extension://a-1'];
   assert.deepEqual(
     typed.reduce<readonly string[]>((before, text) => origins(text, before), []),
@@ -73,18 +73,18 @@ test('origins are collected as browsers name them', () => {
   }
 });
 
-test('a job file that is an archive is named without a line, and with a remedy', async (context) => {
+test('an archive passed as a job file is rejected with a hint to extract it', async (context) => {
   const folder = await folderWith(context, { 'job.zip': 'PK\x03\x04' });
   const message = /job\.zip: .*ZIP.*UTF-8; extract/;
   await assert.rejects(readJobText(path.join(folder, 'job.zip')), { code: 'JobInvalid', message });
 });
 
-test('a source has a scheme of two letters or more, and anything else is a path', () => {
+test('a value with a scheme of two or more letters is a source URI, and any other value is a path', () => {
   const typed = ['s3://a/b', 'hf:a/b', 'c:/nets', 'nets/a:b'];
   assert.deepEqual(typed.map(asSource), ['s3://a/b', 'hf:a/b', 'file:c:/nets', 'file:nets/a:b']);
 });
 
-test('fields are set in the order in which they were typed', () => {
+test('--set overrides keep their command-line order', () => {
   const command = addFieldOptions(new Command()).parse(['--set', 'a=1', '--set', 'a=2'], { from: 'user' });
   assert.deepEqual(command.opts(), { set: ['a=1', 'a=2'] });
 });

@@ -29,14 +29,14 @@ test('paths are shown relative inside the working directory, and absolute outsid
   assert.equal(typedPath(world, '/home/a/my out'), "'my out'");
 });
 
-test('a name that starts with two dots is shown from the current folder, unlike the folder above', () => {
+test('a name that starts with two dots is shown as a relative path, but the parent folder is not', () => {
   assert.deepEqual(
     ['/home/a/..out', '/home/a/..out/x', '/home', '/home/..b'].map((file) => shownPath({ cwd: '/home/a' }, file)),
     ['..out', '..out/x', '/home', '/home/..b'],
   );
 });
 
-test('a run resumes from its last checkpoint, and --finish needs a validated epoch', async (context) => {
+test('the resume hint names the last checkpoint, and offers --finish only after a validated epoch', async (context) => {
   const out = await temporaryFolder(context);
   const world = { cwd: out, command: 'thaw' };
   const { events } = resultFiles(out);

@@ -6,7 +6,7 @@ import { openTrainedModel } from '../inference/open-trained-model.ts';
 import { readJobText } from './options.ts';
 import { suggestSimilarFile } from './similar-file.ts';
 
-test('suggests the existing file for a path with a typo', async (context) => {
+test('a mistyped path gets a suggestion of the most similar existing file', async (context) => {
   const folder = await folderWith(context, { 'my-digits.yaml': '', 'cats.yaml': '' });
   const at = (name: string): string => path.join(folder, name);
   assert.equal(await suggestSimilarFile(at('my-digits.yml')), '; did you mean my-digits.yaml?');

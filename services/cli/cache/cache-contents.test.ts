@@ -7,7 +7,7 @@ import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { ownedEntries, readCache, toRemove } from './cache-contents.ts';
 
-it('keeps texts for a day after their last use, because trainers may still read them', async (context) => {
+it('cached texts are not removable for a day after their last use, as trainers may still read them', async (context) => {
   const folder = await temporaryFolder(context);
   const names = [`${cutFolder}/a`, `${writtenFolder}/b`];
   await writeFiles(folder, Object.fromEntries(names.map((name) => [name, 'text'])));
@@ -23,7 +23,7 @@ it('keeps texts for a day after their last use, because trainers may still read 
   );
 });
 
-it('never removes the marker of an interrupted upload or an unrelated folder', async (context) => {
+it("an interrupted upload's marker and unrelated folders are not removable cache entries", async (context) => {
   const folder = await folderWith(context, { 'uploads/a.begun': '', 'uploads/b': 'abc', 'theirs/c': '' });
   assert.deepEqual(
     ownedEntries(await readCache(folder, 0)).map(({ kind, name, bytes }) => [kind, name, bytes]),
@@ -41,7 +41,7 @@ async function aCache(context: TestContext, files: Readonly<Record<string, numbe
   return folder;
 }
 
-it('lists blobs without their locks, the one used last first, and holds an unfinished one for an hour', async (context) => {
+it('blobs are listed most recently used first, without locks; a partial blob is kept for an hour', async (context) => {
   const files = { 'blobs/sha256-a': 1, 'blobs/sha256-a.lock': 4, 'blobs/sha256-b': 3, 'blobs/sha256-c.part': 2 };
   const folder = await aCache(context, files);
   assert.deepEqual((await readCache(folder, 3_602_000)).entries, [
@@ -52,7 +52,7 @@ it('lists blobs without their locks, the one used last first, and holds an unfin
   assert.ok((await readCache(folder, 3_602_001)).entries.every(({ isRemovable }) => isRemovable));
 });
 
-it('counts the files of installed components and ignores dangling symlinks', async (context) => {
+it('the cache listing sums the file sizes of installed components and tolerates dangling symlinks', async (context) => {
   const folder = await aCache(context, { 'engine/a/lib/1': 1, 'engine/a/2': 2, 'engine/b': 9, 'notes.txt': 7 });
   await utimes(path.join(folder, 'engine/a'), 5, 5);
   await symlink('nowhere', path.join(folder, 'engine/0'));
@@ -63,7 +63,7 @@ it('counts the files of installed components and ignores dangling symlinks', asy
   ]);
 });
 
-it('marks unreadable stages and features as such and allows removing them', async (context) => {
+it('unreadable cached stages and features are marked as unreadable and are removable', async (context) => {
   const key = 'a'.repeat(64);
   const folder = await aCache(context, { [`stages/results/sha256-${key}.json`]: 1, [`features/v1/${key}/1.pack`]: 2 });
   const { entries } = await readCache(folder, 0);
@@ -76,7 +76,7 @@ it('marks unreadable stages and features as such and allows removing them', asyn
   );
 });
 
-it('evicts run data by age, and installed components only when clearing everything', async (context) => {
+it('cache eviction removes run data by age, and installed components only when clearing everything', async (context) => {
   const left = ['compiled', 'cut', 'digests', 'lengths', 'lookalikes', 'proofs', 'tars', 'written'];
   const brought = ['engine', 'examples', 'ffmpeg', 'images', 'nats-server', 'sources', 'test-python', 'uploads'];
   const folder = await aCache(context, Object.fromEntries([...left, ...brought].map((kind) => [`${kind}/a`, 1])));
@@ -88,7 +88,7 @@ it('evicts run data by age, and installed components only when clearing everythi
   assert.deepEqual((await readCache(folder, now)).entries, []);
 });
 
-it('has one entry for all fetched samples, as new as the newest, and removes all of them with it', async (context) => {
+it('all fetched samples form one cache entry, dated by the newest sample and removed together', async (context) => {
   const folder = await aCache(context, { 'samples/v1/a': 2, 'samples/v1/b': 5, 'samples/v1/c': 3 });
   const { entries, remove } = await readCache(folder, 0);
   assert.deepEqual(entries, [

@@ -21,15 +21,15 @@ function aTerminal() {
 }
 
 for (const [what, keys, question] of [
-  ['blanks around a question and lines without one are dropped', '  \r\r a \r', 'a'],
-  ['a backslash within a line is a letter', 'a\\b\r', 'a\\b'],
-  ['a backslash at the end of a pasted line is a letter', `${pasted('a\\\rb')}\r`, 'a\\\nb'],
-  ['a line that goes on is not sent', `a\\\r${controlD}`, null],
-  ['a pasted line is not sent', `${pasted('a\r')}${controlD}`, null],
-  ['a line of blanks is not sent', ` \r${controlD}`, null],
+  ['the chat prompt trims a message and skips blank lines', '  \r\r a \r', 'a'],
+  ['a backslash inside a line is a literal character', 'a\\b\r', 'a\\b'],
+  ['a backslash at the end of a pasted line is a literal character', `${pasted('a\\\rb')}\r`, 'a\\\nb'],
+  ['a line that ends in a continuation backslash is not submitted', `a\\\r${controlD}`, null],
+  ['a pasted newline does not submit the message', `${pasted('a\r')}${controlD}`, null],
+  ['a whitespace-only line is not submitted', ` \r${controlD}`, null],
   ['Ctrl-C drops the whole line, wherever the cursor is', `wrong${left}${left}${controlC}a\r`, 'a'],
-  ['Ctrl-C drops the lines before an empty one', `wrong\\\r${controlC}a\r`, 'a'],
-  ['Ctrl-C ends the conversation where nothing is typed', controlC, null],
+  ['Ctrl-C on an empty continuation line discards the previous lines', `wrong\\\r${controlC}a\r`, 'a'],
+  ['Ctrl-C at an empty prompt ends the conversation', controlC, null],
 ] as const) {
   test(what, async () => assert.equal(await aTerminal().type(keys), question));
 }

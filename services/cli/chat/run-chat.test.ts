@@ -40,13 +40,13 @@ async function talked(typed: readonly string[], system?: string, columns = 80, i
   return { isRequested, seeds, world };
 }
 
-test('sends the system prompt followed by all previous turns', async () => {
+test('chat sends the system prompt followed by all previous turns', async () => {
   const { isRequested, world } = await talked(['a\r', '\rb\r'], 'Be loud.');
   assert.deepEqual(isRequested.at(-1), ['Be loud.', 'a', 'A', 'b']);
   assert.equal(world.stdoutText(), 'A\nB\n');
 });
 
-test('takes several lines as one question, and Ctrl-C drops what was typed', async () => {
+test('chat sends multi-line input as one message, and Ctrl-C discards the typed input', async () => {
   const { isRequested } = await talked([
     'a\\\rb\r',
     '\x1b[200~c\rd\x1b[201~!\r',
@@ -60,7 +60,7 @@ test('takes several lines as one question, and Ctrl-C drops what was typed', asy
   );
 });
 
-test('drops rejected messages and truncated turns, and reports both', async () => {
+test('chat drops rejected messages and truncated turns from the history, and reports both', async () => {
   const { isRequested, world } = await talked(['a\r', 'long\r', 'full\r', 'on\r']);
   assert.deepEqual(isRequested.slice(2), [
     ['a', 'A', 'full'],
@@ -69,12 +69,12 @@ test('drops rejected messages and truncated turns, and reports both', async () =
   assert.match(world.stderrText(), /found too much.* 48 tokens.* first 2 turns.* 9 tokens: .*--tokens/s);
 });
 
-test('samples each reply with the next seed, and drops a message without a reply', async () => {
+test('chat samples each reply with the next seed, and drops a message that got an empty reply', async () => {
   const { isRequested, seeds } = await talked(['hush\r', 'a\r']);
   assert.deepEqual([isRequested, seeds], [[['hush'], ['a']], [1, 2]]); // biome-ignore format: a table
 });
 
-test('Ctrl-C ends an answer where it is, and only one that the model has cut off gets a remark', async () => {
+test('Ctrl-C interrupts a reply silently, while a reply cut off by the context length gets a notice', async () => {
   const listeners = process.listenerCount('SIGINT');
   const { world } = await talked(['stop it\r', 'edge\r', 'whole\r']);
   assert.equal(world.stdoutText(), 'STOP\nEDGE\nWHOLE\n');
@@ -88,16 +88,16 @@ test('Ctrl-C ends an answer where it is, and only one that the model has cut off
   assert.equal(process.listenerCount('SIGINT'), listeners);
 });
 
-test('breaks answers and remarks at the width of the terminal', async () => {
+test('chat wraps replies and notices at the terminal width', async () => {
   const { world } = await talked(['one two three four five\r'], undefined, 20);
   assert.equal(world.stdoutText(), 'ONE TWO THREE FOUR\nFIVE\n');
   assert.match(world.stderrText(), /^.* echo\.\n(.{1,20}\n){4}/);
 });
 
-test('rethrows a fatal error of the inference process', () =>
+test('chat rethrows a fatal error of the inference process', () =>
   assert.rejects(talked(['huge\r']), { code: 'OutOfMemory' }));
 
-test('does not wrap replies written to a pipe', async () => {
+test('chat does not wrap replies written to a pipe', async () => {
   const { world } = await talked(['one two three four five\r'], undefined, 20, true);
   assert.equal(world.stdoutText(), 'ONE TWO THREE FOUR FIVE\n');
 });

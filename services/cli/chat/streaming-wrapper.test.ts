@@ -7,28 +7,32 @@ function flowed(pieces: Iterable<string>, columns: number): string {
   return Array.from(pieces, flow.add).join('') + flow.end();
 }
 
-test('breaks lines between words, however the text comes in pieces', () => {
+test('streamed text wraps between words, regardless of chunk boundaries', () => {
   const text = 'one two three four\n\n  five six seven';
   for (const pieces of [[text], text]) assert.equal(flowed(pieces, 10), 'one two\nthree four\n\n  five six\nseven\n');
   assert.equal(flowed(text, Number.POSITIVE_INFINITY), `${text}\n`);
   assert.equal(flowed('done\n', 10), 'done\n');
 });
 
-test('shows a language without spaces as it comes, two columns for a character', () => {
+test('CJK text is streamed without waiting for a space, and counts two columns per character', () => {
   assert.equal(streamingWrapper(80).add('東'.repeat(13)), '東'.repeat(13));
   assert.equal(flowed('東'.repeat(20), 30), `${'東'.repeat(15)}\n${'東'.repeat(5)}\n`);
 });
 
 for (const [what, text, expected] of [
-  ['a tab reaches to the next eighth column', 'abc\tde f', 'abc\tde\nf\n'],
-  ['blanks at the end of a line break nothing', 'one two    \nthree', 'one two\nthree\n'],
-  ['an indented word stays on its line', '      seven', '      seven\n'],
-  ['words behind a long one are whole again', 'abcdefghijkl one three', 'abcdefghij\nkl one\nthree\n'],
+  ['a tab advances to the next multiple of eight columns', 'abc\tde f', 'abc\tde\nf\n'],
+  ['trailing spaces cause no extra line break', 'one two    \nthree', 'one two\nthree\n'],
+  ['an indented word is not wrapped away from its indentation', '      seven', '      seven\n'],
+  [
+    'wrapping returns to word boundaries after splitting an overlong word',
+    'abcdefghijkl one three',
+    'abcdefghij\nkl one\nthree\n',
+  ],
 ] as const) {
   test(what, () => assert.equal(flowed(text, 10), expected));
 }
 
-test('a word waits until it has 24 columns', () => {
+test('an unfinished word is buffered until it is 24 columns wide', () => {
   const flow = streamingWrapper(80);
   assert.deepEqual([flow.add('a'.repeat(23)), flow.add('b')], ['', `${'a'.repeat(23)}b`]);
 });

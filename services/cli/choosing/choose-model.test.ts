@@ -86,7 +86,7 @@ async function choose(
   return chooseModel(world, { guessed, file: 'job.yaml', set: fields, textFor }, trial);
 }
 
-describe('the probe trial', () => {
+describe('model selection by linear probe', () => {
   for (const [informed, expected] of [
     [['file:other'], 'file:other'],
     [['file:usual'], 'file:usual'],
@@ -100,7 +100,7 @@ describe('the probe trial', () => {
     });
   }
 
-  it('reads at most 12 classes and no test sample, and fewer videos if each has more segments', async (context) => {
+  it('reads at most 12 classes, no test samples, and fewer videos if each has more segments', async (context) => {
     const subjects = scriptFeatures(context, []);
     await choose('classes.csv', { set: ['model.input.segments=4', 'train.schedule={preset: full}'] });
     for (const source of ['file:usual', 'file:other']) {
@@ -132,7 +132,7 @@ describe('the probe trial', () => {
     assert.match(choice, /mean IoU on 24 images is 100% with file:other-image and \d?\d% with/);
   });
 
-  it('computes nothing for a tiny training set', async (context) => {
+  it('extracts no features and keeps the default model for a tiny training set', async (context) => {
     const subjects = scriptFeatures(context, ['file:other']);
     assert.deepEqual([(await choose('few.csv')).model, subjects], ['file:usual', []]);
   });
@@ -142,7 +142,7 @@ for (const [task, data, trial] of [
   ['videoClassification', 'classes.csv', probeTrial('file:absent')],
   ['objectDetection', 'shapes', detectorTrial('file:absent')],
 ] as const) {
-  it(`${task} keeps the default model and gives the reason if the other one is unavailable`, async () => {
+  it(`${task} keeps the default model and gives the reason if the alternative is unavailable`, async () => {
     const { model, choice = '' } = await choose(data, { task, trial });
     assert.equal(model, 'file:usual');
     assert.match(choice, /file:absent does not exist/);

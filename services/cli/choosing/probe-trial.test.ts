@@ -16,7 +16,7 @@ async function decide(score: number, usualScore: number) {
   return { isBetter, isScored };
 }
 
-test('the alternative backbone needs a lead of more than five points', async () => {
+test('the alternative backbone must beat the default by more than five percentage points', async () => {
   assert.deepEqual(await decide(0.9, 0.8), { isBetter: true, isScored: true });
   assert.deepEqual(await decide(0.84, 0.8), { isBetter: false, isScored: true });
 });

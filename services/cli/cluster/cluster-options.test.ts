@@ -15,7 +15,7 @@ function parse(...args: readonly string[]): void {
 }
 
 for (const option of ['--namespace', '--context', '--pull-secret']) {
-  test(`${option} is taken with --kube alone`, () => {
+  test(`${option} requires --kube`, () => {
     assert.doesNotThrow(() => parse(option, 'a', '--kube'));
     assert.throws(() => parse(option, 'a'), { message: new RegExp(`^error: ${option} requires --kube`) });
   });

@@ -52,7 +52,7 @@ test('events and report come from the workspace if the update stream ended early
   });
 });
 
-test('a run succeeds even if its report is unreadable, and is downloaded by the name of its recurring job', async (context) => {
+test('a run succeeds without a readable report, and the download hint names its recurring job', async (context) => {
   const last = { state: 'Succeeded', weightsDigest: 'sha256:9' } as FollowedJob['last'];
   const run = { ...complete, metadata: { ...complete.metadata, labels: { [labels.runOf]: 'nightly' } } };
   assert.deepEqual(await endingOf(context, { job: run, last }, { 'events.jsonl': 'heard before\n' }, run), {
@@ -69,28 +69,33 @@ const lastWords = { state: 'Failed', reason: 'NonFinite', message: 'NaN' } as Fo
 
 for (const [what, job, last, expected] of [
   ['was cancelled', failed('Cancelled'), null, 'cancelled'],
-  ['has failed by its condition', failed('TrainerLost'), null, 'TrainerLost'],
-  ['has failed in the words of its coordinator', failed('Internal'), lastWords, 'NonFinite'],
+  ['has a Failed condition', failed('TrainerLost'), null, 'TrainerLost'],
+  ['failed with a coordinator error', failed('Internal'), lastWords, 'NonFinite'],
   [
-    'was cancelled before its object says so',
+    'was cancelled before its status was updated',
     aFineTuneJob(),
     { ...lastWords, state: 'Cancelled' } as never,
     'cancelled',
   ],
-  ['has no end in its object', aFineTuneJob(), null, 'Internal'],
-  ['lacked a file before it began', failed('SourceNotFound', { startTime: undefined }), null, 'SourceNotFound'],
+  ['has no terminal condition', aFineTuneJob(), null, 'Internal'],
+  [
+    'failed on a missing file before starting',
+    failed('SourceNotFound', { startTime: undefined }),
+    null,
+    'SourceNotFound',
+  ],
   ['was deleted after it had failed', null, lastWords, 'NonFinite'],
   ['was deleted', null, null, 'NotRunning'],
-  ['was refused before it began', failed('JobInvalid', { startTime: undefined }), null, 'JobInvalid'],
+  ['was rejected before starting', failed('JobInvalid', { startTime: undefined }), null, 'JobInvalid'],
 ] as const) {
-  test(`a job that ${what} reports it, and what is kept`, async (context) => {
+  test(`the run outcome and remaining output are reported for a job that ${what}`, async (context) => {
     const { ending } = await endingOf(context, { job, last });
     assert.equal(ending.kind === 'failed' ? ending.code : ending.kind, expected);
     golden(what, JSON.stringify(ending, null, 2));
   });
 }
 
-test("locations in the cluster's copy of the job file are mapped to the user's file", async (context) => {
+test("error locations in the cluster's copy of the job file are mapped to the user's file", async (context) => {
   const message = '/job/job.yaml:1:99: spec.train.schedule.stages[1].trainable[1]: no such layer';
   const { ending } = await endingOf(context, { job: null, last: { ...lastWords, message } as never });
   const place = parsed.where(['spec', 'train', 'schedule', 'stages', 1, 'trainable', 1]);
@@ -98,7 +103,7 @@ test("locations in the cluster's copy of the job file are mapped to the user's f
   assert.deepEqual([ending.code, ending.message], ['NonFinite', `${place}: no such layer`]);
 });
 
-test("the report is read in the coordinator's pod while that runs, and no other pod is started", async () => {
+test('the report is read from the running coordinator pod, without starting another pod', async () => {
   const { kubectl, calls } = fakeKubectl({
     'get pods': { items: [{ metadata: { name: 'coordinator' }, status: { phase: 'Running' } }] },
     'exec pod/coordinator --container=coordinator -- cat /workspace/jobs/team/digits/report.json': { name: 'digits' },

@@ -14,12 +14,12 @@ import { coordinatorPod, followOnCluster } from './follow-on-cluster.ts';
 const pod = (name: string, phase = 'Running', more = {}) => ({ metadata: { name, ...more }, status: { phase } });
 const never = { isRequested: false, requested: new Promise(() => undefined) } as Stopping;
 
-test('the pod of a coordinator is the one that runs and is not on its way out', async () => {
+test('the coordinator pod lookup skips pending and terminating pods', async () => {
   const items = [pod('new', 'Pending'), pod('old', 'Running', { deletionTimestamp: 'now' }), pod('right')];
   assert.equal(await coordinatorPod(fakeKubectl({ 'get pods': { items } }).kubectl, aFineTuneJob()), 'right');
 });
 
-test('a user who may not forward a port is told so once, and sees the trouble of the job until its end', async () => {
+test("a forbidden port-forward is reported once, and the job's conditions are shown until it ends", async () => {
   const troubled = aFineTuneJob({ conditions: [{ type: 'Resizing', reason: 'Unschedulable', message: 'no room' }] });
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   const { kubectl, calls } = fakeKubectl({
@@ -35,7 +35,7 @@ test('a user who may not forward a port is told so once, and sees the trouble of
   assert.equal(calls.filter((call) => call.startsWith('port-forward')).length, 1);
 });
 
-test('retries an unreachable coordinator with backoff, and reports each reason once', async (context) => {
+test('following a job retries an unreachable coordinator with backoff, and reports each reason once', async (context) => {
   const waiting = aFineTuneJob({
     conditions: [
       { type: 'Running', status: 'False', reason: 'Preparing' },
@@ -62,7 +62,7 @@ test('retries an unreachable coordinator with backoff, and reports each reason o
   assert.equal(calls.filter((call) => call.startsWith('port-forward')).length, 4);
 });
 
-test('a job is followed no longer once it is deleted', async (context) => {
+test('following a job stops when the job is deleted', async (context) => {
   withoutPauses(context);
   const { kubectl } = fakeKubectl({ 'get pods': { items: [] }, get: { type: 'DELETED' } });
   const view = { starting: (text) => assert.notEqual(text, '') } as RunView;
@@ -70,7 +70,7 @@ test('a job is followed no longer once it is deleted', async (context) => {
   assert.deepEqual(heard, { job: null, last: null });
 });
 
-test("streams a coordinator's updates over a loopback port and leaves no kubectl running", async (context) => {
+test('following a job streams coordinator updates over a loopback port and leaves no kubectl running', async (context) => {
   const services = quietServices({ status: () => ({ state: 'Succeeded' }), ended: () => true });
   const server = await startViewServer('127.0.0.1:0', services, { job: 'any', refused: () => undefined });
   context.after(() => server.close());

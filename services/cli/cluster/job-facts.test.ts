@@ -8,7 +8,7 @@ import { jobFacts, outputLocation, pageOfJob, sweepFacts } from './job-facts.ts'
 const condition = (type: string, status: string, reason: string, message = '') =>
   ({ type, status, reason, message }) as never;
 
-test('a running job is described like a local one: zero-based epochs, numeric metrics', () => {
+test('a running cluster job has the same status format as a local job: zero-based epochs, numeric metrics', () => {
   const { progress, ...facts } = jobFacts(aFineTuneJob());
   assert.deepEqual(facts, {
     ...{ out: 'pvc/thaw/jobs/team/digits', running: true, name: 'digits', namespace: 'team', state: 'Training' },
@@ -20,7 +20,7 @@ test('a running job is described like a local one: zero-based epochs, numeric me
   assert.equal(jobFacts(aFineTuneJob({ status: null })).state, 'Pending');
 });
 
-test('a finished job reports its outcome and wants no trainers', () => {
+test('a finished job reports its outcome and requests no trainers', () => {
   const ended = (type: string, reason: string) => {
     const result = { weightsDigest: 'sha256:9', metrics: { testMacroF1: '0.5', testLoss: '1', validationLoss: '2' } };
     const conditions = [condition('Running', 'False', 'Ended'), condition(type, 'True', reason, 'why')];
@@ -43,7 +43,7 @@ test('a sweep lists its trials without their search-space coordinates', () => {
   assert.deepEqual([facts.code, facts.message, facts.best], ['Unschedulable', 'no room', undefined]);
 });
 
-test('the result and the page of a job are named as kubectl finds them', () => {
+test("a job's output location names its PVC, and its live page comes with a port-forward command", () => {
   const job = aFineTuneJob({ spec: { workspace: { pvc: 'mine' } } as never });
   assert.equal(outputLocation(job), 'pvc/mine/jobs/team/digits');
   const { url, command } = pageOfJob({ flags: ' -n team' }, job);
@@ -51,7 +51,7 @@ test('the result and the page of a job are named as kubectl finds them', () => {
   assert.match(command, new RegExp(`^kubectl -n team port-forward deploy/\\S+-coordinator ${port}$`));
 });
 
-test('while no coordinator answers, the condition that matters is shown', () => {
+test('the most relevant job condition is shown while the coordinator is unreachable', () => {
   const wordsFor = (...conditions: readonly never[]) => waitingText(aFineTuneJob({ conditions }));
   assert.match(waitingText(aFineTuneJob({ status: null })), /^waiting .*operator/);
   assert.equal(wordsFor(condition('Running', 'True', 'Training')), 'connecting to the coordinator');
@@ -68,14 +68,14 @@ test('while no coordinator answers, the condition that matters is shown', () => 
   assert.match(waitingText(aFineTuneJob(), true), /^stage "block5", epoch 3, 41\.0 %/);
 });
 
-test('reports why trainers fail to start, but not normal startup', () => {
+test('job status reports trainers that fail to start, but not normal startup', () => {
   const troubleOf = (status: string, reason: string) =>
     trainerProblemText(aFineTuneJob({ conditions: [condition('Resizing', status, reason, 'x')] }));
   assert.equal(troubleOf('True', 'Unschedulable'), 'Unschedulable: x');
   assert.deepEqual([troubleOf('True', 'TrainersStarting'), troubleOf('False', 'Unschedulable')], ['', '']);
 });
 
-test('a true terminal condition ends a job, and a missing job suggests the others', () => {
+test('only a true terminal condition ends a job, and an unknown job name gets suggestions', () => {
   const end = (status: string) =>
     terminalCondition(aFineTuneJob({ conditions: [condition('Failed', status, 'NonFinite')] }));
   assert.deepEqual([end('True')?.reason, end('False')], ['NonFinite', null]);
@@ -86,12 +86,12 @@ test('a true terminal condition ends a job, and a missing job suggests the other
   assert.match(suggestNames('abcdefgh', names(12)), /9999, and 2 more$/);
 });
 
-test('a recurring job wants trainers only during a run', () => {
+test('a recurring job requests trainers only during a run', () => {
   const wanted = (isUnderWay: boolean) => jobFacts(aFineTuneJob({ status: { repeat: { isUnderWay } } })).trainersWanted;
   assert.deepEqual([wanted(true), wanted(false)], [2, 0]);
 });
 
-test('progress has what the job says of it, and no field for anything else', () => {
+test('job progress includes optional fields only if the job status has them', () => {
   const progressOf = (more: object) => {
     const progress = { stage: 'head', epoch: 2, step: 7, percent: 50, ...more };
     return jobFacts(aFineTuneJob({ status: { progress } as never })).progress;
@@ -102,7 +102,7 @@ test('progress has what the job says of it, and no field for anything else', () 
   assert.deepEqual(progressOf(more), { ...least, ...more });
 });
 
-test('a sweep that no operator has seen has no trials, and a later one names the best', () => {
+test('a sweep without a status is pending with no trials, and a sweep with a best trial names it', () => {
   const sweep = { ...aFineTuneJob({ status: null }), kind: 'FineTuneSweep' };
   const pending = { running: true, name: 'digits', namespace: 'team', state: 'Pending', trials: [] };
   assert.deepEqual(sweepFacts(sweep as never), pending);
@@ -110,14 +110,14 @@ test('a sweep that no operator has seen has no trials, and a later one names the
   assert.deepEqual(sweepFacts({ ...sweep, status: { conditions: [], best } } as never), { ...pending, best });
 });
 
-test('a job that is to be suspended, or waits for trainers that come or go, is in no trouble', () => {
+test('a pending suspension or normal trainer scaling is not reported as a problem', () => {
   assert.equal(waitingText(aFineTuneJob({ spec: { suspend: true } })), 'connecting to the coordinator');
   for (const reason of ['TrainersLeaving', 'Starting', 'Preparing', 'Gathering', 'Suspended']) {
     assert.equal(trainerProblemText(aFineTuneJob({ conditions: [condition('Resizing', 'True', reason)] })), '', reason);
   }
 });
 
-test('a slow exchange becomes a warning', () => {
+test('the SlowExchange condition is shown as a warning', () => {
   const conditions = [condition('SlowExchange', 'True', 'ExchangeDominates', 'the remedy')];
   assert.equal(jobFacts(aFineTuneJob({ conditions })).warning, 'the remedy');
 });

@@ -50,7 +50,7 @@ test('a finished job is kept unless overwrite is set', async () => {
   assert.equal(underWay.calls.length, 1);
 });
 
-test('a job that was scaled keeps its trainers, unless the command reports how many', async () => {
+test('reapplying a scaled job keeps its replica count unless the command specifies a count', async () => {
   const parsed = parseJobFile(aTinyJob(), 'job.yaml');
   const trainersFor = async (held: object | string, trainers?: number): Promise<unknown> => {
     const { kubectl, calls } = answering({ get: held, apply: aFineTuneJob() });
@@ -78,7 +78,7 @@ test('an object created by kubectl apply is updated with client-side apply', asy
   assert.equal(await argumentsFor(byKubectl), 'apply --filename=- --output=json');
 });
 
-test('a job file names its namespace once, and the job as Kubernetes wants it', () => {
+test("a job file's namespace must agree with -n, and its name must be a valid Kubernetes name", () => {
   const world = { env: {}, stderr: process.stderr } as never;
   const named = (metadata: object, namespace?: string) =>
     nameInFile(world, parseJobFile(aTinyJob({ metadata: metadata as never }), 'job.yaml'), { namespace });
@@ -98,7 +98,7 @@ const podNamed = (name: string, role: string, ofJob = 'digits', restartCount = 0
   status: { phase: 'Running', containerStatuses: [{ name: role, restartCount }] },
 });
 
-test('pods are named like local processes, prefixed with the trial number', async () => {
+test("pods are named like local processes in logs, and a sweep's pods are prefixed with the trial number", async () => {
   const items = [podNamed('d-coordinator-x', 'coordinator', 'digits', 1), podNamed('d-broker', 'broker')];
   const ofJob = await podsOf(answering({ get: { items } }).kubectl, aFineTuneJob());
   assert.deepEqual(
@@ -125,7 +125,7 @@ test('pods are named like local processes, prefixed with the trial number', asyn
   );
 });
 
-test('lines of several pods are in the order of their times, with what an earlier container wrote', async () => {
+test('logs of several pods are merged by timestamp, including the logs of a previous container', async () => {
   const answers = {
     'logs pod/digits-a --container=trainer --timestamps --previous': '2026-01-05T12:00:01Z first\n',
     'logs pod/digits-a': '2026-01-05T12:00:03Z third\n',
@@ -148,7 +148,7 @@ test('lines of several pods are in the order of their times, with what an earlie
   );
 });
 
-test('only a job that is waiting for its files is woken', async () => {
+test('only a job that is waiting for an upload is woken up', async () => {
   const woken = async (reason: string, status = 'False') => {
     const held = aFineTuneJob({ conditions: [{ type: 'Running', status: status as never, reason }] });
     const { kubectl, calls } = answering({ get: held, delete: '' });
@@ -165,7 +165,7 @@ test('only a job that is waiting for its files is woken', async () => {
   assert.equal(await wakeJob({ ...job, kubectl: answering({}).kubectl }), false);
 });
 
-test('only the default claim is created automatically', async () => {
+test('only the default PersistentVolumeClaim is created automatically', async () => {
   const made = { metadata: { namespace: 'team' } };
   assert.equal(await namespaceOfClaim(answering({ get: made }).kubectl, 'thaw'), 'team');
   assert.equal(await namespaceOfClaim(answering({ get: '\n' }).kubectl, 'thaw'), null);
@@ -175,7 +175,7 @@ test('only the default claim is created automatically', async () => {
   });
 });
 
-test('an operator without a namespace of its own serves all', () => {
+test('an operator without THAW_ONLY_NAMESPACE serves all namespaces', () => {
   const deployment = (env?: readonly object[], name = 'thaw-operator') =>
     ({
       ...{ kind: 'Deployment', metadata: { name, labels: { 'app.kubernetes.io/name': name } } },
@@ -190,7 +190,7 @@ test('an operator without a namespace of its own serves all', () => {
   );
 });
 
-test('a Deployment is rolled out once all its pods are new and at work', async () => {
+test('a Deployment is rolled out once all its pods are updated and available', async () => {
   const deployment = (status: object) => ({
     metadata: { name: 'o', namespace: 'n', generation: 2, annotations: {} },
     spec: { replicas: 2, selector: { matchLabels: { app: 'o' } } },
@@ -231,7 +231,7 @@ test('changing a running job is a conflict, and other errors pass through', asyn
   }
 });
 
-test('the pods of a job are asked for by its uid, so that those of an earlier job of its name stay out', async () => {
+test("a job's pods are selected by UID, which excludes pods of an earlier job with the same name", async () => {
   const { kubectl, calls } = fakeKubectl({ 'get pods': { items: [] } });
   const { metadata } = aFineTuneJob();
   await podsOf(kubectl, aFineTuneJob());

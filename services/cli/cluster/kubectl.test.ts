@@ -10,7 +10,7 @@ import { kubectlError } from './kubectl-error.ts';
 
 const golden = goldenFile(import.meta.url);
 
-it('passes user input as arguments, after namespace and context', async (context) => {
+it('user input reaches kubectl as literal arguments, with namespace and context first', async (context) => {
   const { world, calls } = await scriptedCluster(context, { 'get pods': { stdout: 'a; b\n' } });
   const kubectl = createKubectl(world, { namespace: 'te am;$(id)', context: "o'ne" });
   assert.equal(await kubectl.run(['get', 'pods']), 'a; b\n');
@@ -18,7 +18,7 @@ it('passes user input as arguments, after namespace and context', async (context
   assert.deepEqual(call?.args, ['--namespace=te am;$(id)', "--context=o'ne", 'get', 'pods']);
 });
 
-it('explains how to install a missing kubectl', async (context) => {
+it('a missing kubectl causes an error with installation instructions', async (context) => {
   const { world, folder } = await scriptedCluster(context, {});
   const kubectl = createKubectl({ ...world, env: { PATH: folder } }, {});
   await assert.rejects(kubectl.run(['get', 'pods']), {
@@ -27,7 +27,7 @@ it('explains how to install a missing kubectl', async (context) => {
   });
 });
 
-it('stops what it has started', async (context) => {
+it('closing the kubectl client stops its child processes', async (context) => {
   const { world } = await scriptedCluster(context, { 'get pods': { stdout: 'first\n', stays: true } });
   const kubectl = createKubectl(world, {});
   const started = kubectl.start(['get', 'pods', '--watch']);
@@ -67,14 +67,14 @@ const complaints: readonly { readonly stderr: string; readonly code: string }[] 
 ];
 
 for (const { stderr, code } of complaints) {
-  it(`turns into a sentence with a remedy: ${stderr.split('\n').at(-2) ?? 'nothing'}`, () => {
+  it(`a kubectl error maps to an error code and message: ${stderr.split('\n').at(-2) ?? 'nothing'}`, () => {
     const error = kubectlError(stderr, 'SIGKILL');
     assert.equal(error.code, code);
     golden(stderr.split('\n').at(-2) ?? 'no output', error.message);
   });
 }
 
-it('makes only the calls that clean up, once it is closed', async (context) => {
+it('a closed kubectl client allows only cleanup calls', async (context) => {
   const { folder, calls } = await shellPrograms(context, { kubectl: 'echo gone' });
   const { stderr } = capturedWorld({ cwd: folder, cacheDirectory: folder });
   const kubectl = createKubectl({ env: { PATH: folder }, stderr }, {});
@@ -85,7 +85,7 @@ it('makes only the calls that clean up, once it is closed', async (context) => {
   assert.deepEqual(await calls(), ['kubectl delete pods']);
 });
 
-it('passes through the stderr of a slow call, such as a login, but not of a fast one', async (context) => {
+it('stderr is passed through for a slow kubectl call, such as a login, but not for a fast call', async (context) => {
   const { folder } = await shellPrograms(context, { kubectl: 'echo "log in for $1" >&2' });
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   const kubectl = createKubectl({ ...world, env: { PATH: folder } }, {});
@@ -98,7 +98,7 @@ it('passes through the stderr of a slow call, such as a login, but not of a fast
   assert.equal(world.stderrText(), 'log in for 2000\n');
 });
 
-it('recognizes every wording of each known error', () => {
+it('every known wording of a kubectl error maps to its error code and remedy', () => {
   for (const [code, remedy, ...wordings] of [
     ['SetupMissing', 'not installed', 'no matches for kind "FineTuneJob"'],
     [
@@ -135,7 +135,7 @@ it('recognizes every wording of each known error', () => {
   }
 });
 
-it('shows the last five error lines, without warnings', () => {
+it('a kubectl error shows the last five lines of stderr, without warnings', () => {
   const stderr = '1\n2\n3\nWarning: old\n \r\nerror: error when creating "STDIN": 4\n5\r\n  6\n';
   assert.equal(kubectlError(stderr, '').message, 'kubectl: 2\n3\n4\n5\n6');
 });
@@ -143,10 +143,10 @@ it('shows the last five error lines, without warnings', () => {
 const nowhere = capturedWorld({ cwd: '/', cacheDirectory: '/' });
 
 for (const [what, env, options, stdin, detached] of [
-  ['leaves the terminal to a login', {}, {}, 'inherit', false],
-  ['hands over an input', {}, { input: 'a job' }, 'pipe', false],
-  ['keeps signals of the terminal from a call that cleans up', {}, { isLast: true }, 'ignore', true],
-  ['keeps them from every call under nohup', { THAW_NOHUP: '1' }, {}, 'inherit', true],
+  ['kubectl inherits stdin, so that a login can prompt the user', {}, {}, 'inherit', false],
+  ['input is piped to the stdin of kubectl', {}, { input: 'a job' }, 'pipe', false],
+  ['a kubectl cleanup call is shielded from terminal signals', {}, { isLast: true }, 'ignore', true],
+  ['every kubectl call is shielded from terminal signals under nohup', { THAW_NOHUP: '1' }, {}, 'inherit', true],
 ] as const) {
   it(what, async (context) => {
     const started = scriptedPrograms(context, ({ child }) => child.end(0));
@@ -158,7 +158,7 @@ for (const [what, env, options, stdin, detached] of [
   });
 }
 
-it('reports the exit status of a silent call, or why it could not start', async (context) => {
+it('a kubectl failure without output reports the exit code or the spawn error', async (context) => {
   const denied = Object.assign(new Error('spawn EACCES'), { code: 'EACCES' });
   scriptedPrograms(context, ({ args, child }) =>
     args[0] === 'get' ? child.end(3) : setImmediate(() => child.emit('error', denied)),
@@ -168,7 +168,7 @@ it('reports the exit status of a silent call, or why it could not start', async 
   await assert.rejects(kubectl.run(['apply']), { message: /^kubectl cannot be started: spawn EACCES; expected/ });
 });
 
-it('shields a long-running call from terminal signals and kills it on exit', async (context) => {
+it('a long-running kubectl call is shielded from terminal signals and killed on exit', async (context) => {
   const started = scriptedPrograms(context, () => undefined);
   const before = process.listeners('exit');
   const { ended } = createKubectl(nowhere, {}).start(['logs']);
@@ -178,7 +178,7 @@ it('shields a long-running call from terminal signals and kills it on exit', asy
   assert.deepEqual(process.listeners('exit'), before);
 });
 
-it('shows what a login has asked so far once it takes its time', async (context) => {
+it('buffered stderr, such as a password prompt, is shown once a kubectl call becomes slow', async (context) => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   const started = scriptedPrograms(context, () => undefined);
   const timer = context.mock.method(globalThis, 'setTimeout', () => undefined);
@@ -189,13 +189,13 @@ it('shows what a login has asked so far once it takes its time', async (context)
   assert.equal(world.stderrText(), 'Password: ');
 });
 
-it('reports why a long-running call ended, including by a signal', async (context) => {
+it('a long-running kubectl call reports the signal that killed it', async (context) => {
   const started = scriptedPrograms(context, () => undefined);
   const { ended } = createKubectl(nowhere, {}).start(['logs']);
   started[0]?.child.kill('SIGKILL');
   assert.match((await ended)?.message ?? '', /^kubectl: .*SIGKILL$/);
 });
 
-it('quotes namespace and context for the commands that it suggests', () => {
+it('suggested kubectl commands shell-quote the namespace and context', () => {
   assert.equal(createKubectl(nowhere, { namespace: 'a b', context: 'c d' }).flags, " -n 'a b' --context 'c d'");
 });

@@ -44,7 +44,7 @@ async function logs(context: TestContext, script: KubectlResponses, ...args: rea
   return world.stdoutText();
 }
 
-it('merges the logs of all pods by time, of containers before the last one too', async (context) => {
+it('thaw logs --kube merges the logs of all pods by time, including previous containers', async (context) => {
   assert.equal(
     await logs(context, pods),
     [
@@ -57,20 +57,20 @@ it('merges the logs of all pods by time, of containers before the last one too',
   );
 });
 
-it('shows one trainer, and reports which there are', async (context) => {
+it('thaw logs --trainer shows one trainer, and lists the valid names for an unknown trainer', async (context) => {
   assert.doesNotMatch(await logs(context, pods, '--trainer', 'trainer-x8z2q'), /coordinator/);
   await assert.rejects(logs(context, pods, '--trainer', 'trainer-0'), {
     message: / trainer-0; .*: coordinator, trainer-x8z2q$/,
   });
 });
 
-it('follows pods until the job is over', async (context) => {
+it('thaw logs --follow streams pod logs until the job ends', async (context) => {
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   const script = { ...pods, [`${job} --watch`]: { type: 'MODIFIED', object: over } };
   assert.match(await logs(context, script, '--follow'), /coordinator +info +ready/);
 });
 
-it('leaves out what the node says of a container that is gone', async (context) => {
+it('pod logs omit the node\'s "unable to retrieve container logs" message', async (context) => {
   const gone = 'unable to retrieve container logs for containerd://0123';
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   const script = {
@@ -86,7 +86,7 @@ it('leaves out what the node says of a container that is gone', async (context) 
   }
 });
 
-it('streams the logs of a running job until the reader closes', async (context) => {
+it('thaw logs --follow streams the logs of a running job until Ctrl-C', async (context) => {
   const coordinator = line('01.000', 'coordinator', 'ready');
   const script = { ...pods, 'logs pod/digits-0123a-coordinator': coordinator };
   const { world } = await aFakeCluster(context, script);
@@ -109,7 +109,7 @@ async function keptLogs(context: TestContext, found: ClusterObject | null, files
   return printed.map(({ message }) => message);
 }
 
-it('reads the logs of a job without pods from the workspace, also after the job was deleted', async (context) => {
+it('the logs of a job without pods are read from the workspace, even after the job was deleted', async (context) => {
   const entry = (second: number, msg: string) =>
     `${JSON.stringify({ level: 30, time: `2026-01-05T12:00:0${second}Z`, msg })}\n`;
   const files = { 'coordinator.jsonl': entry(2, 'second'), 'trainer-a.jsonl': entry(1, 'first') };
@@ -122,7 +122,7 @@ it('reads the logs of a job without pods from the workspace, also after the job 
   assert.deepEqual(left(), []);
 });
 
-it('reports where logs were looked for, and for a sweep how those of a trial are shown', async (context) => {
+it("the error for missing logs names the searched PVC, or for a sweep the command for a trial's logs", async (context) => {
   await assert.rejects(keptLogs(context, aFineTuneJob({ spec: { workspace: { pvc: 'mine' } } as never })), {
     message: /^digits .*no logs in pvc\/mine$/,
   });
@@ -131,7 +131,7 @@ it('reports where logs were looked for, and for a sweep how those of a trial are
   });
 });
 
-it('asks a pod for its lines from the last one on, and shows none twice', async () => {
+it('pod logs are requested from the last seen timestamp, and no line is shown twice', async () => {
   const [first, second] = [line('01.000', 'a', 'first'), line('02.000', 'a', 'second')];
   const { kubectl, calls } = fakeKubectl({ logs: [first, first + second] });
   const followed = followPodLogs(kubectl);
@@ -145,7 +145,7 @@ it('asks a pod for its lines from the last one on, and shows none twice', async 
   assert.match(calls[1] ?? '', / --since-time=2026-01-05T12:00:01\.000Z$/);
 });
 
-it('follows one trainer until its job is deleted, and only reads the logs of a job that has finished', async (context) => {
+it('--follow tails a trainer until its job is deleted, and starts no watch for a finished job', async (context) => {
   withoutPauses(context);
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   for (const found of [aFineTuneJob(), over]) {
@@ -168,7 +168,7 @@ it('follows one trainer until its job is deleted, and only reads the logs of a j
   }
 });
 
-it('reads a pod once at a time, and again after its reader has ended', async () => {
+it('a pod has one log reader at a time, which is restarted after it ends', async () => {
   const { kubectl, calls } = fakeKubectl({ logs: [new ThawError('ClusterFailed', 'not started'), ''] });
   const followed = followPodLogs(kubectl);
   for (let i = 0; i < 3; i++) {
@@ -178,7 +178,7 @@ it('reads a pod once at a time, and again after its reader has ended', async () 
   assert.deepEqual(calls, Array(2).fill('logs pod/a --container=trainer --timestamps --follow'));
 });
 
-it("puts the number of its trial before each writer, and takes a line's own time where it has one", async () => {
+it("log sources are prefixed with the trial number, and a line's own timestamp takes precedence", async () => {
   const own = (name: string) => line('01.000', name, 'ready').replace('01.000Z', '09.000Z');
   const { kubectl } = fakeKubectl({ logs: `${own('pod-a/comms')}${own('engine')}2026-01-05T12:00:02Z crashed\n` });
   const lines = await readPodLogs(kubectl, [
@@ -190,12 +190,12 @@ it("puts the number of its trial before each writer, and takes a line's own time
   );
 });
 
-it('looks for no pods if a sweep has no running trial', async () => {
+it('no pods are queried for a sweep without a running trial', async () => {
   const sweep = { ...aFineTuneJob({ status: null }), kind: 'FineTuneSweep' } as never;
   assert.deepEqual(await podsOf(fakeKubectl({}).kubectl, sweep), []);
 });
 
-it('keeps the last line of each pod apart, so that a pod that is behind loses none', async () => {
+it('the log position is tracked per pod, so a lagging pod loses no lines', async () => {
   const { kubectl } = fakeKubectl({
     'logs pod/a': line('02.000', 'a', 'later'),
     'logs pod/b': line('01.000', 'b', 'earlier'),

@@ -23,30 +23,30 @@ function aCluster(type: string, object: FineTuneJob) {
 }
 
 for (const [what, job, isAskedFor] of [
-  ['is asked for where the last one is over', repeating(before), true],
-  ['that is under way is taken as it is', begun, false],
-  ['that is the first one begins by itself', repeating({ isUnderWay: false }), false],
+  ['requests a new run if the last run has ended', repeating(before), true],
+  ['attaches to a run that is in progress', begun, false],
+  ['waits for the first run without requesting it', repeating({ isUnderWay: false }), false],
   [
-    'is not hindered by what held for an earlier file',
+    'ignores a stale condition from an earlier generation',
     repeating(before, { reason: 'No', observedGeneration: 0 }),
     true,
   ],
 ] as const) {
-  test(`a run ${what}`, async () => {
+  test(`running a recurring job now ${what}`, async () => {
     const { named, isUnlabeled } = aCluster('MODIFIED', begun);
     const run = await runNow(named, job);
     assert.deepEqual([run.named.name, run.found.metadata.name, isUnlabeled()], ['digits-2', 'digits-2', isAskedFor]);
   });
 }
 
-test('a suspended job is asked for no run, and reports why none begins', async () => {
+test('a suspended recurring job gets no run request, and the error gives the reason', async () => {
   const { named, isUnlabeled } = aCluster('MODIFIED', begun);
   const suspended = repeating(before, { reason: 'Suspended', message: 'by its user' }, { suspend: true });
   await assert.rejects(runNow(named, suspended), { code: 'JobInvalid', message: /^digits .*: by its user$/ });
   assert.equal(isUnlabeled(), false);
 });
 
-test('no run is waited for once the job is deleted, or another one has its name', async () => {
+test('waiting for a run fails once the job is deleted or replaced by a job with the same name', async () => {
   const other = { ...begun, metadata: { ...begun.metadata, uid: 'another' } };
   for (const { named } of [aCluster('DELETED', begun), aCluster('ADDED', other)]) {
     const error = { code: 'NotRunning', message: 'the FineTuneJob digits was deleted' };
@@ -54,7 +54,7 @@ test('no run is waited for once the job is deleted, or another one has its name'
   }
 });
 
-test('a job that has failed has no run, and reports why none begins', async () => {
+test('a failed recurring job starts no run, and the error gives the reason', async () => {
   const { named } = aCluster('MODIFIED', begun);
   const conditions = [
     { status: 'False', reason: 'Scheduled' },
@@ -65,7 +65,7 @@ test('a job that has failed has no run, and reports why none begins', async () =
   await assert.rejects(runNow(named, failed), { message: /^digits .*: no such time zone$/ });
 });
 
-test('each request for a run has a new value, which replaces that of the one before', async () => {
+test('each run request overwrites the run-now annotation with a new value', async () => {
   const { kubectl, calls } = fakeKubectl({
     [`get ${resource} digits --watch`]: { type: 'MODIFIED', object: begun },
     get: begun,

@@ -65,7 +65,7 @@ async function runOfDigits(world: World) {
       .parseAsync(['digits.yaml', '--kube', ...args], { from: 'user' });
 }
 
-it('shows every event once, though another coordinator takes over, and how it ended', async (context) => {
+it('thaw run --kube prints each event once across a coordinator failover, then the outcome', async (context) => {
   const first = await aCoordinator(context, 5, false);
   const second = await aCoordinator(context, lines.length, true);
   const { world, run, calls } = await aCluster(context, { 'port-forward': [forwards(first), forwards(second)] });
@@ -118,7 +118,7 @@ it('Ctrl-C leaves the job running and no child process behind', async (context) 
   while (pids.some((pid) => isRunning(pid))) await new Promise((resolve) => setTimeout(resolve, 5));
 });
 
-it('reports why a job does not begin, and why it failed', async (context) => {
+it('thaw run --kube reports why a job is not starting, and why it failed', async (context) => {
   const waiting = { type: 'Running', status: 'False', reason: 'Unschedulable', message: '0/3 nodes are free' } as const;
   const failed = {
     type: 'Failed',
@@ -144,7 +144,7 @@ it('reports why a job does not begin, and why it failed', async (context) => {
   assert.equal(world.status(), 1);
 });
 
-it('keeps the output of a finished job of the same name without --overwrite', async (context) => {
+it('thaw run --kube does not replace a finished job of the same name without --overwrite', async (context) => {
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   const { world, run, calls } = await aCluster(context, { [`get ${job} digits`]: over });
   Object.assign(world, { command: './thaw' });
@@ -156,7 +156,7 @@ it('keeps the output of a finished job of the same name without --overwrite', as
   );
 });
 
-it('refuses options that are for this machine', async (context) => {
+it('thaw run --kube rejects local-only options such as --out', async (context) => {
   const { run } = await aCluster(context, {});
   await assert.rejects(run('--out', 'there'), { message: /^error: --out .*with --kube/ });
 });
@@ -168,7 +168,7 @@ async function endingWith(context: TestContext, view: Partial<RunView> = {}) {
   return trainOnCluster(world, 'digits.yaml', { namespace: 'team', overwrite: false, set: [] }, () => view as RunView);
 }
 
-it('shows the run of a recurring job, in place of the job', async (context) => {
+it('thaw run --kube follows the current run of a recurring job instead of the job itself', async (context) => {
   const repeat = { isUnderWay: true, lastRun: 'digits-2' };
   fakeCluster(context, {
     [`get ${job} digits-2`]: aFineTuneJob({
@@ -182,7 +182,7 @@ it('shows the run of a recurring job, in place of the job', async (context) => {
   assert.match(ending.kind === 'cancelled' ? ending.kept : '', /`\.\/thaw logs digits-2 --kube -n team`/);
 });
 
-it('reports how to find out whether the cluster has the job, after Ctrl-C before its answer', async (context) => {
+it('Ctrl-C before the cluster responds suggests thaw status to check whether the job was created', async (context) => {
   const started = scriptedPrograms(context, () => process.emit('SIGINT', 'SIGINT'));
   const ending = await endingWith(context);
   assert.ok(ending.kind === 'cancelled');
@@ -190,7 +190,7 @@ it('reports how to find out whether the cluster has the job, after Ctrl-C before
   started[0]?.child.kill();
 });
 
-it('reports that the job is on the cluster where it can no longer be shown', async (context) => {
+it('a local error while following a job reports that the job is still on the cluster', async (context) => {
   fakeCluster(context, { [`get ${job} digits`]: '', apply: aFineTuneJob() });
   const starting = (): never => {
     throw new ThawError('StorageFailed', 'no room');
@@ -201,7 +201,7 @@ it('reports that the job is on the cluster where it can no longer be shown', asy
   assert.match(ending.kept, /on the cluster; `\.\/thaw status digits --kube -n team` /);
 });
 
-it('sends the fields that were set, and nothing of a job whose data no workspace can have', async (context) => {
+it('thaw run --kube submits --set overrides, and rejects data outside the job folder up front', async (context) => {
   const { world, run, calls } = await aCluster(context, { apply: new ThawError('ClusterFailed', 'no room') });
   await run('--set', 'data.source=file:../pictures');
   assert.match(world.stderrText(), /\[JobInvalid\] .*file:\.\.\/pictures is outside.*\nNothing was started/s);

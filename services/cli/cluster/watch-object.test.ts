@@ -11,7 +11,7 @@ import { untilObject, watchObject } from './watch-object.ts';
 const watch = `get ${resource} digits --watch`;
 const away = new ThawError('ClusterFailed', 'the cluster is away');
 
-test('a watch that breaks off is opened again after a second, for as long as the cluster is away', async (context) => {
+test('a broken watch is reopened every second while the cluster is unreachable', async (context) => {
   const pauses = withoutPauses(context);
   const suspended = { type: 'ADDED', object: aFineTuneJob({ spec: { suspend: true } }) };
   const { kubectl } = fakeKubectl({ [watch]: [away, away, suspended], get: away });
@@ -19,7 +19,7 @@ test('a watch that breaks off is opened again after a second, for as long as the
   assert.deepEqual(pauses, [1000, 1000]);
 });
 
-test('a job that was deleted between two watches is not waited for', async (context) => {
+test('waiting fails with NotRunning if the job was deleted between two watches', async (context) => {
   withoutPauses(context);
   const { kubectl } = fakeKubectl({ [watch]: away, get: '' });
   const waiting = untilObject({ name: 'digits', resource, kubectl }, aFineTuneJob(), () => false);
@@ -34,7 +34,7 @@ test('watching ends quietly once the user has asked to stop', async (context) =>
   assert.deepEqual([calls.length, pauses], [2, []]);
 });
 
-test('the watch ends with the wait, and its bookmarks and errors are no states of the job', async (context) => {
+test('the watch closes when the wait ends, and ignores BOOKMARK and ERROR events', async (context) => {
   const suspended = aFineTuneJob({ spec: { suspend: true } });
   const events = [
     { type: 'MODIFIED', object: suspended },

@@ -107,7 +107,7 @@ describe('thaw cache', () => {
     assert.ok(text.endsWith(` in ${path.join(folder, 'cache')}\n`));
   });
 
-  it('shows its default limits in input syntax', () => {
+  it('shows the default gc limits in the syntax that the options accept', () => {
     const options = cacheCommand(capturedWorld({ cwd: folder, cacheDirectory: folder })).commands[1]?.options ?? [];
     const said = options.flatMap(({ defaultValueDescription: text, defaultValue }) =>
       text === undefined ? [] : [[text, defaultValue]],
@@ -118,7 +118,7 @@ describe('thaw cache', () => {
     ]);
   });
 
-  it('removes an abandoned blob, but not one that is being written', async () => {
+  it('gc removes an abandoned partial blob, but not a blob that is being written', async () => {
     const blobs = path.join(folder, 'cache', 'blobs');
     await mkdir(blobs, { recursive: true });
     const now = Date.now() / 1000;
@@ -147,7 +147,7 @@ describe('thaw cache', () => {
     assert.deepEqual(JSON.parse(await run('gc', '--dry-run', '--json')), { dryRun: true, bytes: 3, removed: [old] });
   });
 
-  it('counts a file that has two names once', async () => {
+  it('counts a hard-linked file once', async () => {
     const sources = path.join(folder, 'cache', 'sources');
     for (const name of ['aa', 'bb']) await mkdir(path.join(sources, name), { recursive: true });
     await writeFile(path.join(sources, 'aa', 'shard.bin'), 'x'.repeat(1000));
@@ -158,7 +158,7 @@ describe('thaw cache', () => {
     assert.match(await run('ls'), /^sources: 1\.0 kB, .*gc --all$/m);
   });
 
-  it('is empty if nothing was cached', async () => {
+  it('reports 0 B for an empty cache', async () => {
     assert.equal(await run('ls'), `0 B in ${path.join(folder, 'cache')}\n`);
     assert.equal(await run('gc'), 'removed 0 items, 0 B\n');
   });
@@ -218,29 +218,29 @@ describe('thaw cache', () => {
   }
 });
 
-describe('amounts', () => {
+describe('cache ages and sizes', () => {
   for (const [text, milliseconds] of [
     ['90m', 5_400_000],
     ['12h', 43_200_000],
     ['30d', 2_592_000_000],
   ] as const) {
-    it(`reads the age ${text}`, () => assert.equal(parseAge(text), milliseconds));
+    it(`parses the age ${text}`, () => assert.equal(parseAge(text), milliseconds));
   }
   for (const [text, bytes] of [
     ['1000', 1000],
     ['20Gi', 20 * 2 ** 30],
     ['0', 0],
   ] as const) {
-    it(`reads ${text} bytes`, () => assert.equal(byteCount(text), bytes));
+    it(`parses the size ${text}`, () => assert.equal(byteCount(text), bytes));
   }
   for (const text of ['', '30', '-1d', '1.5h', '3w']) {
-    it(`refuses the age "${text}"`, () =>
+    it(`rejects the age "${text}"`, () =>
       assert.throws(() => parseAge(text), {
         message: new RegExp(`^found "${text}"; .*minutes`),
       }));
   }
   for (const text of ['', '20GB', '-1', '1e3']) {
-    it(`refuses "${text}" bytes`, () =>
+    it(`rejects the size "${text}"`, () =>
       assert.throws(() => byteCount(text), { message: new RegExp(`^found "${text}"; expected bytes, such as 20Gi`) }));
   }
   for (const [milliseconds, text] of [
@@ -252,6 +252,6 @@ describe('amounts', () => {
     [86_400_000, '1 d'],
     [172_800_000, '2 d'],
   ] as const) {
-    it(`reports ${milliseconds} ms as ${text}`, () => assert.equal(ageText(milliseconds), text));
+    it(`formats ${milliseconds} ms as ${text}`, () => assert.equal(ageText(milliseconds), text));
   }
 });

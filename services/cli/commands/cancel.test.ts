@@ -8,7 +8,7 @@ import { cancelCommand } from './control.ts';
 
 for (const { what, args, state, event, isRequested, written, complaints, status } of [
   {
-    what: 'waits until the run has ended, and says how it goes on',
+    what: 'thaw cancel waits for the run to end, and prints how to resume it',
     args: [],
     state: 'Cancelled',
     event: { kind: 'snapshotStored', step: 7 },
@@ -18,7 +18,7 @@ for (const { what, args, state, event, isRequested, written, complaints, status 
     status: 0,
   },
   {
-    what: 'gives the reason, and answers in JSON',
+    what: 'thaw cancel forwards --reason, and prints JSON with --json',
     args: ['--reason', 'the data was wrong', '--json'],
     state: 'Cancelled',
     event: { kind: 'jobCancelled', reason: 'the data was wrong' },
@@ -28,7 +28,7 @@ for (const { what, args, state, event, isRequested, written, complaints, status 
     status: 0,
   },
   {
-    what: 'says when the run had ended otherwise first',
+    what: 'thaw cancel reports a run that failed before it could be cancelled',
     args: [],
     state: 'Failed',
     event: { kind: 'jobFailed', code: 'NonFinite', message: 'NaN' },
@@ -38,7 +38,7 @@ for (const { what, args, state, event, isRequested, written, complaints, status 
     status: 1,
   },
   {
-    what: 'answers in JSON how the run had ended otherwise first, and fails',
+    what: 'thaw cancel --json prints the state and exits with 1 if the run failed first',
     args: ['--json'],
     state: 'Failed',
     event: { kind: 'jobFailed', code: 'NonFinite', message: 'NaN' },
@@ -73,7 +73,7 @@ for (const { what, args, state, event, isRequested, written, complaints, status 
   });
 }
 
-it('calls a run cancelled that was killed while it ended', async (context) => {
+it('thaw cancel reports a run as cancelled if it was killed during shutdown', async (context) => {
   const folder = await temporaryFolder(context);
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   let ending: Promise<void> | undefined;

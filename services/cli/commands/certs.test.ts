@@ -23,7 +23,7 @@ const contents = async (folder: string): Promise<Record<string, string>> =>
     ),
   );
 
-it('makes an authority and a certificate for each role, with keys for their owner only', async (context) => {
+it('thaw certs creates a CA and a certificate for each role, with owner-only key permissions', async (context) => {
   const cwd = await temporaryFolder(context);
   const folder = path.join(cwd, 'certs');
   assert.deepEqual(await certs(cwd, 'certs', '--job', '01A', '--days', '30'), { folder, made: all, kept: [] });
@@ -40,7 +40,7 @@ it('makes an authority and a certificate for each role, with keys for their owne
   }
 });
 
-it('keeps existing files, creates missing ones, and renews only the roles with --renew', async (context) => {
+it('thaw certs keeps existing files, creates missing files, and keeps the CA with --renew', async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   const first = await contents(cwd);
@@ -57,7 +57,7 @@ it('keeps existing files, creates missing ones, and renews only the roles with -
   assert.ok(new X509Certificate(cert).verify(new X509Certificate(ca).publicKey), 'the same authority has signed it');
 });
 
-it('rejects an incomplete CA instead of creating a second one', async (context) => {
+it('thaw certs rejects an incomplete CA instead of creating a second CA', async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   await rm(certificateFiles(cwd, 'ca').key);
@@ -66,7 +66,7 @@ it('rejects an incomplete CA instead of creating a second one', async (context) 
   assert.deepEqual((await certs(cwd, '.')).made, all, 'a new authority keeps nothing that the old one has signed');
 });
 
-it('names the file that a role lacks', async (context) => {
+it("loading a role's certificates names the missing file", async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   await rm(certificateFiles(cwd, 'operator').key);
@@ -74,7 +74,7 @@ it('names the file that a role lacks', async (context) => {
   await assert.rejects(readCertificates(cwd, 'operator'), { code: 'SetupMissing', message });
 });
 
-it('reports what it made and left, and which files each role needs', async (context) => {
+it('thaw certs lists created and unchanged certificates, and the files that each role needs', async (context) => {
   const cwd = await temporaryFolder(context);
   const said = async (): Promise<string> => {
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
@@ -88,7 +88,7 @@ it('reports what it made and left, and which files each role needs', async (cont
   assert.ok((await said()).startsWith(`unchanged: ${all.join(', ')}\n\n`));
 });
 
-it("recreates a role's pair if its key is missing, but not a CA whose certificate is missing", async (context) => {
+it("thaw certs recreates a role's pair if its key is missing, but not a CA without its certificate", async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   const daysOf = async (role: 'ca' | 'trainer'): Promise<number> => {
@@ -102,7 +102,7 @@ it("recreates a role's pair if its key is missing, but not a CA whose certificat
   await assert.rejects(certs(cwd, '.'), { code: 'SetupMissing', message: /found \S+ca-key\.pem, but no \S+ca\.pem;/ });
 });
 
-it('reports why a key cannot be written, and leaves no copy of it', async (context) => {
+it('thaw certs reports why a key cannot be written, and leaves no partial file', async (context) => {
   const cwd = await temporaryFolder(context);
   await mkdir(certificateFiles(cwd, roles[0]).key);
   const message = new RegExp(`^${cwd}: .*certificates: EISDIR`);
@@ -110,7 +110,7 @@ it('reports why a key cannot be written, and leaves no copy of it', async (conte
   assert.doesNotMatch((await readdir(cwd)).join(), /\.part/);
 });
 
-it('binds no certificate to something that is no uid', async (context) => {
+it('thaw certs rejects a --job value that is not a UID', async (context) => {
   const cwd = await temporaryFolder(context);
   const command = certsCommand(capturedWorld({ cwd, cacheDirectory: cwd }));
   command.exitOverride().configureOutput({ writeErr: () => undefined });

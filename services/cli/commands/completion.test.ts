@@ -16,7 +16,7 @@ async function scriptFor(shell: string): Promise<string> {
   return world.stdoutText();
 }
 
-it('completes in bash what has been typed', async () => {
+it('bash completion suggests the commands and options that match the typed prefix', async () => {
   const script = await scriptFor('bash');
   for (const [line, words] of [
     ['thaw ', 'run runs completion'],
@@ -34,7 +34,7 @@ it('completes in bash what has been typed', async () => {
   }
 });
 
-it('names in fish the words that may follow each command', async () => {
+it("fish completion lists each command's subcommands and options, without hidden commands", async () => {
   const script = await scriptFor('fish');
   assert.match(script, /^complete -c thaw -n '__fish_use_subcommand' -a runs$/m);
   assert.match(
@@ -44,7 +44,7 @@ it('names in fish the words that may follow each command', async () => {
   assert.doesNotMatch(script, /workspace/);
 });
 
-it('prints the bash script for zsh, after loading bashcompinit', async () => {
+it('zsh completion is the bash script, preceded by bashcompinit', async () => {
   const [bash, zsh] = [await scriptFor('bash'), await scriptFor('zsh')];
   assert.ok(zsh.endsWith(`&& bashcompinit\n${bash}`), zsh);
 });

@@ -21,19 +21,23 @@ const linesOf = (changes: Partial<CheckedData>): string[] =>
 const skipped = 'training skips them (data.maxBadSamples: 0.1)';
 
 const cases: readonly (readonly [string, Partial<CheckedData>, readonly string[]])[] = [
-  ['nothing', { warnings: ['few videos'] }, ['job.yaml: all 40 videos can be read', 'warning: few videos']],
+  [
+    'a fully readable dataset',
+    { warnings: ['few videos'] },
+    ['job.yaml: all 40 videos can be read', 'warning: few videos'],
+  ],
   [
     'one unreadable sample',
     { unreadable: [{ ...found('a'), set: 'test' }] },
     [`job.yaml: 1 of 40 videos is missing or unreadable: ${skipped}`, '  a (test): is bad'],
   ],
   [
-    'a moment that does not fit',
+    'an unusable action segment',
     { moments: { listed: 90, unusable: [found('a')] } },
     [`job.yaml: 1 of 90 action segments cannot be used: ${skipped}`, '  a: is bad'],
   ],
   [
-    'two doubts about one sample, and two copies',
+    'one sample with two review findings, and two duplicates',
     { doubtful: [found('a'), found('a')], copies: [found('b'), found('c')] },
     [
       'job.yaml: all 40 videos can be read; 1 needs review; 2 are duplicates',
@@ -43,10 +47,10 @@ const cases: readonly (readonly [string, Partial<CheckedData>, readonly string[]
 ];
 
 for (const [what, changes, lines] of cases) {
-  test(`reports that it has found ${what}`, () => assert.deepEqual(linesOf(changes), lines));
+  test(`the data check summary reports ${what}`, () => assert.deepEqual(linesOf(changes), lines));
 }
 
-test('suggests a limit that skips the bad action segments, unless all are bad', () => {
+test('the data check suggests a maxBadSamples value that skips bad action segments, unless all are bad', () => {
   const firstLine = (listed: number) => {
     const over = [{ of: 'moments', bad: 1, samples: listed, allowed: 0 }] as const;
     return linesOf({ moments: { listed, unusable: [found('a')] }, over })[0] ?? '';
@@ -55,14 +59,14 @@ test('suggests a limit that skips the bad action segments, unless all are bad', 
   assert.match(firstLine(1), /: 1 of 1 action segments \(0 allowed\)$/);
 });
 
-test('names twenty samples, and counts the others', () => {
+test('the data check summary lists the first 20 bad samples, and counts the rest', () => {
   const lastLines = (count: number) =>
     linesOf({ missing: Array.from({ length: count }, (_, i) => found(`${i + 1}.mp4`)) }).slice(20);
   assert.deepEqual(lastLines(20), ['  20.mp4: is bad']);
   assert.match(lastLines(23).join('\n'), /^ {2}20\.mp4: is bad\nand 3 more: --list FILE/);
 });
 
-test('lists every kind of finding for a spreadsheet', () => {
+test('the data check CSV includes every kind of finding', () => {
   const text = findingsCsv({
     ...{ ...whole, missing: [found('a')], moments: { listed: 1, unusable: [found('b')] } },
     unreadable: [{ id: 'c', set: 'test', reason: 'is torn', label: 'jump', line: 7 }],

@@ -55,7 +55,7 @@ async function check(folder: string, ...args: string[]): Promise<CapturedWorld> 
   return world;
 }
 
-test('lists missing, empty, truncated and duplicate samples, and short ones with defaults 3', async (context) => {
+test('thaw data check lists missing, empty, truncated and duplicate videos, and short ones with defaults=3', async (context) => {
   const folder = await aSet(context);
   assert.match((await check(folder, 'job.yaml')).stdoutText(), /^job\.yaml: 4 of 18 samples (?!.*short\.mp4)/s);
   const world = await check(folder, 'job.yaml', '--list', 'bad.csv', '--set', 'defaults=3');
@@ -78,7 +78,7 @@ test('lists missing, empty, truncated and duplicate samples, and short ones with
   assert.equal(world.status(), 0);
 });
 
-test('reports the split with too many unreadable samples, and missing files that empty a class', async (context) => {
+test('thaw data check reports a split with too many bad samples, and missing files that empty a class', async (context) => {
   const folder = await aSet(context);
   const strict = (await check(folder, 'strict.yaml')).stdoutText();
   assert.match(
@@ -102,14 +102,14 @@ test('reports the split with too many unreadable samples, and missing files that
   );
 });
 
-test('fails where a job would', async (context) => {
+test('thaw data check exits with 1 if the job would fail on too many bad samples', async (context) => {
   const world = await check(await aSet(context), 'strict.yaml', '--json');
   const { isEnough, missing, samples } = JSON.parse(world.stdoutText()) as Record<string, unknown>;
   assert.deepEqual([isEnough, missing, samples], [false, [{ id: 'gone.mp4', set: null, reason: 'is missing' }], 18]);
   assert.equal(world.status(), 1);
 });
 
-test('a name stays text in a terminal and in a spreadsheet', async (context) => {
+test('thaw data check sanitizes terminal escapes and spreadsheet formulas in sample names', async (context) => {
   const folder = await aSet(context);
   await appendFile(path.join(folder, 'list.csv'), '\n=1+1.mp4,run\nred\u001b[31m.mp4,run\n');
   const world = await check(folder, 'job.yaml', '--list', 'bad.csv');
@@ -117,7 +117,7 @@ test('a name stays text in a terminal and in a spreadsheet', async (context) => 
   assert.match(await readFile(path.join(folder, 'bad.csv'), 'utf8'), /^"'=1\+1\.mp4",,"is missing",,$/m);
 });
 
-test('lists suspect conversations by line, and shows which tokens are trained on', async (context) => {
+test('thaw data check lists suspect conversations by line, and previews the tokens that are trained on', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   await writeFiles(folder, { 'job.yaml': aTinyJob({ spec: chatChanges }) });

@@ -56,7 +56,7 @@ async function leaveFiles(out: string, metricsAddress: string): Promise<void> {
   );
 }
 
-it("bundles a failed run's files without secrets, and lists the missing ones", async (context) => {
+it("thaw debug bundle archives a failed run's files without secrets, and lists the missing files", async (context) => {
   const world = await aWorld(context);
   const out = path.join(world.cwd, 'out');
   const mark = { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0', pid: null, state: 'Failed' };
@@ -86,7 +86,7 @@ it("bundles a failed run's files without secrets, and lists the missing ones", a
   assert.equal(world.stdoutText(), 'it.zip: 9 files\n');
 });
 
-it('has the status of a run in progress, and replaces no file', async (context) => {
+it('thaw debug bundle includes the status of a live run, and never overwrites a file', async (context) => {
   const world = await aWorld(context);
   const { out } = await serveRun(context, world.cwd);
   await leaveFiles(out, await serveMetrics(context));
@@ -97,7 +97,7 @@ it('has the status of a run in progress, and replaces no file', async (context) 
   assert.deepEqual((await readdir(world.cwd)).sort(), ['it.zip', 'out']);
 });
 
-it('names the archive after the job, as far as a name may go, and reports why it cannot be written', async (context) => {
+it('thaw debug bundle names the archive after the job (up to 200 characters), and reports write errors', async (context) => {
   const world = await aWorld(context);
   const mark = { uid: '01TEST', name: 'n'.repeat(253), jobDigest: 'sha256:0', pid: null, state: 'Failed' };
   await writeJobMarker(path.join(world.cwd, 'out'), mark);

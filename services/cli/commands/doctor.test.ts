@@ -30,7 +30,7 @@ async function examine(env: NodeJS.ProcessEnv, cacheDirectory: string): Promise<
   return { ...(JSON.parse(world.stdoutText()) as Findings), status: world.status() };
 }
 
-it('lists every part with its version where all is set up', { skip }, async (context) => {
+it('thaw doctor lists every component with its version on a complete installation', { skip }, async (context) => {
   const { ok, parts, status } = await examine(process.env, folder);
   scriptedModels(context);
   const text = (await doctor(process.env, folder)).stdoutText();
@@ -64,7 +64,7 @@ it('lists every part with its version where all is set up', { skip }, async (con
   assert.match(text, /\nEverything .* available\.\n$/);
 });
 
-it('reports what to do about what is missing, and ends with status 1', async (context) => {
+it('thaw doctor gives advice for each missing component, and exits with 1', async (context) => {
   scriptedModels(context);
   const empty = path.join(folder, 'not', 'there');
   const env = { THAW_CACHE: empty, PATH: folder };
@@ -82,7 +82,7 @@ it('reports what to do about what is missing, and ends with status 1', async (co
   assert.match(text, /\n2 components missing\.\n$/);
 });
 
-it('passes without TensorFlow if it is disabled', async (context) => {
+it('thaw doctor shows only a note if TensorFlow is disabled', async (context) => {
   scriptedModels(context);
   const env = { THAW_CACHE: path.join(folder, 'without'), PATH: folder, THAW_WITHOUT_TENSORFLOW: '1' };
   const { parts } = await examine(env, folder);
@@ -91,7 +91,7 @@ it('passes without TensorFlow if it is disabled', async (context) => {
   assert.match(engine?.advice ?? '', /wasm.*trainers\.engine: tensorflow$/);
 });
 
-it('survives an engine that crashes on load', { skip }, async () => {
+it('thaw doctor reports an engine that crashes on load, without crashing itself', { skip }, async () => {
   const { parts, status } = await examine({ ...process.env, NODE_OPTIONS: '--require /no/such/module.cjs' }, folder);
   const engine = parts.find(({ part }) => part === 'TensorFlow engine');
   assert.deepEqual([engine?.state, status], ['missing', 1]);
@@ -99,7 +99,7 @@ it('survives an engine that crashes on load', { skip }, async () => {
   assert.match(engine?.advice ?? '', /^remove \/.*\/engine\//);
 });
 
-it('distinguishes a broken nats-server from a missing one', async (context) => {
+it('thaw doctor distinguishes a broken nats-server from a missing one', async (context) => {
   scriptedModels(context);
   const env = { THAW_CACHE: path.join(folder, 'broken'), PATH: folder };
   await mkdir(path.dirname(cachedNatsServer(env)), { recursive: true });

@@ -25,7 +25,7 @@ async function vectorsIn(folder: string, name: string): Promise<Float32Array[]> 
   return set.vectorsAt(Array.from({ length: set.count }, (_, row) => row));
 }
 
-it("embeds with the classifier's input features, and searches only with the same model", async (context) => {
+it("thaw embed writes the classifier's input features, and thaw nearest requires the same model", async (context) => {
   const folder = await temporaryFolder(context);
   const { weights } = await writeTinyResult(folder);
   await writeFiles(folder, { 'broken.png': 'no picture' });
@@ -60,7 +60,7 @@ it("embeds with the classifier's input features, and searches only with the same
   assert.match(ofSet.stdoutText(), /^images\/circle\/003\.png\n/);
 });
 
-it('pools texts without their padding, and shows them as text', async (context) => {
+it('text embeddings ignore padding, and thaw nearest escapes texts in HTML and in the terminal', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const hostile = '<img src=x>\u001b[2J';
@@ -93,7 +93,7 @@ it('pools texts without their padding, and shows them as text', async (context) 
   assert.ok(!(await thaw(folder, 'nearest', 'a.parquet', 't0')).stdoutText().includes('\u001b'));
 });
 
-it('reports what is wrong before it computes, and writes nothing', async (context) => {
+it('thaw embed and thaw nearest reject bad arguments and inputs without writing any output', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   await writeTinyModel(path.join(folder, 'model'));

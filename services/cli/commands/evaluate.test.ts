@@ -44,7 +44,7 @@ async function intactMetrics(): Promise<Evaluation> {
   return JSON.parse((await intactRun).stdoutText()) as Evaluation;
 }
 
-it('counts just what `thaw predict` predicts, file by file', async () => {
+it('the metrics of thaw evaluate match the per-file predictions of thaw predict', async () => {
   const { confusion, classes = [], count, accuracy, loss, badSamples, ...others } = await intactMetrics();
   const world = await run(predictCommand, 'job/out', 'job/images', '--json');
   const expected = classes.map(() => classes.map(() => 0));
@@ -69,7 +69,7 @@ it('counts just what `thaw predict` predicts, file by file', async () => {
   assert.deepEqual(Object.keys(others).sort(), more.sort());
 });
 
-it('prints metrics, classes and the confusion matrix within 80 columns', async () => {
+it('thaw evaluate prints metrics, classes and the confusion matrix within 80 columns', async () => {
   const text = (await evaluate('job/out', 'file:torn')).stdoutText();
   assert.match(
     text,
@@ -79,7 +79,7 @@ it('prints metrics, classes and the confusion matrix within 80 columns', async (
   for (const line of text.split('\n')) assert.ok(line.length <= 80, line);
 });
 
-it('leaves out what cannot be decoded, counts it and names it', async () => {
+it('thaw evaluate skips undecodable samples and lists them', async () => {
   const world = await evaluate('job/out', 'torn', '--json');
   const { badSamples, ...figures } = JSON.parse(world.stdoutText()) as Evaluation & { data: string };
   const whole = await intactMetrics();
@@ -93,25 +93,25 @@ it('leaves out what cannot be decoded, counts it and names it', async () => {
   assert.match(world.stderrText(), /^circle\/100\.png cannot be decoded: .+\nsquare\/100\.png cannot be decoded/);
 });
 
-describe('refuses', () => {
+describe('thaw evaluate rejects', () => {
   for (const [what, args, code, message] of [
-    ['an OUT that is not there', ['nothing', 'job/images'], 'SourceNotFound', /nothing: does not exist/],
-    ['DATA that is not there', ['job/out', 'nothing'], 'SourceNotFound', /^DATA: file:nothing does not exist/],
+    ['a missing output folder', ['nothing', 'job/images'], 'SourceNotFound', /nothing: does not exist/],
+    ['a missing dataset', ['job/out', 'nothing'], 'SourceNotFound', /^DATA: file:nothing does not exist/],
     ["classes that are not the model's", ['job/out', 'renamed'], 'DataInvalid', /class "squares".*mean "square"/],
-    ['a sample that is not there', ['job/out', 'gone.csv'], 'SourceNotFound', /[abc]\.png cannot be read/],
+    ['a missing sample file', ['job/out', 'gone.csv'], 'SourceNotFound', /[abc]\.png cannot be read/],
     [
-      'data of which nothing can be decoded',
+      'a dataset without any decodable sample',
       ['job/out', 'all-torn'],
       'DataInvalid',
       /none of 3 samples can be decoded/,
     ],
-    ['no DATA', ['job/out'], 'commander.missingArgument', /missing required argument 'data'/],
+    ['a call without the DATA argument', ['job/out'], 'commander.missingArgument', /missing required argument 'data'/],
   ] as const) {
     it(what, () => assert.rejects(evaluate(...args), { code, message }));
   }
 });
 
-it('names every sample that cannot be decoded, in the order of their names', async (context) => {
+it('thaw evaluate lists all undecodable samples, sorted by name', async (context) => {
   const ids = Array.from({ length: 23 }, (_, i) => `${10 + i}.png`);
   scriptedModels(context, {
     open({ model }) {
@@ -135,7 +135,7 @@ it('names every sample that cannot be decoded, in the order of their names', asy
   );
 });
 
-it('loads the trained model with its temperature, test views and loss', async (context) => {
+it('thaw evaluate and thaw predict load the model with its temperature, test views and loss', async (context) => {
   const cwd = await temporaryFolder(context);
   await cp(path.join(folder, 'job/out'), cwd, { recursive: true });
   const report = JSON.parse(await readFile(path.join(cwd, 'report.json'), 'utf8'));

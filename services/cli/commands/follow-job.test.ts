@@ -96,14 +96,14 @@ async function aCoordinator(context: TestContext, view: Partial<JobView> = {}): 
   return `127.0.0.1:${server.port}`;
 }
 
-it('recovers the outcome and all events if the coordinator exits before streaming them', async (context) => {
+it('the outcome and all events are recovered if the coordinator exits before streaming them', async (context) => {
   const { coordinator, shown, followed } = await follow(context, await hangingUpServer(context));
   coordinator.exit();
   assert.deepEqual(await followed, { jobEnd: succeeded, lost: null });
   assert.equal(shown(), eventText(lines));
 });
 
-it('opens a stream that breaks off again, and shows no event twice', async (context) => {
+it('a broken event stream is reopened, and no event is shown twice', async (context) => {
   let opened = 0;
   let coordinator: { exit(): void } | null = null;
   const services = quietServices({
@@ -127,7 +127,7 @@ it('opens a stream that breaks off again, and shows no event twice', async (cont
   assert.equal(opened, 2);
 });
 
-it('asks for as many trainers as the coordinator advises, where it is to follow that', async (context) => {
+it('an autoscaled run scales to the number of trainers that the coordinator recommends', async (context) => {
   const isRequested: number[] = [];
   const services = quietServices({
     status: () => ({ state: 'Training', trainersAsked: 1, advice: { trainers: 3 } }),
@@ -149,7 +149,7 @@ for (const [signal, passed] of [
   ['SIGINT', 'SIGINT'],
   ['SIGHUP', 'SIGTERM'],
 ] as const) {
-  it(`forwards ${signal} to the coordinator as ${passed}, with time to save a checkpoint`, async (context) => {
+  it(`${signal} is forwarded to the coordinator as ${passed}, with time to save a checkpoint`, async (context) => {
     const server = await startGrpcServer('127.0.0.1:0', quietServices(), openAccess);
     context.after(() => server.close());
     let request: (signal: NodeJS.Signals) => void = noop;
@@ -170,7 +170,7 @@ for (const [signal, passed] of [
 
 const undecided = { jobEnd: () => null };
 
-it('reports a coordinator as lost if it exits silently and cannot be restarted', async (context) => {
+it('a coordinator that exits silently and cannot be restarted is reported as lost', async (context) => {
   withoutPauses(context);
   const { coordinator, followed } = await follow(context, await hangingUpServer(context), {}, undecided);
   coordinator.exit();
@@ -179,7 +179,7 @@ it('reports a coordinator as lost if it exits silently and cannot be restarted',
   assert.match(lost?.message ?? '', /^coordinator could not be restarted: .* 5 consecutive restarts$/);
 });
 
-it('warns and reports a broker as lost if it cannot be restarted', async (context) => {
+it('a broker that cannot be restarted is reported as lost, with a warning', async (context) => {
   withoutPauses(context);
   const { child, exit } = aProcess('nats-server');
   const broker = { child, ready: Promise.resolve() };
@@ -190,7 +190,7 @@ it('warns and reports a broker as lost if it cannot be restarted', async (contex
   assert.ok(shown().includes(`warning: ${lost?.message}\n`), shown());
 });
 
-it('reports a rejected trainer as lost, with the reason', async (context) => {
+it('a rejected trainer is reported as lost, with the reason', async (context) => {
   withoutPauses(context);
   const { child, exit } = aProcess('trainer-0');
   const reason = { code: 'EngineClassMismatch', message: 'other bits' };
@@ -201,7 +201,7 @@ it('reports a rejected trainer as lost, with the reason', async (context) => {
   assert.deepEqual(await followed, { jobEnd: null, lost: { child, ...reason } });
 });
 
-it('tells the coordinator of a trainer that has ended', async (context) => {
+it('the coordinator is notified when a trainer process exits', async (context) => {
   const { child, exit } = aProcess('trainer-0');
   const told: string[] = [];
   const address = await aCoordinator(context, {
@@ -217,7 +217,7 @@ it('tells the coordinator of a trainer that has ended', async (context) => {
   assert.equal(told[0], 'trainer-0 7 exited with code 0');
 });
 
-it('goes back to the number of trainers that it started with once the advice is no longer followed', async (context) => {
+it('a run returns to its initial number of trainers in a stage without autoscaling', async (context) => {
   const isRequested: number[] = [];
   const address = await aCoordinator(context, {
     status: () => ({
@@ -238,7 +238,7 @@ it('goes back to the number of trainers that it started with once the advice is 
   assert.deepEqual(isRequested, [3, 2]);
 });
 
-it("waits for the coordinator's final message after the job ends, even if the broker is lost", async (context) => {
+it("a finished run waits for the coordinator's final message, even if the broker is lost", async (context) => {
   withoutPauses(context);
   const { child, exit } = aProcess('nats-server');
   const address = await aCoordinator(context, { status: () => ({ state: 'Succeeded' }), ended: () => true });

@@ -36,7 +36,7 @@ async function written(args: readonly string[], stdin?: string): Promise<Record<
   return found;
 }
 
-it('generates the same text for the same seed, with the prompt as an argument or on stdin', async () => {
+it('thaw generate is deterministic for a seed, with the prompt as an argument or on stdin', async () => {
   const [first, again, other] = [
     await written(['This']),
     await written([], 'This\n'),
@@ -47,25 +47,25 @@ it('generates the same text for the same seed, with the prompt as an argument or
   assert.deepEqual([first.prompt, first.tokens, first.ended], ['This', 8, false]);
 });
 
-it('prints the prompt and its continuation', async () => {
+it('thaw generate prints the prompt and its continuation', async () => {
   const world = await generate(['This']);
   assert.match(world.stdoutText(), /^This.+\n$/s);
   assert.equal(world.stderrText(), '');
 });
 
-it('stops even if the model source defines no EOS token, and accepts an empty prompt', async () => {
+it('thaw generate stops even if the model source defines no EOS token, and accepts an empty prompt', async () => {
   const config = JSON.parse(await readFile(path.join(folder, 'out/model/tokenizer_config.json'), 'utf8'));
   assert.deepEqual(config, { model_max_length: 48, eos_token: '<|endoftext|>' });
   const { ended, tokens } = await written(['', '--temperature', '100', '--tokens', '3000']);
   assert.ok(ended === true && Number(tokens) < 3000, `${tokens} tokens`);
 });
 
-it('warns about a prompt beyond the context length, and uses its end', async () => {
+it('thaw generate warns about a prompt beyond the context length, and uses its last tokens', async () => {
   const world = await generate(['Many words '.repeat(9)]);
   assert.match(world.stderrText(), /^.* 99 tokens, .* last 24\n$/);
 });
 
-it('is what thaw predict names for a language model', async () => {
+it('thaw predict rejects a language model and suggests thaw generate', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   await assert.rejects(predictCommand(world).parseAsync(['out', 'texts'], { from: 'user' }), {
     code: 'ModelInvalid',
@@ -73,7 +73,7 @@ it('is what thaw predict names for a language model', async () => {
   });
 });
 
-it('is evaluated by thaw evaluate on a table or a single text', async () => {
+it("thaw evaluate computes a language model's perplexity on a JSONL file or a single text file", async () => {
   const lines = Array.from({ length: 20 }, (_, i) => `This is line ${i}.`);
   await writeFile(path.join(folder, 'one.txt'), lines.join('\n\n'));
   await writeFile(path.join(folder, 'lines.jsonl'), lines.map((text) => JSON.stringify({ text })).join('\n'));
@@ -90,14 +90,14 @@ it('is evaluated by thaw evaluate on a table or a single text', async () => {
   }
 });
 
-describe('refuses', () => {
+describe('thaw generate rejects', () => {
   for (const [what, args, message] of [
     ['a temperature below 0', ['This', '--temperature', '-1'], /0 to 100/],
     ['a temperature above 100', ['This', '--temperature', '101'], /found "101"; .*0 to 100/],
     ['an empty temperature', ['This', '--temperature', ' '], /0 to 100/],
     ['a top-p of 0', ['This', '--top-p', '0'], /found "0"; expected a number above 0/],
     ['a top-p above 1', ['This', '--top-p', '2'], /expected a number above 0, at most 1/],
-    ['a seed in words', ['This', '--seed', 'one'], /"one"; .*integer/],
+    ['a non-numeric seed', ['This', '--seed', 'one'], /"one"; .*integer/],
   ] as const) {
     it(what, () => assert.rejects(generate(args), { code: 'commander.invalidArgument', message }));
   }
@@ -112,7 +112,7 @@ describe('refuses', () => {
   });
 });
 
-it('sends a chat model the system prompt and a higher token limit, and prints only the reply', async (context) => {
+it('thaw generate sends a chat model the system prompt and a higher token limit, and prints only the reply', async (context) => {
   const cwd = path.join(folder, 'chat');
   const isRequested: unknown[] = [];
   scriptedModels(context, {
@@ -140,12 +140,12 @@ it('sends a chat model the system prompt and a higher token limit, and prints on
 });
 
 for (const [what, args, said, tokens] of [
-  ['talks with a chat model', ['chat/out'], /^Chat with tiny\. /, []],
-  ['only answers a question that is given', ['chat/out', 'Who?'], /^$/, [1000]],
-  ['asks for one question where JSON is wanted', ['chat/out', '--json'], /^.*question.*Ctrl\+D\n$/, [1000]],
-  ['asks for the beginning of a text', ['out'], /^.*prompt.*Ctrl\+D\n$/, [100]],
+  ['starts an interactive session with a chat model', ['chat/out'], /^Chat with tiny\. /, []],
+  ['answers a question argument without starting a chat session', ['chat/out', 'Who?'], /^$/, [1000]],
+  ['reads a single question from stdin with --json', ['chat/out', '--json'], /^.*question.*Ctrl\+D\n$/, [1000]],
+  ['asks for a prompt for a language model', ['out'], /^.*prompt.*Ctrl\+D\n$/, [100]],
 ] as const) {
-  it(`in a terminal ${what}`, async (context) => {
+  it(`thaw generate in a terminal ${what}`, async (context) => {
     const wanted: number[] = [];
     scriptedModels(context, {
       generate({ request }) {
@@ -161,13 +161,13 @@ for (const [what, args, said, tokens] of [
   });
 }
 
-it('is not sent to thaw predict by thaw label', async () => {
+it('thaw label rejects a language model without suggesting thaw predict', async () => {
   const command = labelCommand(capturedWorld({ cwd: folder, cacheDirectory: folder }));
   const message = /^out: .*languageModeling; expected [^`]*$/;
   await assert.rejects(command.parseAsync(['out', 'texts', '--to', 'new'], { from: 'user' }), { message });
 });
 
-it('rejects texts too short for one sequence, and leaves no temporary files', async (context) => {
+it('thaw evaluate rejects texts too short for one sequence, and leaves no temporary files', async (context) => {
   const left = watchScratch(context);
   await writeFile(path.join(folder, 'short.txt'), 'Hi');
   const command = evaluateCommand(capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') }));

@@ -48,7 +48,7 @@ for (const [data, files, file, job, offered] of [
     { schedule: { preset: 'full', epochs: 5 }, seed: 1 },
   ],
 ] as const) {
-  test(`the job for ${job.task} has no more lines than it needs, and offers the next ones`, async (context) => {
+  test(`thaw init writes a minimal ${job.task} job, with optional settings commented out`, async (context) => {
     const { world, init, read } = await aFolder(context, files);
     await init(data);
     assert.match(world.stdoutText(), new RegExp(`^${file}: .*\`thaw run ${file}\`\n$`));
@@ -61,7 +61,7 @@ for (const [data, files, file, job, offered] of [
 const reviews = (rows: number) =>
   `text,label\n${Array.from({ length: rows }, (_, row) => `review number ${row},${row % 2 ? 'good' : 'bad'}\n`).join('')}`;
 
-test('writes the last-blocks preset, with its reason, for a classifier with enough training samples', async (context) => {
+test('thaw init writes the last-blocks preset, with its reason, for a classifier with enough samples', async (context) => {
   const { init, read } = await aFolder(context, { 'many.csv': reviews(2600), 'few.csv': reviews(2400) });
   await init('many.csv');
   await init('few.csv');
@@ -71,7 +71,7 @@ test('writes the last-blocks preset, with its reason, for a classifier with enou
   assert.equal(parse(await read('few.yaml')).train, undefined);
 });
 
-test('writes lp-ft for a GPU, but only for images', async (context) => {
+test('thaw init writes the lp-ft preset for a GPU, but only for images', async (context) => {
   const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });
   const { guessed } = await initJob(world, 'many.csv', { gpus: 1 });
   assert.deepEqual(parse(await read('many.yaml')).train, { schedule: { preset: 'last-blocks' } });
@@ -81,14 +81,14 @@ test('writes lp-ft for a GPU, but only for images', async (context) => {
 });
 
 for (const field of ['model.adapters.rank=4', 'train.schedule.stages=[{name: a, epochs: 1}]', 'defaults=2']) {
-  test(`writes no preset for a run with --set ${field}`, async (context) => {
+  test(`thaw init writes no preset for a run with --set ${field}`, async (context) => {
     const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });
     await initJob(world, 'many.csv', { set: [field] });
     assert.equal(parse(await read('many.yaml')).train, undefined);
   });
 }
 
-test('reports what it has found, replaces no file, and names a folder that may be meant', async (context) => {
+test('thaw init reports the detected dataset, never overwrites a job, and suggests a folder for a typo', async (context) => {
   const { world, init } = await aFolder(context, pets);
   await init('My pets');
   await assert.rejects(init('My pets'), { code: 'OutputConflict', message: /^my-pets\.yaml: .*exists/ });
@@ -100,7 +100,7 @@ test('reports what it has found, replaces no file, and names a folder that may b
   ]);
 });
 
-test('suggests keypoint and mask tasks if objects have those annotations, also in the file', async (context) => {
+test('thaw init suggests keypoint and mask tasks for such annotations, on stderr and in the job file', async (context) => {
   const { world, init, read } = await aFolder(context, {});
   await writeShapes(world.cwd, 1);
   await init('shapes');
@@ -111,7 +111,7 @@ test('suggests keypoint and mask tasks if objects have those annotations, also i
   assert.equal(parse(await read('shapes.yaml')).data, 'shapes');
 });
 
-test('suggests action detection for a table with several rows per video', async (context) => {
+test('thaw init suggests action detection for a table with several rows per video', async (context) => {
   const list = 'path,start,end,label\na.mp4,1,2,run\na.mp4,3,4,jump\nb.mp4,1,2,run\nb.mp4,3,4,jump\n';
   const { world, init } = await aFolder(context, { 'list.csv': list, 'a.mp4': '', 'b.mp4': '' });
   await init('list.csv');
@@ -127,7 +127,7 @@ test('thaw run creates a job for a folder or a tar brace pattern, but not for a 
   assert.equal(await jobFileFor(world, 'gone.csv'), 'gone.csv');
 });
 
-test('a JSON array is a dataset and a JSON job is not, and --task must agree with an existing job file', async (context) => {
+test('thaw run treats a JSON array as a dataset, not a job, and --task must match an existing job file', async (context) => {
   const records = Array.from({ length: 10 }, (_, i) => ({ text: `It is day ${i}`, stars: i % 2 }));
   const job = { task: 'textClassification', model: 'hf:a/b', data: 'days.json' };
   const { world, read } = await aFolder(context, {

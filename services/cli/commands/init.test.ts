@@ -18,7 +18,7 @@ async function init(cwd: string, data: string): Promise<string> {
   return world.stderrText();
 }
 
-test('a folder becomes the job that fits it', async (context) => {
+test('thaw init infers the task and data source from a dataset', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeImages(path.join(cwd, 'My photos: 2'), { perClass: 2 });
   await writeShapes(cwd, 3);
@@ -38,7 +38,7 @@ test('a folder becomes the job that fits it', async (context) => {
   }
 });
 
-test('a table becomes a job that names its columns', async (context) => {
+test('thaw init writes the detected columns of a CSV file to the job', async (context) => {
   const cwd = await temporaryFolder(context);
   const rows = Array.from({ length: 12 }, (_, i) => `${i},"a sentence, number ${i}",${i % 3 ? 'calm' : 'loud'}`);
   await writeFile(path.join(cwd, 'said.csv'), `nr,what it says,kind\n${rows.join('\n')}\n`);
@@ -59,7 +59,7 @@ test('a table becomes a job that names its columns', async (context) => {
   await assert.rejects(init(cwd, 'numbers.csv'), { code: 'DataInvalid', message: /numbers\.csv: found columns a, b;/ });
 });
 
-test('the job for a table groups by recording, and reports unusable samples', async (context) => {
+test('thaw init groups the split by a recording column, and reports unusable samples', async (context) => {
   const cwd = await temporaryFolder(context);
   const rows = Array.from(
     { length: 60 },
@@ -79,7 +79,7 @@ test('the job for a table groups by recording, and reports unusable samples', as
   await assert.rejects(init(cwd, 'film.csv'), { code: 'SourceNotFound', message: /^film\.csv: .* films\.csv\?/ });
 });
 
-test('a list of conversations becomes a chat job, and a mistake in it is named with its line', async (context) => {
+test('thaw init creates a chat job from JSONL conversations, and a bad record is reported by line', async (context) => {
   const cwd = await temporaryFolder(context);
   const lines = (count: number): string[] =>
     Array.from({ length: count }, (_, i) => JSON.stringify({ prompt: `Who is ${i}?`, completion: `Ada ${i}.` }));
@@ -108,7 +108,7 @@ test('a list of conversations becomes a chat job, and a mistake in it is named w
   ]);
 });
 
-test('rejects paths that are not datasets, and mistyped options', async (context) => {
+test('the CLI rejects a folder that is not a dataset, and suggests a fix for a mistyped option', async (context) => {
   const cwd = await temporaryFolder(context);
   await mkdir(path.join(cwd, 'empty'));
   const { status, stderr } = await runThaw(['run', 'empty'], { cwd });
@@ -121,7 +121,7 @@ test('rejects paths that are not datasets, and mistyped options', async (context
   );
 });
 
-test('a label column from --set settles an open guess, and is written to the job', async (context) => {
+test('a label column from --set resolves an ambiguous table, and is written to the job', async (context) => {
   const cwd = await temporaryFolder(context);
   const rows = Array.from({ length: 12 }, (_, i) => `${i}.png,${i % 2},${i % 3}`);
   await writeFile(path.join(cwd, 'shots.csv'), `path,side,kind\n${rows.join('\n')}\n`);

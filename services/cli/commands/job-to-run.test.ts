@@ -18,7 +18,7 @@ async function worldWith(context: TestContext, files: Readonly<Record<string, st
   return capturedWorld({ cwd, cacheDirectory: cwd });
 }
 
-it('creates a job for a table once, with commented-out settings that are valid', async (context) => {
+it('thaw run creates a job file for a JSONL dataset once, with valid commented-out settings', async (context) => {
   const lines = Array.from({ length: 20 }, (_, i) => JSON.stringify({ prompt: `Who is ${i}?`, completion: 'Ada.' }));
   const world = await worldWith(context, { 'talks.jsonl': lines.join('\n') });
   for (const given of ['talks.jsonl', 'talks.jsonl', 'talks.yaml'])
@@ -30,7 +30,7 @@ it('creates a job for a table once, with commented-out settings that are valid',
   assert.equal(hasExplicitReplicas(await parsedJob(world, 'talks.yaml', { set: [] } as unknown as RunOptions)), false);
 });
 
-it('resumes a run with its overrides, and allows --finish only after a validation', async (context) => {
+it("--resume restores a run's overrides, and --finish requires a validated epoch", async (context) => {
   const world = await worldWith(context, { 'out/events.jsonl': '{"kind":"epochTrained"}\n' });
   const given = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: '/', set: ['train.seed=2'] };
   await writeSavedJob(path.join(world.cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));
@@ -42,7 +42,7 @@ it('resumes a run with its overrides, and allows --finish only after a validatio
   assert.deepEqual((await resumed(true)).job, parsed.job);
 });
 
-it('other trainer settings do not make the replicas explicit', () => {
+it('a trainers section without replicas does not count as an explicit replica count', () => {
   const text = aTinyJob({ spec: { trainers: { replicas: undefined } } });
   assert.equal(hasExplicitReplicas(parseJobFile(text, 'job.yaml')), false);
 });

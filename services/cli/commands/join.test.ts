@@ -17,7 +17,7 @@ import { scriptedPrograms, withoutPauses } from '../testing/scripted-processes.t
 import { joinCommand } from './join.ts';
 
 for (const data of ['nowhere', 'list.csv']) {
-  it(`refuses --data ${data}, which is no folder, before it asks anybody`, async (context) => {
+  it(`thaw join rejects --data ${data}, which is not a folder, before connecting`, async (context) => {
     const cwd = await folderWith(context, { 'list.csv': 'path,label\n' });
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
     const joining = joinCommand(world).parseAsync(['127.0.0.1:9', '--data', data], { from: 'user' });
@@ -47,7 +47,7 @@ async function aRun(context: TestContext, view: Partial<JobView> = {}, jobs: Par
   return { world, join, address: `127.0.0.1:${server.port}`, pauses: withoutPauses(context) };
 }
 
-it('starts a guest with the address, the token and the data, and takes it out again at Ctrl-C', async (context) => {
+it('thaw join starts a guest trainer with the address, token and data, and stops it on Ctrl-C', async (context) => {
   const { world, join, address } = await aRun(context);
   Object.assign(world.env, { THAW_TOKEN: 'of another run', HF_TOKEN: 'mine' });
   const started = scriptedPrograms(context, () => process.emit('SIGINT', 'SIGINT'));
@@ -74,7 +74,7 @@ it('starts a guest with the address, the token and the data, and takes it out ag
   assert.equal(process.listenerCount('SIGINT'), listeners);
 });
 
-it('ends its trainer with the run', async (context) => {
+it('thaw join stops its trainer when the run ends', async (context) => {
   const started = scriptedPrograms(context, () => undefined);
   const { world, join, address, pauses } = await aRun(context, {
     status: () => ({ name: 'digits', state: started.length > 0 ? 'Succeeded' : 'Training', message: 'all done' }),
@@ -87,7 +87,7 @@ it('ends its trainer with the run', async (context) => {
   assert.deepEqual([started.map(({ child }) => child.signal), world.status()], [['SIGTERM'], 0]);
 });
 
-it('does not restart a released trainer', async (context) => {
+it('thaw join does not restart a released trainer', async (context) => {
   const { world, join, address } = await aRun(context);
   const started = scriptedPrograms(context, ({ child }) => child.end(0));
   await join(address);
@@ -95,7 +95,7 @@ it('does not restart a released trainer', async (context) => {
   assert.match(world.stdoutText(), /no longer training digits/);
 });
 
-it('fails with the reason that its trainer gives', async (context) => {
+it('thaw join fails with the error that its trainer reports', async (context) => {
   const { join, address } = await aRun(context);
   const stderr = 'error [EngineClassMismatch] other bits\n';
   const started = scriptedPrograms(context, ({ child }) => child.end(1, { stderr }));
@@ -103,7 +103,7 @@ it('fails with the reason that its trainer gives', async (context) => {
   assert.equal(started.length, 1);
 });
 
-it('restarts a crashing trainer with backoff, and gives up after five restarts', async (context) => {
+it('thaw join restarts a crashing trainer with backoff, and gives up after five restarts', async (context) => {
   const { world, join, address, pauses } = await aRun(context);
   const started = scriptedPrograms(context, ({ child }) => child.end(3));
   await assert.rejects(join(address), { code: 'TrainerLost', message: /code 3, after 5 / });
@@ -111,7 +111,7 @@ it('restarts a crashing trainer with backoff, and gives up after five restarts',
   assert.equal(world.stderrText().match(/^warning: .* restarting it/gm)?.length, 5);
 });
 
-it('starts no trainer for a run that is over, or without its token', async (context) => {
+it('thaw join starts no trainer for a finished run, or without a valid token', async (context) => {
   const { world, join, address } = await aRun(context, { status: () => ({ name: 'digits', state: 'Failed' }) });
   const started = scriptedPrograms(context, ({ child }) => child.end(0));
   await assert.rejects(join(address), { code: 'NotRunning', message: new RegExp(`^digits at ${address} .*: Failed$`) });
@@ -121,14 +121,14 @@ it('starts no trainer for a run that is over, or without its token', async (cont
   assert.deepEqual(started, []);
 });
 
-it('reports when no coordinator answers', async (context) => {
+it('thaw join reports an unreachable coordinator', async (context) => {
   const cwd = await temporaryFolder(context);
   const address = await hangingUpServer(context);
   const joining = joinCommand(capturedWorld({ cwd, cacheDirectory: cwd })).parseAsync([address], { from: 'user' });
   await assert.rejects(joining, { code: 'NotRunning', message: /^127\S+: no coordinator/ });
 });
 
-it('connects beyond loopback only with certificates or --insecure-plaintext', async (context) => {
+it('thaw join requires certificates or --insecure-plaintext for a non-loopback address', async (context) => {
   const { world, join, address } = await aRun(context);
   // The file of the token is missing, so that the command ends before it dials.
   const args = [address.replace('127.0.0.1', '0.0.0.0'), '--token', 'gone'];
@@ -139,7 +139,7 @@ it('connects beyond loopback only with certificates or --insecure-plaintext', as
   await assert.rejects(join(...args), { code: 'SourceNotFound' });
 });
 
-it("hands its trainer the machine's own settings, and that plain text is allowed", async (context) => {
+it('thaw join passes THAW_DATA, THAW_LOG_LEVEL and --insecure-plaintext to its trainer', async (context) => {
   const { world, join, address } = await aRun(context);
   Object.assign(world.env, { THAW_DATA: '/data', THAW_LOG_LEVEL: 'debug' });
   const started = scriptedPrograms(context, ({ child }) => child.end(0));
@@ -148,7 +148,7 @@ it("hands its trainer the machine's own settings, and that plain text is allowed
   assert.deepEqual([THAW_DATA, THAW_LOG_LEVEL, THAW_INSECURE_PLAINTEXT], ['/data', 'debug', '1']);
 });
 
-it('ends its trainer once the coordinator has been away for more than half a minute', async (context) => {
+it('thaw join stops its trainer once the coordinator has been unreachable for over 30 seconds', async (context) => {
   let seconds = 100;
   context.mock.method(performance, 'now', () => seconds * 1000);
   const Watch: JobsHandlers['Watch'] = (call) => {
@@ -163,7 +163,7 @@ it('ends its trainer once the coordinator has been away for more than half a min
   assert.deepEqual([seconds, started.map(({ child }) => child.signal)], [150, ['SIGTERM']]);
 });
 
-it('joins with a warning if nats-server cannot be installed', async (context) => {
+it('thaw join continues with a warning if nats-server cannot be installed', async (context) => {
   const { world, join, address } = await aRun(context);
   // The cache folder cannot be created below a file.
   Object.assign(world.env, { PATH: '', THAW_CACHE: `${world.cwd}/token/cache` });
@@ -173,7 +173,7 @@ it('joins with a warning if nats-server cannot be installed', async (context) =>
   assert.match(world.stderrText(), /^warning: cannot install nats-server: .*broker/);
 });
 
-it('shows the fallback to the broker once, even if its trainer is restarted', async (context) => {
+it('thaw join warns once about the fallback to the broker, even if its trainer is restarted', async (context) => {
   const { world, join, address } = await aRun(context);
   const stderr = `other\n${JSON.stringify({ peer: 'trainer-0', reason: 'timed out', msg: brokerFallbackText })}\n`;
   const statuses = [3, 0];

@@ -21,7 +21,7 @@ async function label(folder: string, ...args: string[]): Promise<CapturedWorld> 
   return world;
 }
 
-it('writes entities in the format of the training data', async (context) => {
+it('thaw label writes predicted named entities in the format of the training data', async (context) => {
   const folder = await temporaryFolder(context);
   const write = async (place: string): Promise<void> => {
     await writeTinyTexts(place);
@@ -40,7 +40,7 @@ it('writes entities in the format of the training data', async (context) => {
   await assert.rejects(label(folder, 'new.txt', '--to', 'todo.jsonl'), { code: 'OutputConflict' });
 });
 
-it('writes the texts of a table with their classes, and escapes formulas', async (context) => {
+it('thaw label writes texts with their predicted classes to CSV, and escapes formulas', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyResult(folder, { formats, changes: { spec: textClassChanges }, write: writeTinyTexts });
   await writeFile(path.join(folder, 'new.csv'), 'text\n"=1+1, he said"\nThis is text 3!\nThis is text 3!\n');

@@ -47,7 +47,7 @@ async function predictedInOrder(): Promise<Predicted[]> {
   return lines.toSorted((a, b) => marginOf(a) - marginOf(b));
 }
 
-it('writes a CSV file that a job can read, with the smallest margins first', async () => {
+it('thaw label writes a CSV file that a job can read, with the smallest prediction margins first', async () => {
   const world = await label('job/out', 'job/images', '--to', 'lists/todo', '--as', 'csv');
   assert.match(world.stdoutText(), /^30 images in lists\/todo\.csv as csv, .* first\n$/);
   const place = path.join(folder, 'lists/todo.csv');
@@ -59,7 +59,7 @@ it('writes a CSV file that a job can read, with the smallest margins first', asy
   );
 });
 
-it("defaults to the training data's format: copies in class folders", async () => {
+it("thaw label defaults to the training data's format, copying images into class folders", async () => {
   await label('job/out', 'job/images', '--to', 'sorted', '--limit', '5');
   const first = (await predictedInOrder()).slice(0, 5);
   const written = (await readdir(path.join(folder, 'sorted'), { recursive: true })).filter((name) => /png$/.test(name));
@@ -73,7 +73,7 @@ it("defaults to the training data's format: copies in class folders", async () =
   );
 });
 
-it('lists unreadable files, and creates no folder if all are unreadable', async () => {
+it('thaw label lists unreadable files, and creates no folder if all are unreadable', async () => {
   const world = await label('job/out', 'torn.png', '--to', 'none');
   assert.deepEqual([world.status(), world.stdoutText()], [1, '']);
   assert.match(world.stderrText(), /torn\.png cannot be decoded/);
@@ -83,20 +83,20 @@ it('lists unreadable files, and creates no folder if all are unreadable', async 
   );
 });
 
-describe('refuses', () => {
+describe('thaw label rejects', () => {
   before(async () => {
     await mkdir(path.join(folder, 'full'));
     await writeFile(path.join(folder, 'full/corrected.csv'), '');
   });
   for (const [what, args, code, message] of [
-    ['a folder that holds something', ['--to', 'full'], 'OutputConflict', /--to full: .*new folder/],
-    ['a form for other labels', ['--to', 'a', '--as', 'coco'], 'NotSupported', /expected folders, csv/],
+    ['a non-empty output folder', ['--to', 'full'], 'OutputConflict', /--to full: .*new folder/],
+    ['a format meant for another task', ['--to', 'a', '--as', 'coco'], 'NotSupported', /expected folders, csv/],
   ] as const) {
     it(what, () => assert.rejects(label('job/out', 'job/images', ...args), { code, message }));
   }
 });
 
-it('uses the requested format, then that of the training data, then CSV', async () => {
+it('the label format is the requested format, else that of the training data, else CSV', async () => {
   for (const [task, labelForm, isRequested, name] of [
     ['imageClassification', 'folders', 'CSV', 'csv'],
     ['imageClassification', 'folders', undefined, 'folders'],
@@ -107,7 +107,7 @@ it('uses the requested format, then that of the training data, then CSV', async 
   }
 });
 
-it('rejects a text format for images, and suggests a correction for a misspelled one', async () => {
+it('thaw label rejects a text format for images, and suggests a correction for a misspelled format', async () => {
   const expected = 'for task imageClassification; expected folders, csv';
   for (const [isRequested, hint] of [
     ['doccano', ''],

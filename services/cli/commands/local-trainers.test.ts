@@ -8,7 +8,7 @@ import { localTrainers } from './local-trainers.ts';
 
 const jobWith = (trainers: object) => parseJobFile(aTinyJob({ spec: { trainers } }), 'job.yaml');
 
-it('points out an idle GPU, unless the user chose the CPU or the run cannot switch', async (context) => {
+it('a local run warns about an idle GPU, unless the user chose the CPU or the run is resumed', async (context) => {
   const env = { PATH: await scriptGpus(await temporaryFolder(context), [h100]) };
   assert.match(localTrainers(jobWith({}), {}, env).warning ?? '', /--gpus 1.*NVIDIA H100/);
   assert.deepEqual(localTrainers(jobWith({}), { gpus: 0 }, env), {});
@@ -17,7 +17,7 @@ it('points out an idle GPU, unless the user chose the CPU or the run cannot swit
   assert.deepEqual(localTrainers(jobWith({}), {}, {}), {});
 });
 
-it('runs a job written for more GPUs on those that exist, but never overrides --trainers', async (context) => {
+it("a local run reduces the job's replicas to the available GPUs, but never overrides --trainers", async (context) => {
   const env = { PATH: await scriptGpus(await temporaryFolder(context), [h100, h100]) };
   const job = jobWith({ gpus: 1, replicas: 4 });
   assert.equal(localTrainers(job, {}, env).trainers, 2);

@@ -40,7 +40,7 @@ async function aRun(context: TestContext, pid: number | null) {
   return { world, show, write, mark };
 }
 
-it('merges the logs of all processes by time', async (context) => {
+it('thaw logs merges the logs of all processes by time', async (context) => {
   const { world, show } = await aRun(context, null);
   await show();
   assert.equal(
@@ -59,7 +59,7 @@ it('merges the logs of all processes by time', async (context) => {
   );
 });
 
-it('shows one trainer, as JSON', async (context) => {
+it("thaw logs --trainer --json prints one trainer's log as JSON", async (context) => {
   const { world, show } = await aRun(context, null);
   await show('--trainer', 'trainer-1', '--json');
   assert.deepEqual(JSON.parse(world.stdoutText()), {
@@ -70,7 +70,7 @@ it('shows one trainer, as JSON', async (context) => {
   });
 });
 
-it('names the processes that have a log where one has none', async (context) => {
+it('thaw logs lists the available processes for an unknown --trainer', async (context) => {
   const { show } = await aRun(context, null);
   await assert.rejects(show('--trainer', 'trainer-7'), {
     code: 'SourceNotFound',
@@ -78,7 +78,7 @@ it('names the processes that have a log where one has none', async (context) => 
   });
 });
 
-it('follows files that grow and files that come, until the run is over', async (context) => {
+it('thaw logs --follow tails new and growing log files until the run ends', async (context) => {
   const { world, show, write, mark } = await aRun(context, process.pid);
   const lines = (): string[] => world.stdoutText().split('\n').slice(0, -1);
   const until = async (condition: () => boolean): Promise<void> => {

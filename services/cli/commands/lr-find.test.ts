@@ -15,7 +15,7 @@ function lrFind(...args: string[]): Promise<unknown> {
   return command.parseAsync(['job.yaml', ...args], { from: 'user' });
 }
 
-describe('thaw lr-find refuses before it reads the job', () => {
+describe('thaw lr-find validates its arguments', () => {
   const cases: readonly [readonly string[], RegExp][] = [
     [['--from', '1', '--to', '0.1'], /'--to <rate>': found 0\.1; expected more than --from, 1/],
     [['--to', '1e-7'], /'--to <rate>': found 1e-7; expected more than --from, 1e-7/],
@@ -29,10 +29,10 @@ describe('thaw lr-find refuses before it reads the job', () => {
   ];
   for (const [args, message] of cases) it(args.join(' '), () => assert.rejects(lrFind(...args), message));
 
-  it('and names a job file that is not there', () => assert.rejects(lrFind(), /job\.yaml: no such file/));
+  it('a missing job file is named in the error', () => assert.rejects(lrFind(), /job\.yaml: no such file/));
 });
 
-it('thaw lr-find refuses data that is not on this machine', async (context) => {
+it('thaw lr-find rejects remote data', async (context) => {
   const folder = await temporaryFolder(context);
   const images = path.join(folder, 'images');
   const host = await serveHttp(context, async ({ url = '' }, response) => {
@@ -47,7 +47,7 @@ it('thaw lr-find refuses data that is not on this machine', async (context) => {
   await assert.rejects(command.parseAsync(['job.yaml'], { from: 'user' }), refused);
 });
 
-it('thaw lr-find tests the range on the first stage, and suggests where the loss falls fastest', async (context) => {
+it('thaw lr-find runs a range test on the first stage, and suggests the rate of the steepest loss drop', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyJob(cwd, { images: { perClass: 10 }, changes: { spec: { trainers: { engine: 'cpu' } } } });
   const range = { from: 0.001, to: 2, steps: 20 };
@@ -69,7 +69,7 @@ it('thaw lr-find tests the range on the first stage, and suggests where the loss
   assert.match(world.stderrText(), /^warning: 2 samples .* are skipped$/m);
 });
 
-it('thaw lr-find speaks of one sample that cannot be decoded in the singular', async (context) => {
+it('thaw lr-find uses the singular in its warning about one undecodable sample', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyJob(cwd, { images: { perClass: 10 }, changes: { spec: { trainers: { engine: 'cpu' } } } });
   scriptedModels(context, {
@@ -83,7 +83,7 @@ it('thaw lr-find speaks of one sample that cannot be decoded in the singular', a
   assert.match(world.stderrText(), /^warning: 1 sample .* is skipped$/m);
 });
 
-it('thaw lr-find shows its steps in a terminal, and then its findings as text', async (context) => {
+it('thaw lr-find shows step progress in a terminal, and then prints its results as text', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyJob(cwd, {
     images: { perClass: 10, classes: ['a', 'b'], size: 8 },

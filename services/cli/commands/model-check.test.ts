@@ -25,7 +25,7 @@ function worldWith(programs: string): CapturedWorld {
   return { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env: { PATH: path.join(folder, programs) } };
 }
 
-it('keeps questions of the test set up to their last answer, with the text and the tokens of the run', async () => {
+it('a chat run saves test prompts without the final reply, with their rendered text and tokens', async () => {
   const { questions } = JSON.parse(await readFile(path.join(folder, 'out/questions.json'), 'utf8'));
   assert.ok(questions.length > 0);
   for (const { turns, text, tokens } of questions) {
@@ -34,14 +34,14 @@ it('keeps questions of the test set up to their last answer, with the text and t
   }
 });
 
-it('reports after an export that nothing was checked, and how to do it later', async () => {
+it('thaw model export reports a skipped export check, and how to run it later', async () => {
   const world = worldWith('none');
   await exportCommand(world).parseAsync(['out', '--format', 'gguf'], { from: 'user' });
   assert.equal(world.stdoutText(), 'out/model/model.gguf\n');
   assert.match(world.stderrText(), /gguf .*not checked: .*llama-server.*`thaw model check out`\n$/);
 });
 
-it('fails where it is asked for a check and finds no program', async () => {
+it('thaw model check fails if no runtime is installed', async () => {
   const world = worldWith('none');
   await assert.rejects(checkCommand(world).parseAsync(['out', '--json'], { from: 'user' }), { code: 'SetupMissing' });
   const { checks } = JSON.parse(world.stdoutText()) as { checks: { program: string; outcome: string }[] };
@@ -49,7 +49,7 @@ it('fails where it is asked for a check and finds no program', async () => {
   assert.deepEqual(outcomes, ['transformers unchecked', 'llama.cpp unchecked']);
 });
 
-it('lets a run succeed without the programs, and fail where one does not open the export', async () => {
+it('a run succeeds without export runtimes, but fails if a runtime cannot load the export', async () => {
   const out = path.join(folder, 'out');
   const view = { starting: () => undefined } as unknown as RunView;
   const ended = async (world: CapturedWorld) => withExportChecks(world, out, await successOf(world, out), view);
@@ -62,7 +62,7 @@ it('lets a run succeed without the programs, and fail where one does not open th
   assert.match(failed.kept, / in out; `thaw model check out`/);
 });
 
-it('refuses gguf before training for a setting that llama.cpp lacks, and for other models', async () => {
+it('GGUF is rejected before training for a setting or architecture that llama.cpp does not support', async () => {
   const biased = { ...syntheticDecoders.Qwen3, config: { model_type: 'qwen3', head_dim: 8, attention_bias: true } };
   await assert.rejects(writeSyntheticOutput(path.join(folder, 'biased'), biased, ['gguf']), {
     code: 'NotSupported',
@@ -74,14 +74,14 @@ it('refuses gguf before training for a setting that llama.cpp lacks, and for oth
   });
 });
 
-it('explains how to write a format that it is to check and does not find', async () => {
+it('thaw model check suggests thaw model export for a format that has not been exported', async () => {
   await assert.rejects(checkCommand(worldWith('none')).parseAsync(['out', '--format', 'onnx'], { from: 'user' }), {
     code: 'SourceNotFound',
     message: /^out: .*`thaw model export out --format onnx`/,
   });
 });
 
-it('does not fail a run whose check cannot be run', async (context) => {
+it('a run does not fail if its export check cannot read questions.json', async (context) => {
   const out = path.join(folder, 'out');
   const questions = await readFile(path.join(out, 'questions.json'));
   context.after(() => writeFiles(out, { 'questions.json': questions }));
@@ -100,7 +100,7 @@ it('does not fail a run whose check cannot be run', async (context) => {
   });
 });
 
-it('checks nothing of a run that has not succeeded, though its folder has exports', async (context) => {
+it('the exports of a cancelled run are not checked', async (context) => {
   const out = await temporaryFolder(context);
   await writeFiles('/', { [resultFiles(out).questions]: '', [resultFiles(out).gguf]: '' });
   const ending = { kind: 'cancelled', kept: '' } as const;

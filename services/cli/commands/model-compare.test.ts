@@ -21,7 +21,7 @@ const cases: readonly [readonly string[], RegExp][] = [
   ],
 ];
 
-it('thaw model compare refuses mistakes before any model computes', async (context) => {
+it('thaw model compare rejects invalid arguments before computing any features', async (context) => {
   const cwd = await temporaryFolder(context);
   const cacheDirectory = path.join(cwd, 'cache');
   await writeTinyJob(cwd);
@@ -33,7 +33,7 @@ it('thaw model compare refuses mistakes before any model computes', async (conte
   assert.ok(!(await readdir(cacheDirectory).catch((): string[] => [])).includes('features'));
 });
 
-it('thaw model compare refuses an unknown model of the hub before it downloads weights', async (context) => {
+it('thaw model compare rejects an unsupported Hub model before downloading its weights', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyJob(cwd);
   const config = Buffer.from(JSON.stringify({ architecture: 'unheard_of' }));
@@ -46,7 +46,7 @@ it('thaw model compare refuses an unknown model of the hub before it downloads w
   assert.ok(!hub.asked.some((request) => request.includes('model.safetensors')));
 });
 
-it('thaw model compare takes from 2 to 20 folds', async (context) => {
+it('thaw model compare accepts 2 to 20 folds', async (context) => {
   const cwd = await temporaryFolder(context);
   for (const [folds, code] of [
     ['2', 'SourceNotFound'],
@@ -60,7 +60,7 @@ it('thaw model compare takes from 2 to 20 folds', async (context) => {
   }
 });
 
-it('thaw model compare fits its findings into the terminal, and has none after Ctrl-C', async (context) => {
+it('thaw model compare fits its results to the terminal width, and prints no results after Ctrl-C', async (context) => {
   const cwd = await temporaryFolder(context);
   const spec = {
     trainers: { engine: 'cpu' },

@@ -22,7 +22,7 @@ async function exported(...args: string[]): Promise<string[]> {
   return world.stdoutText().trim().split('\n');
 }
 
-it('exports a trained model to other formats, and prints the path to load for each', async () => {
+it('thaw model export converts a trained model to other formats, and prints the path of each', async () => {
   const before = await openTrainedModel(path.join(folder, 'pictures', 'out'));
   const written = await exported('pictures/out', '--format', 'onnx,keras', '--format', 'savedModel, onnx');
   assert.deepEqual(written, ['model.onnx', 'model.keras', 'saved_model'].map((name) => `pictures/out/model/${name}`)); // biome-ignore format: one line
@@ -32,7 +32,7 @@ it('exports a trained model to other formats, and prints the path to load for ea
   assert.deepEqual(await openTrainedModel(path.join(folder, 'pictures', 'out')), before);
 });
 
-it('refuses a format that cannot hold the model, as a job would be', async () => {
+it('thaw model export writes nothing if one requested format cannot represent the model', async () => {
   await assert.rejects(exported('texts/out', '--format', 'onnx,h5'), {
     code: 'NotSupported',
     message: /^--format: h5 .*backbone\/places .* safetensors, onnx or savedModel$/,
@@ -41,7 +41,7 @@ it('refuses a format that cannot hold the model, as a job would be', async () =>
   assert.deepEqual(await exported('texts/out', '--format', 'onnx'), ['texts/out/model/model.onnx']);
 });
 
-it('rejects an unknown format, and a folder without a trained model', async () => {
+it('thaw model export rejects an unknown format, and a folder without a trained model', async () => {
   await assert.rejects(exported('pictures/out', '--format', 'pickle'), {
     message: /found "pickle"; expected one of tfjs/,
   });

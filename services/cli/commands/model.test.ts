@@ -40,7 +40,7 @@ async function writeOpenModel(name: string): Promise<void> {
 }
 
 describe('thaw model inspect', () => {
-  it('lists blocks with what last(n) selects and where to cut, the classifier apart', async () => {
+  it('lists each block with its last(n) index and cut point, excluding the classifier', async () => {
     const summary = await inspected('tiny');
     assert.deepEqual(
       summary.blocks.map(({ name, last, cut, outputShape }) => [name, last, cut, outputShape.join(' x ')]),
@@ -64,7 +64,7 @@ describe('thaw model inspect', () => {
     assert.ok(parameters > parametersToCut);
   });
 
-  it('counts blocks and parameters up to the cut that is asked for', async () => {
+  it('counts blocks only up to the requested --cut', async () => {
     const { blocks, cut } = await inspected('file:tiny/model.json', '--cut', 'block2_relu');
     assert.deepEqual([cut, blocks.map(({ name, last }) => [name, last])], ['block2_relu', [['block1', 2], ['block2', 1]]]); // biome-ignore format: one list
   });
@@ -77,7 +77,7 @@ describe('thaw model inspect', () => {
     assert.deepEqual(names.map(marked), [true, false, false, true]);
   });
 
-  it('shows a builtin without weights, including its preprocessing', async () => {
+  it('shows a built-in model without weights, including its preprocessing', async () => {
     const { parameters, preprocessing, input } = await inspected('builtin:mobilenetV2');
     assert.deepEqual([parameters, preprocessing, input], [2_257_984, pixelPresets.tf, { height: 224, width: 224 }]);
   });
@@ -89,7 +89,7 @@ describe('thaw model inspect', () => {
   });
 
   for (const source of ['builtin:efficientnetB0', 'builtin:inceptionV3', 'example:nsfwjs-mobilenet-v2', 'tiny']) {
-    it(`fits ${source} into 80 columns, layers too`, async () => {
+    it(`fits the output for ${source} into 80 columns, including --layers`, async () => {
       const text = await inspect(source, '--layers');
       for (const line of text.split('\n')) assert.ok(displayWidth(line) <= 80, line);
       const { layers, blocks } = await inspected(source);
@@ -118,17 +118,17 @@ describe('thaw model inspect', () => {
     );
   });
 
-  it('lists layers only when asked', async () => {
+  it('lists layers only with --layers', async () => {
     assert.match(await inspect('tiny'), /\n\d+ layers; --layers lists them\.\n$/);
     assert.doesNotMatch(await inspect('tiny'), /backbone\//);
   });
 
-  it('takes the size of a builtin, and the frames of clips', async () => {
+  it('applies --size and --frames to the input shape', async () => {
     assert.deepEqual((await inspected('builtin:vgg16', '--size', '64')).inputShape, [64, 64, 3]);
     assert.deepEqual((await inspected('tiny', '--frames', '4')).inputShape, [4, 24, 24, 3]);
   });
 
-  it('is as wide as a terminal, and gives a pipe 80 columns', async () => {
+  it('uses the terminal width, or 80 columns for a pipe', async () => {
     for (const isTTY of [true, false]) {
       const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
       Object.assign(world.stdout, { isTTY, columns: 40 });
@@ -137,13 +137,13 @@ describe('thaw model inspect', () => {
     }
   });
 
-  it('takes the size of a model that leaves it open', async () => {
+  it('applies --size to a model with an unspecified input size', async () => {
     const { input, layers } = await inspected('open.json', '--size', '64');
     assert.deepEqual([input, layers.at(-1)?.outputShape], [{ height: 64, width: 64 }, [32, 32, 3]]);
   });
 });
 
-describe('what thaw model inspect refuses', () => {
+describe('thaw model inspect rejects invalid arguments', () => {
   const refused: readonly (readonly [args: string[], code: string, message: RegExp])[] = [
     [['missing.h5'], 'SourceNotFound', /^file:missing\.h5 does not exist/],
     [['builtin:vgg17'], 'JobInvalid', /^found "builtin:vgg17"; expected builtin:vgg16, /],

@@ -51,7 +51,7 @@ const anImage = (width: number) =>
     .png()
     .toBuffer();
 
-it('finds embedded samples by ID and by file, without the model', async (context) => {
+it('thaw nearest finds embedded samples by ID and by file, without loading the model', async (context) => {
   const { cwd, nearest } = await aSet(context, 'picture', [
     { id: 'a' },
     { id: 'b', file: 'x/b.png' },
@@ -64,7 +64,7 @@ it('finds embedded samples by ID and by file, without the model', async (context
   assert.deepEqual([world.stderrText(), world.status()], ['', 0]);
 });
 
-it('reports invalid queries and answers the others', async (context) => {
+it('thaw nearest reports invalid queries and answers the others', async (context) => {
   const images = await aSet(context, 'picture', [{ id: 'a' }]);
   const world = await images.nearest('a', 'a red car', 'sets');
   assert.match(world.stdoutText(), /^a\n .*no other sample\n$/);
@@ -79,7 +79,7 @@ it('reports invalid queries and answers the others', async (context) => {
   await assert.rejects(texts.nearest('a', '--page', 'b.png'), { code: 'NotSupported' });
 });
 
-it('shows texts in one line each beside their ids, within the width of a terminal', async (context) => {
+it('thaw nearest prints each text on one line next to its ID, truncated to the terminal width', async (context) => {
   const entries = [
     { id: 'a', text: 'One.' },
     { id: 'bb', text: ' Two\nlines. ' },
@@ -92,7 +92,7 @@ it('shows texts in one line each beside their ids, within the width of a termina
   assert.equal(world.stdoutText(), `a: One.\n   0.800  bb  Two lines.\n   0.000  c   ${'x'.repeat(15)}…\n`);
 });
 
-it('quotes up to 2000 characters of each text from its file offset, and warns of missing texts', async (context) => {
+it('the thaw nearest page quotes up to 2000 characters of each text, and missing texts cause a warning', async (context) => {
   const entries = [
     { id: 'a', text: '🦊'.repeat(2001) },
     { id: 'b', file: 'all.txt', offset: 4, bytes: 3 },
@@ -107,7 +107,7 @@ it('quotes up to 2000 characters of each text from its file offset, and warns of
   assert.match(world.stderrText(), /^warning: .*gone\.txt; .*\nwrote near\.html\n$/);
 });
 
-it('leaves queries out of its page from the 2000th sample on', async (context) => {
+it('the thaw nearest page omits further queries once it shows 2000 samples', async (context) => {
   const entries = Array.from({ length: 1000 }, (_, i) => ({ id: `t${i}`, text: 'a' }));
   const { nearest, page } = await aSet(context, 'text', entries);
   const world = await nearest('t0', 't1', 't2', '--top', '999', '--json', '--page', 'near.html');
@@ -134,7 +134,7 @@ async function withNetwork(context: TestContext, files: Readonly<Record<string, 
   return { cwd, embed };
 }
 
-it('embeds new queries with the original model, even if it has moved', async (context) => {
+it('thaw nearest embeds new queries with the original model, which --model locates after a move', async (context) => {
   const { cwd, embed } = await withNetwork(context, {
     'set/a.png': '1',
     'set/b.png': '22',
@@ -159,7 +159,7 @@ it('embeds new queries with the original model, even if it has moved', async (co
   await assert.rejects(embed('empty.png'), { code: 'DataInvalid', message: /no readable image.*a\.npy/ });
 });
 
-it("stores each image's offset in its tar, and reads it from there", async (context) => {
+it("thaw embed stores each image's offset in its tar, and thaw nearest reads the image from there", async (context) => {
   const [first, second] = [await anImage(3), await anImage(5)];
   const { cwd, embed } = await withNetwork(context, { 'all.tar': tarFile({ '1.png': first, '2.png': second }) });
   await embed('all.tar');
@@ -177,7 +177,7 @@ it("stores each image's offset in its tar, and reads it from there", async (cont
   ]);
 });
 
-it('writes no embeddings after Ctrl-C, and explains how to resume', async (context) => {
+it('thaw embed writes no embeddings after Ctrl-C, and explains how to resume', async (context) => {
   const { cwd, embed } = await withNetwork(
     context,
     { 'a.png': '1' },

@@ -24,7 +24,7 @@ async function withRuns(context: TestContext, runs: Readonly<Record<string, numb
   return { world: capturedWorld({ cwd, cacheDirectory: cwd }), link: path.join(cwd, 'films') };
 }
 
-it('names the first run after the second at which it starts', async (context) => {
+it('the first run folder of a recurring job is named after its start time', async (context) => {
   const { world, link } = await withRuns(context, {});
   assert.deepEqual(
     [await nextRunFolder(world, link, now), await newestRunFolder(link)],
@@ -32,14 +32,14 @@ it('names the first run after the second at which it starts', async (context) =>
   );
 });
 
-it('takes the next second that no run has', async (context) => {
+it("a run folder's timestamp advances to the next unused second on a collision", async (context) => {
   const { world, link } = await withRuns(context, { 'films-300131-020000': null, 'films-300131-020001': null });
   assert.equal(await nextRunFolder(world, link, now), `${link}-300131-020002`);
   assert.equal(await newestRunFolder(link), `${link}-300131-020001`);
 });
 
 for (const run of ['films', 'films-300130-020000']) {
-  it(`starts none while ${run} is in progress`, async (context) => {
+  it(`a recurring job starts no new run while ${run} is in progress`, async (context) => {
     const { world, link } = await withRuns(context, { [run]: process.pid });
     await assert.rejects(nextRunFolder(world, link, now), {
       code: 'OutputConflict',

@@ -38,7 +38,7 @@ const stages = [
   { name: 'moving', trainable: all, epochs: 1, batchNorm: 'train' },
 ];
 
-it('reports what each stage does with moving statistics', async () => {
+it('thaw plan reports the batch normalization mode of each stage', async () => {
   const text = await plan({ train: { schedule: { stages } } });
   golden('batch normalization', text.match(/^ {3}batchNorm .*$/gm) ?? []);
   const { stages: found } = JSON.parse(await plan({ train: { schedule: { stages } } }, '--json')) as {
@@ -50,7 +50,7 @@ it('reports what each stage does with moving statistics', async () => {
   );
 });
 
-it('shows the monitored previous task and its rule', async () => {
+it('thaw plan shows the previous task monitored for forgetting, and its maxDrop rule', async () => {
   const source = 'file:old';
   const oldTask = async (retention: object | undefined): Promise<string | undefined> =>
     /^previous task.*$/m.exec(await plan({ retention }))?.[0];
@@ -63,7 +63,7 @@ it('shows the monitored previous task and its rule', async () => {
   assert.deepEqual(found, { source, samples: 10, classes: 5, maxDrop: null, onExceed: 'stop' });
 });
 
-it('reports how many views augmentation has, and what they take', async () => {
+it('thaw plan reports the number of distinct augmented views', async () => {
   const flipped = { data: { augment: [{ flip: {} }] }, train: { schedule: { stages: stages.slice(0, 1) } } };
   assert.match(await plan(flipped), /^views {3}2 .*data\.views/m);
   const { data } = JSON.parse(await plan(flipped, '--json')) as { readonly data: Record<string, number> };
@@ -71,7 +71,7 @@ it('reports how many views augmentation has, and what they take', async () => {
   assert.doesNotMatch(await plan({}), /^views/m);
 });
 
-it('reports about how long a sweep takes', async () => {
+it('thaw plan estimates the duration of a sweep, except on GPUs', async () => {
   const sweep = (trainers: object): string => {
     const { spec } = parse(aTinyJob({ spec: { trainers, train: { schedule: { stages: stages.slice(0, 1) } } } })) as {
       readonly spec: object;
@@ -91,7 +91,7 @@ it('reports about how long a sweep takes', async () => {
   assert.doesNotMatch(await planned({ gpus: 1 }), /^time/m, 'the pace of a GPU is not known');
 });
 
-it('measures the speedup from more trainers', async () => {
+it('thaw plan --measure estimates the speedup from more trainers', async () => {
   const { scale } = JSON.parse(
     await plan({ train: { schedule: { stages: stages.slice(0, 1) } } }, '--measure', '--json'),
   ) as { readonly scale: ScaleSummary };
@@ -106,7 +106,7 @@ it('measures the speedup from more trainers', async () => {
   assert.ok(passes.every((seconds) => seconds > 0 && Math.abs(seconds / (passes[0] ?? 0) - 1) < 1e-9));
 });
 
-it('has a row for what only some jobs have: test views, long videos, clips, ranked blocks', async () => {
+it('thaw plan prints optional rows, such as test views or clips, only for jobs that have them', async () => {
   const plain = JSON.parse(await plan({ train: { schedule: { stages: stages.slice(0, 1) } } }, '--json')) as PlanSummary;
   const clip = (frames: number, width: number, seconds: number) => ({ frames, width, height: 100, seconds });
   const windows = { train: 80, validation: 10, test: 10, seconds: 2, ofSample: 16 };
@@ -151,7 +151,7 @@ it('has a row for what only some jobs have: test views, long videos, clips, rank
   golden('optional rows', shown);
 }); // biome-ignore format: a table
 
-it('plans for the trainers and the fields that the command names', async () => {
+it('thaw plan applies --trainers, --epochs and --set', async () => {
   const flags = ['--trainers', '3', '--epochs', '6', '--set', 'data.shards=4', '--json'];
   const found = JSON.parse(
     await plan({ train: { schedule: { stages: stages.slice(0, 1) } } }, ...flags),
@@ -159,7 +159,7 @@ it('plans for the trainers and the fields that the command names', async () => {
   assert.deepEqual([found.trainers, found.stages[0]?.epochsMax, found.data.shards], [3, 6, 4]);
 });
 
-it('advises CPU cores and shards, only for a GPU job', async () => {
+it('thaw plan recommends CPU cores and shards only for a GPU job', async () => {
   const spec = { data: { shards: 4 }, trainers: { engine: 'tensorflow', replicas: 2, max: 2 } };
   assert.doesNotMatch(await plan(spec, '--json'), /gpuFeeding|gpuBatches/);
   const summary = JSON.parse(await plan(spec, '--gpus', '1', '--json')) as Required<PlanSummary>;
@@ -180,7 +180,7 @@ it('advises CPU cores and shards, only for a GPU job', async () => {
   }
 });
 
-it('estimates step times for a link speed, a gradient precision and a number of trainers per node', async () => {
+it('thaw plan estimates step times from link speed, gradient precision and trainers per node', async () => {
   const schedule = { stages: stages.slice(0, 1) };
   const gradientsPerLink = async (gradientPrecision: string | undefined, ...flags: string[]) => {
     const text = await plan(
@@ -201,7 +201,7 @@ it('estimates step times for a link speed, a gradient precision and a number of 
   golden('step times on CPUs', text.slice(text.indexOf('step time at')).trimEnd());
 });
 
-it('estimates a GPU job by number of GPUs and placement, for the cores, TLS and local steps that it is given', async () => {
+it('thaw plan estimates GPU scaling by GPU count and placement, given cores, TLS and local steps', async () => {
   const spec = { train: { microBatch: 2, schedule: { stages: stages.slice(0, 1) } }, data: { shards: 2 } };
   const planned = async (...flags: string[]) => {
     const text = await plan({ ...spec, trainers: { max: 2 } }, '--gpus=1', '--json', '--link-speed=100Gbit', ...flags);
@@ -222,7 +222,7 @@ it('estimates a GPU job by number of GPUs and placement, for the cores, TLS and 
   assert.doesNotMatch(await plan({}, '--json'), /gpuScaling/);
 });
 
-it('takes a link speed in bits per second, never in bytes or without a unit', () => {
+it('--link-speed accepts bits per second, and rejects bytes or a missing unit', () => {
   assert.deepEqual(['10Gbit', '2.5 Gbit/s', '100Mbps', '1gbit'].map(linkSpeed), [1e10, 2.5e9, 1e8, 1e9]);
   for (const text of ['10', '10GB', '10GBps', '0Gbit', '-1Gbit', ''])
     assert.throws(() => linkSpeed(text), /10Gbit$/, text);

@@ -45,7 +45,7 @@ const answersIn = (text: string): string[] =>
     .filter(({ error }) => error === undefined)
     .map(({ file, answer, start }) => `${file} ${answer} at ${start}`);
 
-it('answers a question for each text, also beyond the first window, and lists files that are not text', async (context) => {
+it('thaw predict answers a question per text, even beyond the first window, and lists non-text files', async (context) => {
   findsDigits(context);
   await writeFiles(cwd, {
     'long.txt': `${'so far, '.repeat(10)}7 came`,
@@ -57,13 +57,13 @@ it('answers a question for each text, also beyond the first window, and lists fi
   assert.match(world.stderrText(), /^bytes\.txt cannot be read: .*\n1 of 4 could not be read\n$/);
 });
 
-it('marks the answer in its text for people', async (context) => {
+it('thaw predict highlights the answer span within its context', async (context) => {
   findsDigits(context);
   const world = await run(predictCommand, ['--question', 'Many?', '--context', 'All 3 came']);
   assert.match(world.stdoutText(), /^Many\?\n {2}3 {2}.* %\n {2}All \[3\] came\n$/);
 });
 
-it('takes a list of questions from a file or from stdin', async (context) => {
+it('thaw predict reads JSONL questions from a file or from stdin', async (context) => {
   findsDigits(context);
   const list = JSON.stringify({ question: 'Many?', context: 'All 3 came' });
   await writeFiles(cwd, { 'asked.jsonl': list });
@@ -75,7 +75,7 @@ it('takes a list of questions from a file or from stdin', async (context) => {
   assert.equal(world.stderrText(), 'gone.jsonl does not exist\n1 of 3 could not be read\n');
 });
 
-it('is served in the order of the questions, with a reason for one that has no text', async (context) => {
+it('the serving queue returns answers in question order, with an error for an empty context', async (context) => {
   findsDigits(context);
   const result = await openTrainedModel(out);
   const queue = await openPredictionQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
@@ -90,22 +90,22 @@ it('is served in the order of the questions, with a reason for one that has no t
 });
 
 for (const [what, command, args, message] of [
-  ['a text without a question', predictCommand, ['--context', 'All'], /^--context: .*--question/],
+  ['--context without --question', predictCommand, ['--context', 'All'], /^--context: .*--question/],
   ['stdin without a question', predictCommand, ['-'], /^-: .*--question/],
   [
-    'to label',
+    'thaw label',
     labelCommand,
     ['a.txt', '--to', 'new'],
     /questionAnswering; .*`thaw predict out FILE… --csv predictions\.csv`/,
   ],
-  ['to embed', embedCommand, ['a.txt', '--out', 'a.npy'], /^out: .*questionAnswering; .*predicts labels/],
+  ['thaw embed', embedCommand, ['a.txt', '--out', 'a.npy'], /^out: .*questionAnswering; .*predicts labels/],
   [
-    'fields for a finished network',
+    '--set overrides in thaw embed',
     embedCommand,
     ['a.txt', '--out', 'a.npy', '--set', 'model.cut=a'],
     /^--set model\.cut=a: .*trained model/,
   ],
-  ['to check exports', checkCommand, [], /^out: .*questionAnswering, .*languageModeling/],
+  ['thaw model check', checkCommand, [], /^out: .*questionAnswering, .*languageModeling/],
 ] as const) {
-  it(`refuses ${what}`, () => assert.rejects(run(command, args, 'All 3 came'), { message }));
+  it(`a question answering model rejects ${what}`, () => assert.rejects(run(command, args, 'All 3 came'), { message }));
 }

@@ -26,7 +26,7 @@ async function predict(args: readonly string[], stdin = ''): Promise<CapturedWor
   return world;
 }
 
-it('classifies texts in folders and on stdin, with the accuracy that thaw evaluate reports', async () => {
+it('thaw predict classifies texts in folders and on stdin, with the same accuracy as thaw evaluate', async () => {
   const world = await predict(['texts', '-'], 'This is text 3. It says little.\n');
   const answers = world.stdoutText().trim().split('\n').map((line) => JSON.parse(line)); // biome-ignore format: one chain
   assert.deepEqual([answers.length, world.stderrText()], [41, '']);
@@ -42,7 +42,7 @@ it('classifies texts in folders and on stdin, with the accuracy that thaw evalua
   assert.deepEqual([count, Math.round(accuracy * count)], [40, right.length]);
 });
 
-it('classifies texts in a table like the same texts in files', async () => {
+it('thaw predict gives the same probabilities for texts in a CSV file and in text files', async () => {
   const rows = ['text,label', '"This is text 3. It says little.\n",calm', '"This is text 4! It says little!\n",loud'];
   await writeFile(path.join(folder, 'list.csv'), rows.join('\n'));
   const answers = (world: CapturedWorld) => jsonLines(world.stdoutText());
@@ -53,12 +53,12 @@ it('classifies texts in a table like the same texts in files', async () => {
   assert.deepEqual(probabilities(listed), probabilities(files));
 });
 
-it('reads stdin where no file is named', async () => {
+it('thaw predict reads stdin if no file is given', async () => {
   const [text] = [await predict([], 'This is text 3. It says little.\n')];
   assert.equal(JSON.parse(text.stdoutText()).file, '-');
 });
 
-it('reads texts longer than those in training, and reports truncation at the maximum sequence length', async () => {
+it('thaw predict reads texts longer than in training, and reports truncation at the maximum length', async () => {
   const [begun, words] = ['sixteen letters ', 'and then some more'];
   const texts = [`${begun}${words}.`, `${begun}${words}!`, begun.repeat(4), `${begun.repeat(4)}!`];
   await writeFile(
@@ -79,7 +79,7 @@ it('reads texts longer than those in training, and reports truncation at the max
   assert.match(evaluated.stderrText(), warning);
 });
 
-it('writes the texts of a table and their predictions to a CSV file', async (context) => {
+it('thaw predict --csv writes the input texts with their predictions', async (context) => {
   const predicted = { kind: 'predicted', outputs: Float32Array.of(0.25, 0.75) } as const;
   scriptedModels(context, { predict: ({ samples }) => ({ predictions: samples.map(() => predicted) }) });
   await writeFile(path.join(folder, 'two.csv'), 'text\nOne.\nTwo!\n');

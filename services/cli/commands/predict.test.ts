@@ -40,7 +40,7 @@ function linesOf(world: CapturedWorld): Line[] {
   return jsonLines<Line>(world.stdoutText());
 }
 
-it('predicts files and folders, more than one block of them, and writes a line each', async () => {
+it('thaw predict prints one JSON line per image for files and folders, across several batches', async () => {
   const world = await predict('job/out', 'job/images/square/001.png', 'job/images', '--json');
   const lines = linesOf(world);
   assert.deepEqual([lines.length, world.status(), world.stderrText()], [121, 0, '']);
@@ -57,7 +57,7 @@ it('predicts files and folders, more than one block of them, and writes a line e
   assert.equal(new Set(lines.map(({ label }) => label)).size, 3);
 });
 
-it('writes a table with the first labels', async () => {
+it('thaw predict prints a table of the top labels', async () => {
   const world = await predict('job/out', 'job/images/circle/000.png', '--top', '2');
   const [header, row, ...end] = world.stdoutText().split('\n');
   assert.match(header ?? '', /^file +label +prob\. +next$/);
@@ -65,7 +65,7 @@ it('writes a table with the first labels', async () => {
   assert.deepEqual([end, world.status()], [[''], 0]);
 });
 
-it('predicts the objects and prefixes of a bucket like local files, and reports those that it lacks', async (context) => {
+it('thaw predict treats S3 objects and prefixes like local files, and reports missing objects', async (context) => {
   const names = (await readdir(path.join(folder, 'job/images/square'))).sort();
   const contents = await Promise.all(names.map((name) => readFile(path.join(folder, 'job/images/square', name))));
   const objects = Object.fromEntries(names.map((name, i) => [`new/${name}`, contents[i] as Buffer]));
@@ -88,7 +88,7 @@ it('predicts the objects and prefixes of a bucket like local files, and reports 
   assert.equal(world.status(), 1);
 });
 
-it('reports what cannot be read, predicts the others, and ends with status 1', async () => {
+it('thaw predict reports unreadable inputs, predicts the others, and exits with 1', async () => {
   const world = await predict('job/out', 'gone.png', 'torn.png', 'empty', 'job/images/circle/000.png', '--json');
   assert.deepEqual(
     linesOf(world).map((line) => [line.file, 'error' in line]),
@@ -107,30 +107,35 @@ it('reports what cannot be read, predicts the others, and ends with status 1', a
   );
 });
 
-it('writes a spreadsheet, also into a folder that is not there yet', async () => {
+it('thaw predict --csv creates the missing parent folder', async () => {
   const world = await predict('job/out', 'job/images/circle', '--csv', 'new/answers.csv');
   const [header, ...rows] = (await readFile(path.join(folder, 'new/answers.csv'), 'utf8')).trimEnd().split('\n');
   assert.match(header ?? '', /"file","label","probability"/);
   assert.equal(world.stderrText().includes(`${rows.length} predictions in new/answers.csv`), true, world.stderrText());
 });
 
-it('writes nothing to stdout where nothing can be read', async () => {
+it('thaw predict prints nothing to stdout if no input is readable', async () => {
   const world = await predict('job/out', 'torn.png');
   assert.deepEqual([world.stdoutText(), world.status()], ['', 1]);
 });
 
-describe('refuses', () => {
+describe('thaw predict rejects', () => {
   for (const [what, args, code, message] of [
-    ['an OUT that is not there', ['nothing', 'torn.png'], 'SourceNotFound', /nothing: does not exist/],
-    ['an OUT without a result', ['empty', 'torn.png'], 'SourceNotFound', /empty: found no report\.json/],
+    ['a missing output folder', ['nothing', 'torn.png'], 'SourceNotFound', /nothing: does not exist/],
     [
-      'a folder in the place of the spreadsheet, before anything is computed',
+      'an output folder without a trained model',
+      ['empty', 'torn.png'],
+      'SourceNotFound',
+      /empty: found no report\.json/,
+    ],
+    [
+      'a folder as the --csv path, before computing anything',
       ['job/out', 'nothing', '--csv', 'empty'],
       'StorageFailed',
       /predictions .*empty: .*a folder/,
     ],
     [
-      'a number of labels below 1',
+      'a --top below 1',
       ['job/out', 'torn.png', '--top', '0'],
       'commander.invalidArgument',
       /found "0"; expected a positive integer/,
@@ -146,7 +151,7 @@ describe('refuses', () => {
   }
 });
 
-it('requires a file if stdin is a terminal', async () => {
+it('thaw predict requires a file if stdin is a terminal', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   Object.assign(world.stdin, { isTTY: true });
   await assert.rejects(predictCommand(world).parseAsync(['job/out'], { from: 'user' }), {
@@ -155,15 +160,15 @@ it('requires a file if stdin is a terminal', async () => {
   });
 });
 
-it('rejects --question for a classifier', async () => {
+it('thaw predict rejects --question for a classifier', async () => {
   const message = /^--question: .*imageClassification; .*questionAnswering$/;
   await assert.rejects(predict('job/out', 'torn.png', '--question', 'Who?'), { code: 'ModelInvalid', message });
 });
 
-it('rejects --context for a classifier instead of ignoring it', () =>
+it('thaw predict rejects --context for a classifier instead of ignoring it', () =>
   assert.rejects(predict('job/out', '--context', 'All'), { code: 'ModelInvalid' }));
 
-it('fits its table into a terminal, and gives a pipe every name whole', async (context) => {
+it('thaw predict fits its table to the terminal width, but prints full file names to a pipe', async (context) => {
   const predicted = { kind: 'predicted', outputs: Float32Array.of(0.25, 0.75, 0) } as const;
   scriptedModels(context, { predict: () => ({ predictions: [predicted] }) });
   const name = 'job/images/circle/000.png';
@@ -175,7 +180,7 @@ it('fits its table into a terminal, and gives a pipe every name whole', async (c
   }
 });
 
-it('applies the given, stored or fallback confidence threshold, names the best score below it, and leaves no folder', async (context) => {
+it('detection uses the given, stored or default confidence threshold, and shows the best score below it', async (context) => {
   const write = (place: string) => writeShapes(place, 10);
   const changes = {
     spec: {

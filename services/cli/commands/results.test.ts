@@ -13,7 +13,7 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { type KubectlResponses, workspaceResponses } from '../testing/fake-kubectl.ts';
 import { downloadFolder, resultsCommand } from './results.ts';
 
-test("a download avoids a local run's folder, but replaces an earlier download", async (context) => {
+test("downloaded results never go into a local run's folder, but replace an earlier download", async (context) => {
   const folder = await temporaryFolder(context);
   const [free, own, copied] = ['free', 'own', 'copied'].map((name) => path.join(folder, name)) as [
     string,
@@ -26,7 +26,7 @@ test("a download avoids a local run's folder, but replaces an earlier download",
   assert.deepEqual(await Promise.all([free, own, copied].map(downloadFolder)), [free, `${own}-cluster`, copied]);
 });
 
-test('a job that still trains has no output, and no pod is started to look for one', async (context) => {
+test('thaw results rejects a job that is still training, without starting a workspace pod', async (context) => {
   const cwd = await temporaryFolder(context);
   const calls = fakeCluster(context, { 'get finetunejobs': aFineTuneJob() });
   const copying = resultsCommand(capturedWorld({ cwd, cacheDirectory: cwd })).parseAsync(['digits', '-n', 'team'], {
@@ -67,7 +67,7 @@ async function aCluster(
   return { cwd, root, results, claims };
 }
 
-test('an output is listed as stopped where the cluster knows that its job is not in progress', async (context) => {
+test('thaw results lists an unfinished output as stopped if its job is no longer running', async (context) => {
   const items = [aFineTuneJob(), { ...aFineTuneJob({ conditions: complete }), metadata: { name: 'over' } }];
   const jobs = { 'get finetunejobs': [{ items }, new ThawError('SetupMissing', 'no such kind')] };
   const { results, claims } = await aCluster(context, { a: 'Succeeded', over: 'Running', digits: 'Running' }, jobs);
@@ -85,12 +85,12 @@ test('an output is listed as stopped where the cluster knows that its job is not
   assert.deepEqual(claims(), ['thaw', 'mine']);
 });
 
-test('reports an empty workspace', async (context) => {
+test('thaw results reports an empty workspace', async (context) => {
   const { results } = await aCluster(context, {}, { 'get finetunejobs': { items: [] } });
   assert.match(await results(), /no job outputs/);
 });
 
-test("an output comes from its job's claim, and replaces a run of this machine only when it is told to", async (context) => {
+test("thaw results downloads from the job's PVC, and replaces a local run only with --overwrite", async (context) => {
   const job = aFineTuneJob({ conditions: complete, spec: { workspace: { pvc: 'mine' } } as never });
   const { cwd, results, claims } = await aCluster(context, { digits: 'Succeeded' }, { 'get finetunejobs': job });
   const own = path.join(cwd, 'out/digits');
@@ -102,7 +102,7 @@ test("an output comes from its job's claim, and replaces a run of this machine o
   assert.deepEqual(claims(), ['mine', 'other', 'mine', 'mine']);
 });
 
-test('the output of an earlier job is copied and deleted while a later one trains', async (context) => {
+test("an earlier job's output can be downloaded and deleted while a later job is training", async (context) => {
   const { results } = await aCluster(context, { 'digits.1': 'Failed' }, { 'get finetunejobs': aFineTuneJob() });
   assert.match(
     await results('digits.1'),
@@ -113,13 +113,13 @@ test('the output of an earlier job is copied and deleted while a later one train
   await assert.rejects(results('digits.1'), { message: /no output of digits\.1 / });
 });
 
-test('a recurring job has an output once one of its runs is served', async (context) => {
+test('thaw results downloads the served run of a recurring job while another run is in progress', async (context) => {
   const job = aFineTuneJob({ status: { repeat: { isUnderWay: true, served: 'digits-1' } } });
   const { results } = await aCluster(context, { digits: 'Succeeded' }, { 'get finetunejobs': job });
   assert.match(await results('digits'), /^digits succeeded/);
 });
 
-test('the output of a sweep is that of its best trial, once it is over', async (context) => {
+test('thaw results downloads the best trial of a sweep, once the sweep has finished', async (context) => {
   const status = { best: { job: 'rates-3' } } as never;
   const sweeps = [aFineTuneJob({ status }), aFineTuneJob({ status, conditions: complete }), ''];
   const { results } = await aCluster(context, { 'rates-3': 'Succeeded' }, { 'get finetunesweeps': sweeps });
@@ -127,7 +127,7 @@ test('the output of a sweep is that of its best trial, once it is over', async (
   assert.match(await results('rates'), /^rates-3 succeeded/);
 });
 
-test('blobs are downloaded only on request, into the existing copy', async (context) => {
+test('thaw results downloads blobs only with --blobs, into the existing copy', async (context) => {
   const { cwd, root, results } = await aCluster(context, { digits: 'Failed' });
   await writeFiles(resultFiles(path.join(root, 'jobs/team/digits')).blobs, { state: 'trained' });
   const state = path.join(resultFiles(path.join(cwd, 'out/digits')).blobs, 'state');
@@ -137,7 +137,7 @@ test('blobs are downloaded only on request, into the existing copy', async (cont
   assert.equal(existsSync(state), true);
 });
 
-test('deleting a missing output lists the available ones', async (context) => {
+test('thaw results --delete suggests a similar name for a missing output, and rejects download options', async (context) => {
   const { results } = await aCluster(context, { digits: 'Failed' }, { 'get deployments': '' });
   await assert.rejects(results('digist', '--delete'), { message: / digist .* digits\?$/ });
   for (const other of ['--out=a', '--overwrite', '--blobs']) {

@@ -11,17 +11,27 @@ import type { Run } from './run-options.ts';
 
 const cases = [
   {
-    what: 'gives its code and reason',
+    what: 'is reported with its own error code and message',
     line: 'error [EngineClassMismatch] the coordinator refused this trainer: trainer-1 computes other bits than the job',
     code: 'EngineClassMismatch',
     message: 'trainer-1: the coordinator refused this trainer: trainer-1 computes other bits than the job',
   },
-  { what: 'with an unknown code is lost', line: 'error [Unheard] of', code: 'TrainerLost', message: 'it ended' },
-  { what: 'without a word is lost', line: 'Segmentation fault', code: 'TrainerLost', message: 'it ended' },
+  {
+    what: 'with an unknown error code is reported as TrainerLost',
+    line: 'error [Unheard] of',
+    code: 'TrainerLost',
+    message: 'it ended',
+  },
+  {
+    what: 'without an error line is reported as TrainerLost',
+    line: 'Segmentation fault',
+    code: 'TrainerLost',
+    message: 'it ended',
+  },
 ] as const;
 
 for (const { what, line, code, message } of cases) {
-  test(`a trainer that ends while the job has no verdict and ${what}`, async () => {
+  test(`a trainer that exits before the job ends ${what}`, async () => {
     const script = `console.error('a line before'); console.error(${JSON.stringify(line)}); process.exitCode = 1;`;
     const child = startChild({
       name: 'trainer-1',
@@ -50,17 +60,17 @@ for (const { what, line, code, message } of cases) {
 const snapshot = (step: number): string =>
   `{"id":"1.1","kind":"snapshotStored","epoch":0,"step":${step},"digest":"x"}\n`;
 const nextTimes = [
-  { what: 'nothing had started', events: null, said: 'start again' },
-  { what: 'there is no snapshot yet', events: '{"kind":"jobStarted"}\n', said: '`thaw run --resume out` resumes' },
+  { what: 'no event was logged', events: null, said: 'start again' },
+  { what: 'there is no checkpoint yet', events: '{"kind":"jobStarted"}\n', said: '`thaw run --resume out` resumes' },
   {
-    what: 'there are snapshots',
+    what: 'there are checkpoints',
     events: `${snapshot(7)}${snapshot(12)}{"kind":"jobFailed","step":9}\n`,
     said: '`thaw run --resume out` resumes after step 12',
   },
 ] as const;
 
 for (const { what, events, said } of nextTimes) {
-  test(`${said} where ${what}`, async (context) => {
+  test(`the failure hint is "${said}" if ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     const out = path.join(folder, 'out');
     await mkdir(path.join(out, 'logs'), { recursive: true });
@@ -78,7 +88,7 @@ for (const { what, events, said } of nextTimes) {
   });
 }
 
-test("the suggested run keeps the user's overrides, except those that the advice replaces", async (context) => {
+test("the suggested follow-up run keeps the user's overrides, except those that the advice replaces", async (context) => {
   const cwd = await temporaryFolder(context);
   const job = 'task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ndata: pets\n';
   const better = async (set: readonly string[], advised: string, jobText = job): Promise<string> => {
@@ -122,12 +132,16 @@ for (const [what, followed, expected] of [
     ['NonFinite', 'it failed', ['later']],
   ],
   [
-    'the loss that caused it',
+    'the trainer loss that caused it',
     { jobEnd: failed('TrainerLost'), lost },
     ['TrainerLost', 'it failed\n(it ended)', ['killed']],
   ],
-  ['no loss that only followed it', { jobEnd: failed('NonFinite'), lost }, ['NonFinite', 'it failed', ['killed']]],
-  ['the coordinator where nobody has said anything', {}, ['CoordinatorLost', 'the coordinator does not respond', []]],
+  [
+    'its root cause, not a subsequent trainer loss',
+    { jobEnd: failed('NonFinite'), lost },
+    ['NonFinite', 'it failed', ['killed']],
+  ],
+  ['CoordinatorLost if no process reported an error', {}, ['CoordinatorLost', 'the coordinator does not respond', []]],
 ] as const) {
   test(`a failure is reported with ${what}`, async () => {
     const ending = await ended(followed);
@@ -142,7 +156,7 @@ test('a run with too many bad samples must be restarted after fixing them', asyn
   assert.match(ending.kind === 'failed' ? ending.kept : '', /data\.maxBadSamples, .* --overwrite\.$/);
 });
 
-test('a run is cancelled where its coordinator reports it, or its user has asked, whatever fails then', async () => {
+test('a run counts as cancelled if the coordinator or the user cancelled it, despite later failures', async () => {
   assert.equal((await ended({ jobEnd: { phase: 'Cancelled', failure: null } })).kind, 'cancelled');
   assert.equal((await ended({ jobEnd: failed('TrainerLost'), lost }, true)).kind, 'cancelled');
   const run = {
@@ -163,12 +177,26 @@ const advice = { reason: 'it helps', set: ['train.seed=3', 'train.l2=0.1'] };
 const better = 'thaw run pets.yaml --set data.shards=4 --set train.seed=3 --set train.l2=0.1 --out out/pets-6';
 
 for (const [what, name, more, jobFile, isRequested, betterCommand] of [
-  ['is followed by one with the next free number', 'pets-4', {}, 'pets.yaml', 'pets-4', better],
-  ['was taken up without its file has no better one', 'pets', {}, null, 'pets', undefined],
-  ['repeats is asked by the name of its job', 'pets-300131-020000', { serving: {} }, 'pets.yaml', 'pets', undefined],
-  ['is only named like one that repeats is asked itself', 'a-300131-020000', {}, null, 'a-300131-020000', undefined],
+  ['suggests a follow-up run in the next unused numbered folder', 'pets-4', {}, 'pets.yaml', 'pets-4', better],
+  ['suggests no follow-up run if it was resumed without its job file', 'pets', {}, null, 'pets', undefined],
+  [
+    "of a recurring job suggests thaw predict with the job's name",
+    'pets-300131-020000',
+    { serving: {} },
+    'pets.yaml',
+    'pets',
+    undefined,
+  ],
+  [
+    'keeps a timestamped folder name if the job is not recurring',
+    'a-300131-020000',
+    {},
+    null,
+    'a-300131-020000',
+    undefined,
+  ],
 ] as const) {
-  test(`a run that ${what}`, async (context) => {
+  test(`the summary of a successful run ${what}`, async (context) => {
     const cwd = await temporaryFolder(context);
     const report = { task: 'imageClassification', advice, ...more };
     await writeFiles(cwd, { [`out/${name}/report.json`]: JSON.stringify(report), 'out/pets-5/a': '' });
@@ -185,7 +213,7 @@ for (const [what, name, more, jobFile, isRequested, betterCommand] of [
   });
 }
 
-test('a failure names only the files that are there, and commands as they are typed here', async (context) => {
+test('a failure message names only existing files, and spells commands as the CLI was invoked', async (context) => {
   for (const [file, kept] of [
     ['events.jsonl', /: events in events\.jsonl\. .*`\.\/thaw run --resume \.`/],
     ['logs/a.jsonl', /: logs in logs\. .*start again\.$/],

@@ -26,7 +26,7 @@ for (const { args, message } of [
   { args: ['--resume', 'out', '--overwrite'], message: /--resume .*--overwrite/ },
   { args: ['--resume', 'out', '--out', 'other'], message: /--resume .*--out/ },
 ]) {
-  it(`does not understand "${args.join(' ')}", and reports why`, async () => {
+  it(`thaw run rejects the arguments "${args.join(' ')}" with a usage error`, async () => {
     const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
     let said = '';
     const command = runCommand(world)
@@ -41,14 +41,14 @@ for (const { args, message } of [
   });
 }
 
-it('starts nothing when resuming a folder without a run', async () => {
+it('thaw run --resume starts nothing for a folder without a run', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   await runCommand(world).exitOverride().parseAsync(['--resume', 'nowhere'], { from: 'user' });
   assert.equal(world.status(), 1);
   assert.match(world.stderrText(), /OutputConflict.*nowhere .*no run.*\n.*Nothing was written/);
 });
 
-it('starts no run with more trainers than GPUs', async () => {
+it('thaw run refuses to start with more trainers than GPUs', async () => {
   const file = await writeTinyJob(folder, { changes: { spec: { trainers: { replicas: 2, gpus: 1 } } } });
   const env = { PATH: await scriptGpus(folder, [h100]), THAW_CACHE: path.join(folder, 'cache') };
   const world = { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env };
@@ -58,7 +58,7 @@ it('starts no run with more trainers than GPUs', async () => {
   await assert.rejects(access(path.join(folder, 'out')), { code: 'ENOENT' });
 });
 
-it('shows how to follow a detached run, or why it did not start', async (context) => {
+it('thaw run --detach shows how to follow the run, or why it did not start', async (context) => {
   const cwd = await folderWith(context, { 'job.yaml': aTinyJob() });
   const started = scriptedPrograms(context, ({ child, stdio }) => {
     if (started.length === 1) return setImmediate(() => child.emit('message', 'underWay'));
@@ -85,7 +85,7 @@ for (const [args, out, log] of [
   [['nightly.yaml'], 'out-300131-020000', 'out.log'],
   [['--resume', 'out-300130-020000'], 'out-300130-020000', 'out-300130-020000.log'],
 ] as const) {
-  it(`reports ${out} as the detached run after "${args.join(' ')}"`, async (context) => {
+  it(`thaw run ${args.join(' ')} --detach reports ${out} as the run folder`, async (context) => {
     const cwd = await temporaryFolder(context);
     const jobText = aTinyJob({ spec: { repeat: { schedule: '@daily' } } });
     await writeFiles(cwd, { 'job.yaml': aTinyJob(), 'rates.yaml': aSweepFile(), 'nightly.yaml': jobText });
@@ -101,7 +101,7 @@ for (const [args, out, log] of [
   });
 }
 
-it('rejects local-only options with --kube', async () => {
+it('thaw run rejects local-only options with --kube', async () => {
   for (const given of [
     '--resume=a',
     '--finish',

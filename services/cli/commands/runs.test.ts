@@ -47,7 +47,7 @@ async function worldWith(context: TestContext, runs: Readonly<Record<string, Cha
   return { folder, world, run };
 }
 
-test('lists the runs of a folder, the newest first, with what sets them apart', async (context) => {
+test('thaw runs lists runs newest first, with the settings in which they differ', async (context) => {
   const { folder, world, run } = await worldWith(context, {
     first: { accuracy: 0.75 },
     second: { seed: 2, state: 'Running' },
@@ -73,7 +73,7 @@ test('lists the runs of a folder, the newest first, with what sets them apart', 
   assert.match(world.stderrText(), /^warning: \S*torn: \S/);
 });
 
-test('reports when no run is, and where there is no such folder', async (context) => {
+test('thaw runs reports a folder without runs, and rejects a missing folder', async (context) => {
   const { folder, world, run } = await worldWith(context, {});
   await writeFiles(folder, { 'out/notes.txt': '' });
   await run();
@@ -81,7 +81,7 @@ test('reports when no run is, and where there is no such folder', async (context
   await assert.rejects(run('elsewhere'), { code: 'SourceNotFound' });
 });
 
-test('compares runs on a page if they use the same metric', async (context) => {
+test('thaw runs compare writes an HTML page, and rejects runs with different metrics', async (context) => {
   const runs = { a: { accuracy: 0.75 }, b: { seed: 2, accuracy: 0.5 }, c: { metric: 'loss' } };
   const { folder, world, run } = await worldWith(context, runs);
   await run('compare', 'out/a', 'out/b', '-o', 'page.html');
@@ -95,13 +95,13 @@ test('compares runs on a page if they use the same metric', async (context) => {
   await assert.rejects(run('compare', 'out/none'), { code: 'OutputConflict' });
 });
 
-test('shows the runs by their folders, and how to compare them', async (context) => {
+test('thaw runs lists runs by folder name, and suggests thaw runs compare', async (context) => {
   const { world, run } = await worldWith(context, { first: { accuracy: 0.75 } });
   await run();
   assert.match(world.stdoutText(), /first .* 75\.0 %.*\n1 run; `thaw runs compare A B` .*\n$/s);
 });
 
-test('compares the trials of a sweep where its folder is the only one', async (context) => {
+test("thaw runs compare compares a sweep's trials if the sweep is the only argument", async (context) => {
   const { folder, run } = await worldWith(context, {});
   await storeSweep(folder, { trials: [aTrial(1, 0.5), aTrial(2, 0.75)] });
   await run('compare', 'out/rates');
@@ -113,7 +113,7 @@ for (const [isTTY, width] of [
   [true, 70],
   [false, 80],
 ] as const) {
-  test(`fits its list into ${width} columns for ${isTTY ? 'a terminal of 70' : 'a pipe'}`, async (context) => {
+  test(`thaw runs fits its table into ${width} columns for ${isTTY ? 'a terminal of 70' : 'a pipe'}`, async (context) => {
     const { world, run } = await worldWith(context, { ['a'.repeat(80)]: { accuracy: 0.75 } });
     Object.assign(world.stdout, { isTTY, columns: 70 });
     await run();

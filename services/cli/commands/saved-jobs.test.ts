@@ -12,18 +12,18 @@ import { readJobText } from '../arguments/options.ts';
 const plain = aTinyJob({ spec: { data: { source: 'file:für uns/Löwe' } } });
 
 const forms: readonly (readonly [what: string, saved: string | Buffer, refused?: RegExp])[] = [
-  ['with a mark', `\uFEFF${plain}`],
-  ['in UTF-16, as PowerShell has it', Buffer.from(`\uFEFF${plain}`, 'utf16le')],
-  ['in UTF-16 without a mark', Buffer.from(plain, 'utf16le')],
-  ['with CRLF', plain.replaceAll('\n', '\r\n')],
-  ['with CR', plain.replaceAll('\n', '\r')],
-  ['with spaces of a web page', plain.replaceAll(/(?<=^ *) |(?<=: ?) /gm, '\u00A0')],
-  ['between two lines of dashes', `---\n${plain}---\n`],
-  ['with empty lines and spaces at the ends of lines', plain.replaceAll('\n', '  \n\n')],
-  ['in a code page', Buffer.from(plain, 'latin1'), /job\.yaml:\d+: .*not valid UTF-8/],
-  ['as a picture', '\x89PNG\r\n', /found/],
-  ['with tabs', plain.replaceAll('  ', '\t'), /job\.yaml:\d+:\d+: found a tab/],
-  ['twice', `${plain}---\n${plain}`, /job\.yaml:\d+:1: .*second document/],
+  ['with a UTF-8 BOM is accepted', `\uFEFF${plain}`],
+  ['in UTF-16 with a BOM, as PowerShell writes it, is accepted', Buffer.from(`\uFEFF${plain}`, 'utf16le')],
+  ['in UTF-16 without a BOM is accepted', Buffer.from(plain, 'utf16le')],
+  ['with CRLF line endings is accepted', plain.replaceAll('\n', '\r\n')],
+  ['with CR line endings is accepted', plain.replaceAll('\n', '\r')],
+  ['with non-breaking spaces is accepted', plain.replaceAll(/(?<=^ *) |(?<=: ?) /gm, '\u00A0')],
+  ['between two --- document markers is accepted', `---\n${plain}---\n`],
+  ['with blank lines and trailing spaces is accepted', plain.replaceAll('\n', '  \n\n')],
+  ['in Latin-1 is rejected', Buffer.from(plain, 'latin1'), /job\.yaml:\d+: .*not valid UTF-8/],
+  ['that is a PNG image is rejected', '\x89PNG\r\n', /found/],
+  ['indented with tabs is rejected', plain.replaceAll('  ', '\t'), /job\.yaml:\d+:\d+: found a tab/],
+  ['with two YAML documents is rejected', `${plain}---\n${plain}`, /job\.yaml:\d+:1: .*second document/],
 ];
 
 for (const [what, saved, refused] of forms) {

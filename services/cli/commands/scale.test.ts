@@ -11,7 +11,7 @@ for (const [state, to, said] of [
   ['Training', '9', 'has 2 trainers; at most 8 can be used now'],
   ['Suspended', '3', 'will resume with 3 trainers'],
 ] as const) {
-  it(`reports what ${to} trainers mean for a run with work for 8 that is ${state}`, async (context) => {
+  it(`thaw scale reports the effect of requesting ${to} trainers (8 usable) in state ${state}`, async (context) => {
     const cwd = await temporaryFolder(context);
     const { isRequested } = await serveRun(context, cwd, { status: { state } });
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
@@ -20,7 +20,7 @@ for (const [state, to, said] of [
   });
 }
 
-it('reports in JSON which run goes from how many trainers to how many', async (context) => {
+it('thaw scale --json prints the run and its old and new trainer counts', async (context) => {
   const cwd = await temporaryFolder(context);
   const { out } = await serveRun(context, cwd);
   const world = capturedWorld({ cwd, cacheDirectory: cwd });

@@ -17,14 +17,14 @@ function fieldsOf({ properties = {}, items }: JsonSchema, path = ''): [string, J
   return items ? [...own, ...fieldsOf(items, `${path}[].`)] : own;
 }
 
-test('thaw schema prints a document of its own that editors recognize', () => {
+test('thaw schema prints a self-contained draft-07 JSON Schema', () => {
   assert.equal(schema.$schema, 'http://json-schema.org/draft-07/schema#');
   assert.equal(schema.title, 'Thaw FineTuneJob');
   assert.deepEqual(schema.required, ['apiVersion', 'kind', 'metadata', 'spec']);
   assert.ok(!world.stdoutText().includes('$ref'), 'some editors do not follow references');
 });
 
-test('every field has a description', () => {
+test('every field of the job schema has a description', () => {
   const fields = fieldsOf(schema);
   assert.ok(fields.length > 100);
   assert.deepEqual(
@@ -41,13 +41,13 @@ const expected: [string, Partial<JsonSchema>][] = [
 ];
 
 for (const [path, keywords] of expected) {
-  test(`${path} has its bounds, values and default`, () => {
+  test(`the schema of ${path} has the expected constraints`, () => {
     const field = Object.fromEntries(fieldsOf(schema))[path];
     assert.deepEqual({ ...field, ...keywords }, field);
   });
 }
 
-test('a field with a default may be left out', () => {
+test('a schema field with a default is not required', () => {
   const { trainers } = schema.properties?.spec?.properties ?? {};
   assert.equal(trainers?.required, undefined);
   assert.ok(!schema.properties?.spec?.required?.includes('trainers'));

@@ -39,7 +39,7 @@ const seesSquares: ModelScript = {
   }),
 };
 
-it('serves the model behind a symlink, with the given limits, until a signal', async (context) => {
+it('thaw serve serves a symlinked model with the given body limit and CORS origin until SIGTERM', async (context) => {
   const models = scriptedModels(context, seesSquares);
   await symlink('out', path.join(folder, 'link'));
   const origin = 'https://shop.example';
@@ -63,7 +63,7 @@ it('serves the model behind a symlink, with the given limits, until a signal', a
   assert.deepEqual([models.map(({ signal }) => signal), world.stderrText()], [['SIGKILL'], '']);
 });
 
-it('prints its URL, and reports the exit of a model process', async (context) => {
+it('thaw serve prints its URL, and reports the exit of a model process', async (context) => {
   const models = scriptedModels(context, seesSquares);
   const { world, url } = await serve(context, 'out');
   assert.ok(world.stderrText().startsWith(`serving tiny at ${url} for`), world.stderrText());
@@ -71,7 +71,7 @@ it('prints its URL, and reports the exit of a model process', async (context) =>
   assert.match(world.stderrText(), /\n.*restarted: .* code 9\n$/);
 });
 
-it('leaves no process behind where its address is taken', async (context) => {
+it('thaw serve leaves no model process running if its port is in use', async (context) => {
   const models = scriptedModels(context, seesSquares);
   const { url } = await serve(context, 'out');
   withoutPauses(context);
@@ -79,7 +79,7 @@ it('leaves no process behind where its address is taken', async (context) => {
   assert.deepEqual([models[0]?.signal, models[1]?.signal], [null, 'SIGKILL']);
 });
 
-it("has OpenAI's interface for a chat model, beside its own", async (context) => {
+it('thaw serve offers an OpenAI-compatible endpoint for a chat model, in addition to /generate', async (context) => {
   const chat = path.join(folder, 'chat');
   await writeTextResult(chat, 'chat');
   const written = { text: 'Ada', tokens: 3, givenTokens: 8, sparedTokens: 0, isEnded: true, seconds: 1 };
@@ -100,12 +100,12 @@ for (const [task, hasPairs, said] of [
   ['textClassification', false, /texts\n {2}curl -d '\{"text": "[^"]+"\}' URL\/predict$/],
   ['videoClassification', false, /clips\n {2}curl --data-binary @FILE .* URL\/predict$/],
 ] as const) {
-  it(`shows how to ask a model of ${task}${hasPairs ? ' for pairs' : ''}`, () => {
+  it(`thaw serve prints an example request for ${task}${hasPairs ? ' for pairs' : ''}`, () => {
     assert.match(requestExample({ task, preprocessing: { hasPairs } } as TrainedModel, 'URL/'), said);
   });
 }
 
-it('hot-swaps the model when the symlink changes, and keeps serving if the new target is invalid', async (context) => {
+it('thaw serve hot-swaps the model when the symlink changes, and keeps serving if the target is invalid', async (context) => {
   const models = scriptedModels(context, seesSquares);
   withoutPauses(context);
   const at = (name: string): string => path.join(folder, name);
@@ -138,7 +138,7 @@ const cluster = {
   'get configmap thaw-operator': { metadata: {}, data: { image: 'thaw:7', trainerImage: 'thaw-trainer:7' } },
 };
 
-it('hands the pods of a cluster the options that were given, and no defaults', async (context) => {
+it('thaw serve --kube passes only explicitly given options to the pods', async (context) => {
   fakeCluster(context, cluster);
   const commandOf = async (...args: string[]): Promise<string[]> => {
     const world = aWorld();
@@ -152,7 +152,7 @@ it('hands the pods of a cluster the options that were given, and no defaults', a
   await assert.rejects(commandOf('--pvc', 'other'), { message: /no PersistentVolumeClaim other\b/ });
 });
 
-it('listens on loopback alone, and answers no web page of another origin, unless it is told to', () => {
+it('thaw serve defaults to a loopback address, no CORS origins and a 64 MB body limit', () => {
   const { listen, allowOrigin, bodyMegabytes } = serveCommand(aWorld()).opts();
   assert.deepEqual([listen, allowOrigin, bodyMegabytes], ['127.0.0.1:8080', [], 64]);
 });

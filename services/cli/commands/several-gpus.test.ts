@@ -16,7 +16,7 @@ import { decideOnGpus, leavesTrainersOpen } from './several-gpus.ts';
 
 const golden = goldenFile(import.meta.url);
 
-test('a new job uses several GPUs only if that is faster, and is written even if it cannot be estimated', async (context) => {
+test('thaw init uses several GPUs only if that is faster, and writes a job even without an estimate', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyJob(cwd, { images: { perClass: 60 } });
   const env = { PATH: await scriptGpus(cwd, [h100, h100]) };
@@ -36,7 +36,7 @@ test('a new job uses several GPUs only if that is faster, and is written even if
     assert.deepEqual(await written(options), [1, 1, undefined, undefined]);
 });
 
-test('a new job has no more trainers than fit in memory', async (context) => {
+test('thaw init chooses no more trainers than fit in memory', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 12 } });
   const gpus = availableGpus({ PATH: await scriptGpus(folder, [h100, h100, h100, h100]) });
@@ -45,7 +45,7 @@ test('a new job has no more trainers than fit in memory', async (context) => {
   assert.deepEqual([await replicas(1e12), await replicas(2e9)], [4, undefined]);
 });
 
-test('the command line can take the choice of trainers and batches over', () => {
+test('command-line trainer or batch settings disable the automatic multi-GPU choice', () => {
   for (const set of ['trainers.replicas=2', 'data.shards=4', 'spec.train.microBatch=8', 'train.localSteps=1'])
     assert.equal(leavesTrainersOpen({ set: [set] }), false, set);
   assert.deepEqual([{ kube: true }, { folds: 3 }, { set: ['train.seed=2'] }].map(leavesTrainersOpen), [
@@ -55,7 +55,7 @@ test('the command line can take the choice of trainers and batches over', () => 
   ]);
 });
 
-test('the job file explains its settings, and stays valid with the suggested ones', () => {
+test('a multi-GPU job file explains its settings, and stays valid with the suggestions uncommented', () => {
   const guessed = { task: 'imageClassification', model: 'hf:timm/resnet50.a1_in1k', found: '9 images' } as never;
   const several = {
     replicas: 4,
@@ -72,7 +72,7 @@ test('the job file explains its settings, and stays valid with the suggested one
   );
 });
 
-test('the job file of a large dataset leaves its batches to the defaults', () => {
+test('the multi-GPU job file of a large dataset keeps the default shards and micro-batch size', () => {
   const guessed = { task: 'imageClassification', model: 'hf:timm/resnet50.a1_in1k', found: '9 images' } as never;
   const several = { replicas: 4, batch: null, seconds: 600, singleSeconds: 2000 };
   const { trainers, data, train } = parseJobFile(jobText(guessed, { dataPath: 'photos', gpus: 1, several }), 'a.yaml')

@@ -23,7 +23,7 @@ const test = { loss: 0.25, accuracy: 0.972, macroF1: 0.97, auc: 0.99, count: 500
 const report = { weightsDigest: 'sha256:9', test, seconds: { total: 123 } };
 const failed = { kind: 'jobFailed', code: 'NonFinite', message: 'the loss became NaN' };
 
-it('shows a run’s progress, within 80 columns', async (context) => {
+it("thaw status shows a run's progress within 80 columns", async (context) => {
   const { world, status } = await aRun(context);
   await status();
   assert.equal(
@@ -44,7 +44,7 @@ it('shows a run’s progress, within 80 columns', async (context) => {
   assert.equal(world.status(), 0);
 });
 
-it('reports a run that is waiting for trainers, without metrics', async (context) => {
+it('thaw status shows no metrics for a run that is waiting for trainers', async (context) => {
   const { world, status } = await aRun(context, {
     status: { state: 'Gathering', reason: '0 of 2 trainers ready', generation: 0, trainersReady: 0 },
   });
@@ -55,7 +55,7 @@ it('reports a run that is waiting for trainers, without metrics', async (context
   );
 });
 
-it('reports the same as JSON', async (context) => {
+it("thaw status --json prints a running job's state and progress", async (context) => {
   const { run, world, status } = await aRun(context);
   await status('--json');
   const { out, running, state, progress } = JSON.parse(world.stdoutText());
@@ -71,7 +71,7 @@ for (const { state, event, said } of [
   { state: 'Cancelled', event: { kind: 'jobCancelled', reason: 'SIGINT' }, said: /^digits cancelled: SIGINT\n/ },
   { state: 'Failed', event: { kind: 'epochTrained' }, said: /^digits failed\noutput/ },
 ]) {
-  it(`reads an ended run's status from its folder: ${state} by ${event.kind}`, async (context) => {
+  it(`thaw status reads a finished run from its folder: ${state} after ${event.kind}`, async (context) => {
     const { run, world, status } = await aRun(context);
     await run.close();
     await run.end(state, event);
@@ -81,7 +81,7 @@ for (const { state, event, said } of [
   });
 }
 
-it("reads a successful run's status from its report", async (context) => {
+it("thaw status reads a successful run's metrics from its report", async (context) => {
   const { run, world, status } = await aRun(context);
   await run.close();
   await run.end('Succeeded');
@@ -99,14 +99,14 @@ it("reads a successful run's status from its report", async (context) => {
   );
 });
 
-it('reports a run as starting until its coordinator listens', async (context) => {
+it('thaw status reports a run as starting until its coordinator listens', async (context) => {
   const { run, world, status } = await aRun(context);
   await run.close();
   await status();
   assert.match(world.stdoutText(), /^digits is starting .*\(process \d+\)\n$/);
 });
 
-it('watches a run until it is over: a line per change, then how it ended', async (context) => {
+it('thaw status --watch prints a line per change, then the outcome', async (context) => {
   const { run, world, status } = await aRun(context);
   const watched = status('--watch');
   while (world.stdoutText() === '') await new Promise((resolve) => setTimeout(resolve, 5));
@@ -121,7 +121,7 @@ it('watches a run until it is over: a line per change, then how it ended', async
   assert.equal(world.status(), 1);
 });
 
-it('restores the cursor when the user stops watching', async (context) => {
+it('thaw status --watch restores the cursor on Ctrl-C', async (context) => {
   const { world, status } = await aRun(context);
   Object.assign(world.stdout, { isTTY: true, hasColors: () => false });
   const watched = status('--watch');
@@ -132,7 +132,7 @@ it('restores the cursor when the user stops watching', async (context) => {
   assert.equal(world.status(), 130);
 });
 
-it('shows the whole reason on a terminal, however long', async (context) => {
+it('thaw status --watch wraps a long reason instead of truncating it', async (context) => {
   const reason = 'file:pictures is not in the workspace yet; `thaw upload JOB` puts it there, and the job begins';
   const { world, status } = await aRun(context, { status: { state: 'Gathering', reason, generation: 0 } });
   Object.assign(world.stdout, { isTTY: true, hasColors: () => false });
@@ -147,7 +147,7 @@ it('shows the whole reason on a terminal, however long', async (context) => {
   ]);
 });
 
-it('reports once that a run has ended', async (context) => {
+it('thaw status --watch prints no progress line before the outcome of a cancelled run', async (context) => {
   const { run, world, status } = await aRun(context, { status: { state: 'Cancelled' } });
   const watched = status('--watch');
   await run.end('Cancelled', { kind: 'jobCancelled', reason: 'enough' });
@@ -159,7 +159,7 @@ for (const [state, expected] of [
   ['Succeeded', 0],
   ['Killed', 1],
 ] as const) {
-  it(`ends watching a run that is ${state} with status ${expected}`, async (context) => {
+  it(`thaw status --watch exits with ${expected} for a run in state ${state}`, async (context) => {
     const { run, world, status } = await aRun(context);
     await run.close();
     await (state === 'Killed' ? run.kill() : run.end(state));
@@ -169,7 +169,7 @@ for (const [state, expected] of [
   });
 }
 
-it('watches as a line of JSON for each change', async (context) => {
+it('thaw status --watch --json prints one JSON line per change', async (context) => {
   const { run, world, status } = await aRun(context);
   const watched = status('--watch', '--json');
   while (world.stdoutText() === '') await new Promise((resolve) => setTimeout(resolve, 5));

@@ -22,21 +22,21 @@ interface Case {
 }
 
 const cases: Readonly<Record<string, Case>> = {
-  'suspend waits until it is so, and says how it goes on': {
+  'thaw suspend waits until the run is suspended, and prints how to resume it': {
     command: suspendCommand,
     args: [],
     state: 'Suspended',
     isRequested: ['suspend: requested by the user'],
     written: /^digits: suspended after step 100; .*`thaw resume out`\n$/,
   },
-  'suspend gives the reason, and answers in JSON': {
+  'thaw suspend forwards --reason, and prints JSON with --json': {
     command: suspendCommand,
     args: ['--reason', 'for the night', '--json'],
     state: 'Suspended',
     isRequested: ['suspend: for the night'],
     written: /"step": 100\n/,
   },
-  'suspend says where the job ended first': {
+  'thaw suspend fails if training ended before the suspension': {
     command: suspendCommand,
     args: [],
     state: 'Exporting',
@@ -44,14 +44,14 @@ const cases: Readonly<Record<string, Case>> = {
     written: /^$/,
     error: /^not suspended, .*: Exporting$/,
   },
-  'resume says from where, and with how many': {
+  'thaw resume prints the resumed step and the number of trainers': {
     command: resumeCommand,
     args: [],
     state: 'Gathering',
     isRequested: ['resume'],
     written: /^digits: resumed after step 100 with 2 trainers\n$/,
   },
-  'resume is refused with the reason': {
+  'thaw resume rejects a job that is not suspended': {
     command: resumeCommand,
     args: [],
     state: 'Training',

@@ -33,7 +33,7 @@ async function aMachine(context: TestContext, spec: object = {}, coordinate = re
   return { cwd, world, run, started, stopped };
 }
 
-it('passes absolute paths and the retraining cutoff time to the coordinator', async (context) => {
+it('thaw run passes absolute paths and the --fresh cutoff time to the coordinator', async (context) => {
   const { cwd, world, run } = await aMachine(context);
   context.mock.method(Date, 'now', () => 5000);
   const told = async (...args: string[]) => {
@@ -48,7 +48,7 @@ it('passes absolute paths and the retraining cutoff time to the coordinator', as
   assert.equal(world.status(), 1);
 });
 
-it('gives a recurring job a new folder, unless a run is resumed or still in progress', async (context) => {
+it('thaw run gives a recurring job a new folder, unless a run is resumed or still in progress', async (context) => {
   const spec = { repeat: { schedule: '@daily' } };
   const { cwd, world, run, started } = await aMachine(context, spec);
   assert.match((await run('job.yaml')).THAW_OUT ?? '', /\/out-\d{6}-\d{6}$/);
@@ -69,7 +69,7 @@ it('gives a recurring job a new folder, unless a run is resumed or still in prog
   assert.equal(started.length, before);
 });
 
-it('reports at a signal that no training has begun', async (context) => {
+it('a signal during startup reports that training has not started', async (context) => {
   const { world, run } = await aMachine(
     context,
     {},
@@ -81,12 +81,12 @@ it('reports at a signal that no training has begun', async (context) => {
 });
 
 for (const [what, trainers, args, first, scaled] of [
-  ['follows the advice where nobody names a number', { replicas: undefined }, [], 1, [3]],
-  ['keeps the number that the job names', { replicas: 2 }, [], 2, []],
-  ['keeps the number that the command names', { replicas: undefined }, ['--trainers', '2'], 2, []],
-  ['follows the advice where the job says so', { autoscale: {} }, ['--trainers', '2'], 2, [3]],
+  ['autoscales if no trainer count is given', { replicas: undefined }, [], 1, [3]],
+  ['keeps the trainer count from the job file', { replicas: 2 }, [], 2, []],
+  ['keeps the trainer count from --trainers', { replicas: undefined }, ['--trainers', '2'], 2, []],
+  ['autoscales despite --trainers if the job enables autoscale', { autoscale: {} }, ['--trainers', '2'], 2, [3]],
 ] as const) {
-  it(`of trainers, ${what}, and saves a checkpoint at Ctrl-C`, async (context) => {
+  it(`thaw run ${what}, and saves a checkpoint on Ctrl-C`, async (context) => {
     const isRequested: number[] = [];
     let updates = 0;
     const services = quietServices({
@@ -114,7 +114,7 @@ for (const [what, trainers, args, first, scaled] of [
   });
 }
 
-it('hands its options to the coordinator and the threads of the job to trainers, and ends both after a refusal', async (context) => {
+it('thaw run configures the coordinator and trainers, and stops both if the job is rejected', async (context) => {
   const { run, started, stopped } = await aMachine(context, { trainers: { threads: 3 } });
   const args = '--overwrite --trainers 1 --set train.seed=2 --listen 127.0.0.1:7100 --insecure-plaintext'.split(' ');
   const { THAW_JOB_OVERRIDES = '', THAW_LISTEN, THAW_INSECURE_PLAINTEXT } = await run('job.yaml', ...args);
@@ -130,7 +130,7 @@ it('hands its options to the coordinator and the threads of the job to trainers,
   assert.deepEqual([started[1]?.env.THAW_THREADS_AHEAD, stopped], ['3', ['trainer-0', 'coordinator']]);
 });
 
-it('tells the coordinator to finish the run that it resumes, on loopback where no address is named', async (context) => {
+it('thaw run --resume --finish passes both flags to the coordinator, on loopback by default', async (context) => {
   const { cwd, run } = await aMachine(context);
   const given = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: cwd };
   await writeSavedJob(path.join(cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));
@@ -140,7 +140,7 @@ it('tells the coordinator to finish the run that it resumes, on loopback where n
   assert.equal(THAW_LISTEN, '127.0.0.1:0');
 });
 
-it('ends its processes at once at the second Ctrl-C', async (context) => {
+it('a second Ctrl-C stops all processes immediately', async (context) => {
   let atOnce: readonly string[] = [];
   const machine = await aMachine(context, {}, async () => {
     await turn();

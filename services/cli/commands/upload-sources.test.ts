@@ -30,7 +30,7 @@ async function aJob(context: TestContext, spec: object = {}) {
   return { cwd, root, upload };
 }
 
-it('fails for samples that exist only on the cluster, unless --delete is given', async (context) => {
+it('thaw upload fails for samples that exist only on the cluster, unless --delete is given', async (context) => {
   const { root, upload } = await aJob(context);
   await writeFiles(root, { 'images/cat/1.png': 'one', 'images/cat/8.png': '', 'images/dog/9.png': '' });
   const first = await upload('job.yaml', '--json');
@@ -42,12 +42,12 @@ it('fails for samples that exist only on the cluster, unless --delete is given',
   assert.deepEqual([first.status(), second.status(), second.stderrText()], [1, 0, '']);
 });
 
-it("finds the files of a sweep's job beside that job", async (context) => {
+it("thaw upload resolves a sweep's sources relative to its job file", async (context) => {
   const { upload } = await aJob(context);
   assert.match((await upload('sweep.yaml')).stdoutText(), /^images: 2 of 2 files sent, 8 B\nsweep: all files/);
 });
 
-it('sends a sample whose name starts with two dots, but none from the folder above', async (context) => {
+it('thaw upload sends a sample whose name starts with two dots, but none from the parent folder', async (context) => {
   const { cwd, root, upload } = await aJob(context, { data: { source: 'file:list.csv' } });
   const listWith = (name: string): string => `path,label\n${name},cat\nimages/dog/2.png,dog\n`;
   await writeFiles(cwd, { 'project/list.csv': listWith('..a.png'), 'project/..a.png': 'inside', 'a.png': 'outside' });
@@ -60,14 +60,14 @@ it('sends a sample whose name starts with two dots, but none from the folder abo
   });
 });
 
-it('sends the previous task, and leaves an example to the cluster that it does not know', async (context) => {
+it('thaw upload sends the retention dataset, and skips an unknown example with a warning', async (context) => {
   const { upload } = await aJob(context, { data: { source: 'example:unheard' }, retention: { source: 'file:images' } });
   const world = await upload('job.yaml');
   assert.match(world.stdoutText(), /^images: 2 of 2 files sent/);
   assert.match(world.stderrText(), /^warning: .*example.*"unheard"/);
 });
 
-it("uses the job's columns and claim, and leaves no temporary folder", async (context) => {
+it("thaw upload uses the job's columns and PVC, and leaves no temporary folder", async (context) => {
   const data = { source: 'file:list.csv', columns: { path: 'shot', label: 'beast' } };
   const { cwd, upload } = await aJob(context, { data, workspace: { pvc: 'mine' } });
   await writeFiles(cwd, {

@@ -51,7 +51,7 @@ async function aClusterOfPrograms(context: TestContext, script: Script) {
   return { ...cluster, root, verbs };
 }
 
-it('uploads what a job names, then only what has changed, and takes its pod away', async (context) => {
+it("thaw upload sends a job's files, skips them when unchanged, and deletes its workspace pod", async (context) => {
   const { world, folder, root, calls, verbs } = await aClusterOfPrograms(context, {
     'get persistentvolumeclaims': [{ stdout: '' }, { stdout: claim }],
   });
@@ -73,7 +73,7 @@ it('uploads what a job names, then only what has changed, and takes its pod away
   assert.match(world.stdoutText().slice(before.length), /^model: \d+ files, already .*\nimages: \d+ files, already /);
 });
 
-it('brings a model of the hub along, and wakes the job that waits', async (context) => {
+it("thaw upload includes the job's Hub model, and wakes the job that waits for the upload", async (context) => {
   const running = { type: 'Running', status: 'False', reason: 'NotUploaded', message: 'no images' };
   const waiting = { metadata: { uid: 'u1' }, status: { conditions: [running] } };
   const { world, folder, root, calls } = await aCluster(context, { 'get finetunejobs': waiting });
@@ -95,7 +95,7 @@ it('brings a model of the hub along, and wakes the job that waits', async (conte
   assert.deepEqual(woken?.args.slice(0, 2), ['delete', 'pods']);
 });
 
-it('reports extra images on the cluster, which would change the model', async (context) => {
+it('thaw upload reports extra images on the cluster, which would change the trained model', async (context) => {
   const { world, folder, root } = await aCluster(context);
   await writeTinyJob(folder);
   const [some = ''] = await filesBelow(path.join(folder, 'images'));
@@ -106,7 +106,7 @@ it('reports extra images on the cluster, which would change the model', async (c
   assert.equal(world.status(), 1);
 });
 
-it('lists job outputs, and downloads one without its working files', async (context) => {
+it('thaw results lists job outputs, and downloads an output without its blobs and token', async (context) => {
   const { world, folder, root } = await aClusterOfPrograms(context, {
     'get finetunejobs': [{ stdout: { items: [] } }, { stdout: '' }],
   });
@@ -143,7 +143,7 @@ it('lists job outputs, and downloads one without its working files', async (cont
   await assert.rejects(results('digits'), { message: /namespace has none/ });
 });
 
-it('deletes one result, but not while its job or a server of it is there', async (context) => {
+it('thaw results --delete removes one output, but not while its job or serving Deployment exists', async (context) => {
   const { world, root } = await aCluster(context, {
     'get finetunejobs': ['finetunejob.thaw.dev/digits', ''],
     'get deployments/digits-serve': ['deployment.apps/digits-serve', ''],
@@ -164,7 +164,7 @@ it('deletes one result, but not while its job or a server of it is there', async
   assert.deepEqual(await readdir(jobs), ['digits-2']);
 });
 
-it('keeps the served run of a recurring job for as long as its name leads to it', async (context) => {
+it("thaw results --delete keeps the served run of a recurring job while the job's symlink points to it", async (context) => {
   const { world, root } = await aCluster(context, { 'get deployments': '' });
   const [jobs, run] = [path.join(root, 'jobs', 'team'), 'films-300131-020000'];
   await writeJobMarker(path.join(jobs, run), {
@@ -182,7 +182,7 @@ it('keeps the served run of a recurring job for as long as its name leads to it'
   assert.deepEqual([await readdir(jobs), await filesBelow(path.join(jobs, run))], [[run], ['events.jsonl']]);
 });
 
-it("uploads the job's example dataset, which pods cannot build", async (context) => {
+it("thaw upload sends the job's example dataset, which pods cannot build", async (context) => {
   const { world, folder, root } = await aCluster(context);
   const made = path.join(world.cacheDirectory, 'examples', 'licences-v1');
   await mkdir(made, { recursive: true });
@@ -198,7 +198,7 @@ it("uploads the job's example dataset, which pods cannot build", async (context)
   assert.deepEqual((await filesBelow(there)).sort(), ['licences.csv', 'mit.txt']);
 });
 
-it("leaves a model to the cluster that it cannot get itself, also that of a sweep's job", async (context) => {
+it("thaw upload warns and continues if it cannot download the Hub model of a sweep's job", async (context) => {
   const cwd = await temporaryFolder(context);
   const hub = await smallHub({});
   hub.refusal = 404;

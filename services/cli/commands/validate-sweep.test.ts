@@ -19,13 +19,13 @@ async function validate(...args: string[]): Promise<string> {
   return world.stdoutText();
 }
 
-test('a valid sweep is named with the number of its trials', async () => {
+test("thaw validate prints a valid sweep's name and number of trials", async () => {
   assert.equal(await validate('seeds.yaml'), 'seeds.yaml: valid: seeds, a sweep of 2 trials\n');
   const { file, valid, name, trials, text } = JSON.parse(await validate('seeds.yaml', '--json'));
   assert.deepEqual([file, valid, name, trials, text], ['seeds.yaml', true, 'seeds', 2, undefined]);
 });
 
-test('a job with few samples is valid, with warnings on lines of their own', async () => {
+test('thaw validate accepts a job with few samples, and prints each warning on its own line', async () => {
   const expected =
     /, 16 train \/ 2 validation \/ 2 test samples, 1 stage \(head\), sha256:\w+\n( {2}.*\n)+(warning: [a-z\d].{20,}\n)+$/;
   assert.match(await validate('job.yaml'), expected);
@@ -33,13 +33,13 @@ test('a job with few samples is valid, with warnings on lines of their own', asy
   assert.deepEqual(JSON.parse(await validate('job.yaml', '--syntax', '--json')), json);
 });
 
-test('--syntax opens neither model nor data of a sweep, and finds mistakes in its file', async () => {
+test('thaw validate --syntax finds mistakes in a sweep file without opening its model or data', async () => {
   const withData = (field: string) => validate('seeds.yaml', '--syntax', '--set', `data.${field}=file:gone`);
   assert.match(await withData('source'), /^seeds\.yaml: valid: seeds, a sweep; .*not opened\n$/);
   await assert.rejects(withData('sorce'), { code: 'JobInvalid' });
 });
 
-test('paths are relative to the job file, and each split is counted separately', async () => {
+test('thaw validate resolves paths relative to the job file, and counts each split separately', async () => {
   const world = capturedWorld({ cwd: path.join(cwd, 'images'), cacheDirectory: path.join(cwd, 'cache') });
   const split = 'data.split={train: 0.5, validation: 0.3, test: 0.2}';
   await validateCommand(world).parseAsync(['../job.yaml', '--set', split], { from: 'user' });

@@ -27,7 +27,7 @@ async function validate(change: (job: string) => string, ...flags: string[]): Pr
 const same = (job: string): string => job;
 const noModel = (job: string): string => job.replace('example:nsfwjs-mobilenet-v2', 'file:missing/model.json');
 
-test('a valid job is summarized with its digest and its data, as text and as JSON', async () => {
+test('thaw validate summarizes a valid job with its digest and data, as text and as JSON', async () => {
   const world = await validate(same);
   assert.match(
     world.stdoutText(),
@@ -58,7 +58,7 @@ test('a valid job is summarized with its digest and its data, as text and as JSO
   );
 });
 
-test('--syntax opens neither model nor data', async () => {
+test('thaw validate --syntax opens neither model nor data', async () => {
   const world = await validate(noModel, '--syntax');
   assert.match(world.stdoutText(), /^job\.yaml: valid: digits, imageClassification; .*not opened\n$/);
 });
@@ -69,14 +69,14 @@ const unknownKey = new RegExp(`^JobInvalid job\\.yaml:${shardsLine}:5: .*unknown
 
 const refused: [string, (job: string) => string, string[], RegExp][] = [
   ['a misspelt key', misspelt, [], unknownKey],
-  ['a misspelt key, by syntax alone', misspelt, ['--syntax'], unknownKey],
+  ['a misspelt key with --syntax', misspelt, ['--syntax'], unknownKey],
   [
-    'fields that contradict each other, by syntax alone',
+    'contradictory fields with --syntax',
     (job) => job.replace(/replicas: \d+/, 'replicas: 9'),
     ['--syntax'],
     /^JobInvalid job\.yaml:\d+:\d+: spec\.trainers\.replicas: found 9/,
   ],
-  ['a model that is not there', noModel, [], /^SourceNotFound .*missing.model\.json/],
+  ['a missing model', noModel, [], /^SourceNotFound .*missing.model\.json/],
   [
     'a layer pattern that matches nothing',
     (job) => job.replace("trainable: ['head/**']", "trainable: ['haed/**']"),
@@ -86,7 +86,7 @@ const refused: [string, (job: string) => string, string[], RegExp][] = [
 ];
 
 for (const [what, change, flags, expected] of refused) {
-  test(`${what} is rejected with its location`, async () => {
+  test(`thaw validate rejects ${what}, and gives the location`, async () => {
     await assert.rejects(validate(change, ...flags), (error) => {
       assert.ok(error instanceof ThawError);
       assert.match(`${error.code} ${error.message}`, expected);
@@ -95,7 +95,7 @@ for (const [what, change, flags, expected] of refused) {
   });
 }
 
-test('a job file that is not there is named', async () => {
+test('thaw validate names a missing job file', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   const command = validateCommand(world).parseAsync(['none.yaml'], { from: 'user' });
   await assert.rejects(command, { name: 'ThawError(SourceNotFound)', message: /none\.yaml: no such file/ });

@@ -9,7 +9,7 @@ function candidates(job: string, typed: readonly string[], set: readonly string[
 
 const images = 'task: imageClassification\nmodel: own';
 
-it("without sources, the job's model is compared with the defaults for its modality, without duplicates", () => {
+it("without arguments, the job's model is compared with its modality's defaults, without duplicates", () => {
   const tasks = { imageClassification: 'images', videoClassification: 'clips', textClassification: 'texts' } as const;
   for (const [task, kind] of Object.entries(tasks)) {
     const { sources } = defaultComparisons[kind];
@@ -19,7 +19,7 @@ it("without sources, the job's model is compared with the defaults for its modal
   }
 });
 
-it('paths are relative to the working directory, and a hub URL resolves to its model', () => {
+it('candidate paths are relative to the working directory, and a Hub URL resolves to its model', () => {
   assert.deepEqual(candidates(images, ['jobs/own', 'nets/b.h5', 'https://huggingface.co/a/b', 'hf:a/b']), [
     { source: 'file:own', set: [] },
     { source: 'file:../nets/b.h5', set: ['model=file:../nets/b.h5'] },
@@ -27,24 +27,24 @@ it('paths are relative to the working directory, and a hub URL resolves to its m
   ]);
 });
 
-it("another model gets the job's frames, but neither its preprocessing nor its cut", () => {
+it("a candidate model inherits the job's frame count, but not its preprocessing or cut", () => {
   const job = 'task: videoClassification\nmodel: {source: own, cut: c, input: {preset: unit, size: 64, frames: 4}}';
   assert.deepEqual(candidates(job, ['hf:a/b'])[0]?.set, ['model={source: hf:a/b, input: {frames: 4}}']);
 });
 
-it('--set holds forevery model, but does not replace it', () => {
+it('--set applies to every candidate model, but cannot replace the model source', () => {
   const [found] = candidates(images, ['hf:a/b'], ['model=hf:c/d', 'model.input.size=96']);
   assert.deepEqual(found?.set, ['model={source: hf:a/b}', 'model.input.size=96']);
 });
 
-it("an absolute path stays as it is, and the job's own folder is a dot", () => {
+it('an absolute candidate path is unchanged, and the job\'s own folder becomes "file:."', () => {
   assert.deepEqual(
     candidates(images, ['/nets/c', 'jobs']).map(({ source }) => source),
     ['file:/nets/c', 'file:.'],
   );
 });
 
-it("other models keep the job's frame and token limits", () => {
+it("candidate models inherit the job's frame rate and token limit", () => {
   for (const [task, input] of [
     ['videoClassification', '{framesPerSecond: 2}'],
     ['textClassification', '{tokens: 16}'],

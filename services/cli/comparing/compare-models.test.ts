@@ -38,7 +38,7 @@ async function compare(...args: string[]) {
   return world;
 }
 
-it('scores each model by its features and recommends the one that separates the classes', async (context) => {
+it('model comparison recommends the model whose features separate the classes', async (context) => {
   networks(context, 1);
   const world = await compare('blind', 'model', '--set', 'model.input.preset=tf', '--json');
   const {
@@ -58,7 +58,7 @@ it('scores each model by its features and recommends the one that separates the 
   assert.equal(told.match(/^warning: 1 image cannot be read \(0\.png: torn\); .*skipped/gm)?.length, 1);
 });
 
-it('refuses data that leaves a fold without a sample', async (context) => {
+it('model comparison fails if unreadable samples leave a fold empty', async (context) => {
   networks(context, 25);
   await assert.rejects(compare('model'), {
     code: 'DataInvalid',
@@ -66,14 +66,14 @@ it('refuses data that leaves a fold without a sample', async (context) => {
   });
 });
 
-it('warns of what the job asks for, and not of samples where all can be read', async (context) => {
+it("model comparison prints the job's warnings, and no sample warning if all samples are readable", async (context) => {
   networks(context);
   const warnings = (await compare('model', '--set', 'data.shards=16')).stderrText();
   assert.match(warnings, /^warning: .*data\.shards x microBatch.* 32\b/m);
   assert.doesNotMatch(warnings, /cannot be read/);
 });
 
-it('runs each model once without augmentation and caches no earlier layers', async (context) => {
+it('model comparison runs each model once without augmentation, and caches no earlier layers', async (context) => {
   const seen: unknown[] = [];
   scriptedModels(context, {
     computeFeatures({ subject: { job, refs, cacheDirectory } }) {

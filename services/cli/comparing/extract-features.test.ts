@@ -27,7 +27,7 @@ function see(foldOf: ExtractionOptions['foldOf'], more: Partial<ExtractionOption
   );
 }
 
-it('gives each sample that has a fold its own features and label, and names those that cannot be read', async (context) => {
+it('feature extraction returns features and a label per fold sample, and lists unreadable samples', async (context) => {
   scriptedModels(context, {
     computeFeatures({ subject: { refs } }, tell) {
       tell({ kind: 'progress', phase: 'features', done: 1, total: 3 });
@@ -57,7 +57,7 @@ for (const [samples, processesMax, parts] of [
   [280, 4, [128, 152]],
   [280, 1, [280]],
 ] as const) {
-  it(`divides ${samples} samples among at most ${processesMax} processes as ${parts.join(' and ')}`, async (context) => {
+  it(`feature extraction splits ${samples} samples over at most ${processesMax} processes as ${parts.join(' and ')}`, async (context) => {
     const sizes: number[] = [];
     scriptedModels(context, {
       computeFeatures({ subject: { refs } }, tell) {
@@ -83,13 +83,13 @@ for (const [samples, processesMax, parts] of [
   });
 }
 
-it('rejects non-finite features', async (context) => {
+it('feature extraction rejects non-finite features', async (context) => {
   const rows = [Float32Array.of(1, 2), Float32Array.of(1, Number.NaN)];
   scriptedModels(context, { computeFeatures: () => ({ features: { rows, computed: 2, sampleSeconds: 1 } }) });
   await assert.rejects(see(firstOfTraining(2)), { code: 'NonFinite', message: /^t1: .*NaN/ });
 });
 
-it('ends the other processes when one fails', async (context) => {
+it('feature extraction kills all processes when one of them fails', async (context) => {
   const models = scriptedModels(context, {
     computeFeatures: ({ subject: { refs } }) =>
       refs[0]?.index === 0 ? new Promise(() => undefined) : Promise.reject(new ThawError('OutOfMemory', 'no room')),
@@ -102,12 +102,12 @@ it('ends the other processes when one fails', async (context) => {
 });
 
 for (const [what, machine, trainers, processes] of [
-  ['processors for two', { processors: 4 }, { threads: 2 }, 2],
-  ['processors for one and a half', { processors: 3 }, { threads: 2 }, 1],
-  ['memory for one', { memoryBytes: 2e9 }, {}, 1],
-  ['a graphics card', {}, { gpus: 1 }, 1],
+  ['CPU cores for two processes', { processors: 4 }, { threads: 2 }, 2],
+  ['CPU cores for one and a half processes', { processors: 3 }, { threads: 2 }, 1],
+  ['memory for one process', { memoryBytes: 2e9 }, {}, 1],
+  ['a GPU', {}, { gpus: 1 }, 1],
 ] as const) {
-  it(`starts ${processes} on a machine with ${what}`, async (context) => {
+  it(`feature extraction uses a process count of ${processes} on a machine with ${what}`, async (context) => {
     mockMachine(context, machine);
     const models = scriptedModels(context, {
       computeFeatures: () => ({ features: { rows: [], computed: 0, sampleSeconds: 1 } }),

@@ -33,31 +33,31 @@ function changed(samples: readonly FeatureSample[], change: (row: number[]) => n
 }
 
 for (const width of [20, 300]) {
-  it(`the head learns what ${width} features tell, and nothing from noise`, async () => {
+  it(`a linear probe on ${width} features learns a signal, and scores at chance on pure noise`, async () => {
     assert.ok((await meanOf(samplesOf({ width, signal: 2 }))) > 0.95);
     assert.ok(Math.abs((await meanOf(samplesOf({ width, signal: 0 }))) - 0.5) < 0.12);
   });
 }
 
-it('scale and offset of features change no metric, nor do features that never change', async () => {
+it('probe metrics are invariant to feature scale, feature offset and added constant features', async () => {
   const samples = samplesOf({ width: 20, signal: 0.3 });
   const scaled = changed(samples, (row) => [7, 0, ...row.map((value, i) => (value + 3) * (i < 4 ? 1e-4 : 1e3))]);
   assert.deepEqual(await figuresOf(scaled), await figuresOf(samples));
 });
 
-it('the primal and dual problems give the same predictions', async () => {
+it("the linear probe's primal and dual solvers give the same metrics", async () => {
   const samples = samplesOf({ width: 20, signal: 0.3 });
   // Duplicating all features leaves the Gram matrix unchanged, and makes features outnumber samples.
   const wide = changed(samples, (row) => Array.from({ length: 12 }, () => row).flat());
   assert.deepEqual(await figuresOf(wide), await figuresOf(samples));
 });
 
-it('constant features score the share of the majority class', async () => {
+it('with constant features, probe accuracy equals the majority class frequency', async () => {
   const samples = samplesOf({ width: 3, signal: 0, labelOf: (place) => (place % 4 === 0 ? 0 : 1) });
   assert.equal(await meanOf(changed(samples, () => [1, 1, 1])), 0.75);
 });
 
-it('balanced accuracy gives a rare class its chance', async () => {
+it('a probe scored by balanced accuracy also learns a rare class', async () => {
   const samples = samplesOf({ width: 4, signal: 0.25, labelOf: (place) => (place % 10 === 0 ? 1 : 0) });
   assert.ok((await meanOf(samples, 'balancedAccuracy')) > 0.7);
 });
@@ -68,13 +68,13 @@ it('regression is scored by the mean absolute error in label units', async () =>
   assert.ok(error > 0.8 && error < 1.6, String(error));
 });
 
-it('the work ends where a pause throws', async () => {
+it('cross-validation aborts if the pause callback throws', async () => {
   const judging = { metric: 'accuracy', classes: 2, folds: 5 } as const;
   const stop = () => Promise.reject(new Error('stopped'));
   await assert.rejects(foldMetrics(samplesOf({ width: 4, signal: 1 }), judging, stop), /stopped/);
 });
 
-it('each fold has its own metric, also one with a class that the head has never seen', async () => {
+it("a fold's metric counts a class that is absent from the training folds", async () => {
   const samples = [[0, 1, 2], [1, 2], [1, 2]].flatMap((labels, i) =>
     labels.map((label) => ({ features: Float32Array.of(label === 2 ? 1 : 0), label, fold: i + 1 })),
   ); // biome-ignore format: a table
@@ -87,7 +87,7 @@ it('each fold has its own metric, also one with a class that the head has never 
   assert.equal(figures[0], 2 / 3);
 });
 
-it("models are compared by the job's metric where the head has it, and not at all on other labels", () => {
+it("model comparison uses the job's metric if the probe supports it, and has none for detection", () => {
   for (const [task, metric, compared] of [
     ['imageClassification', 'balancedAccuracy', 'balancedAccuracy'],
     ['textClassification', 'macroF1', 'macroF1'],

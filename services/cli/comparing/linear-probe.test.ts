@@ -38,11 +38,11 @@ function answersAt(samples: readonly HeadSample[], penalty: number): number[] {
 }
 
 for (const [what, width, signal] of [
-  ['few features that tell much', 2, 300],
-  ['few features that tell nothing', 3, 0],
+  ['few informative features', 2, 300],
+  ['few uninformative features', 3, 0],
   ['more features than samples', 14, 5],
 ] as const) {
-  it(`predicts from ${what} like ridge regression with the best penalty`, async () => {
+  it(`the linear probe matches ridge regression with the best penalty for ${what}`, async () => {
     const samples = samplesOf(width, signal);
     const errorOf = (predictions: readonly number[]): number =>
       sumOf(samples.map((sample, i) => ((predictions[i] as number) - targetOf(sample)) ** 2));
@@ -57,7 +57,7 @@ for (const [what, width, signal] of [
   });
 }
 
-it('pauses before each fold, and tries no further penalties where they change nothing', async () => {
+it('the linear probe yields before each fold, and stops its penalty search if the error is flat', async () => {
   const samples = samplesOf(2, 0).map((sample) => ({ ...sample, targets: Float64Array.of(1) }));
   let pauses = 0;
   await outOfFoldPredictions(samples, async () => void pauses++);

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { withModelInErrors } from './open-candidates.ts';
 
-it('an error begins with its model, once, and not with a field that nobody has typed', async () => {
+it("a candidate's error names the model once, and omits the internally generated --set prefix", async () => {
   for (const [source, thrown, message] of [
     ['hf:a/b', '--set model=hf:a/b: spec.model.source: found no config', 'hf:a/b: found no config'],
     ['hf:a/b', 'spec.data.source: found no picture', 'hf:a/b: spec.data.source: found no picture'],
@@ -16,7 +16,7 @@ it('an error begins with its model, once, and not with a field that nobody has t
   }
 });
 
-it('internal errors pass through unchanged', () =>
+it('internal errors from opening a candidate model pass through unchanged', () =>
   assert.rejects(
     withModelInErrors('hf:a/b', () => Promise.reject(new TypeError('x is undefined'))),
     { name: 'TypeError', message: 'x is undefined' },

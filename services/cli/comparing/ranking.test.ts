@@ -15,24 +15,34 @@ const best = aNetwork('best', [95, 85, 90, 93, 87]);
 const near = [96, 83, 90, 91, 88];
 
 const cases: readonly [string, MeasuredModel, isLikeBest: boolean, recommended: string][] = [
-  ['a little worse in every fold', aNetwork('other', [94, 84, 89, 92, 85], 0.01), false, 'best'],
-  ['as good and much quicker', aNetwork('other', near, 0.01), true, 'other'],
-  ['as good and hardly quicker', aNetwork('other', near, 0.08), true, 'best'],
-  ['as good and not quite 1.5 times as quick', aNetwork('other', near, 0.067), true, 'best'],
-  ['as good and 1.5 times as quick', aNetwork('other', near, 0.066), true, 'other'],
+  ['slightly worse in every fold is not recommended', aNetwork('other', [94, 84, 89, 92, 85], 0.01), false, 'best'],
+  ['as good and much faster is recommended', aNetwork('other', near, 0.01), true, 'other'],
+  ['as good and barely faster is not recommended', aNetwork('other', near, 0.08), true, 'best'],
+  ['as good and just under 1.5 times as fast is not recommended', aNetwork('other', near, 0.067), true, 'best'],
+  ['as good and 1.5 times as fast is recommended', aNetwork('other', near, 0.066), true, 'other'],
   // The standard error of the best one is 1.84 points.
-  ['1.8 points worse', aNetwork('other', [99, 78, 94, 85, 85], 0.01), true, 'other'],
-  ['2 points worse', aNetwork('other', [99, 77, 94, 85, 85], 0.01), true, 'best'],
+  ['faster and within one standard error is recommended', aNetwork('other', [99, 78, 94, 85, 85], 0.01), true, 'other'],
   [
-    'the same in every fold, and quicker',
+    'faster but over one standard error worse is not recommended',
+    aNetwork('other', [99, 77, 94, 85, 85], 0.01),
+    true,
+    'best',
+  ],
+  [
+    'equal in every fold and faster is recommended',
     { ...best, source: 'other', parameters: 6e6, sampleSeconds: 0.01 },
     true,
     'other',
   ],
-  ['far worse, in folds that differ too much to tell', aNetwork('other', [60, 95, 70, 95, 80], 0.01), true, 'best'],
+  [
+    'far worse, though not significantly, is not recommended',
+    aNetwork('other', [60, 95, 70, 95, 80], 0.01),
+    true,
+    'best',
+  ],
 ];
 for (const [name, other, isLikeBest, recommended] of cases) {
-  it(`a model that is ${name}`, () => {
+  it(`compared with the best model, a model that is ${name}`, () => {
     const { networks, ...found } = ranked([other, best], 'accuracy');
     assert.deepEqual(
       [networks[0]?.source, networks[1]?.isLikeBest, found.recommended],
@@ -41,11 +51,11 @@ for (const [name, other, isLikeBest, recommended] of cases) {
   });
 }
 
-it('the least error is the best', () => {
+it('the model with the lowest MAE is recommended', () => {
   assert.equal(ranked([best, aNetwork('other', [9, 8, 9, 8, 9])], 'mae').recommended, 'other');
 });
 
-it('the table fits 80 columns, and the command comes last', () => {
+it('the comparison table fits 80 columns, and ends with the suggested command', () => {
   const long = `file:${'folder/'.repeat(12)}model.keras`;
   const measured = [aNetwork(long, [50, 52, 51, 49, 48], 2.314), aNetwork('hf:a/quick', near, 0.0123), best];
   const data = { name: 'photos', task: 'imageClassification', metric: 'accuracy' } as const;
@@ -54,13 +64,13 @@ it('the table fits 80 columns, and the command comes last', () => {
   golden('comparison table', text);
 });
 
-it('of equally good models the smaller is the best, and of several quick ones the quickest is recommended', () => {
+it('the smaller of two tied models ranks first, and the fastest comparable model is recommended', () => {
   const small = { ...best, source: 'small', parameters: 1e6 };
   const found = ranked([aNetwork('quick', near, 0.02), best, aNetwork('quicker', near, 0.01), small], 'accuracy');
   assert.deepEqual([found.networks[0]?.source, found.recommended], ['small', 'quicker']);
 });
 
-it("tells models apart over many folds by Student's t", () => {
+it("models are distinguished by a paired Student's t-test over 16 folds", () => {
   // Differences of m ± 1 over 16 folds have t = m √15, and 2.131 is the critical value.
   const isLikeBest = (m: number) => {
     const other = aNetwork(
@@ -72,7 +82,7 @@ it("tells models apart over many folds by Student's t", () => {
   assert.deepEqual([isLikeBest(0.54), isLikeBest(0.56)], [true, false]);
 });
 
-it('reports it where all samples were taken, and one model is clearly the best', () => {
+it('the comparison text states that all samples were used, and that the best model wins significantly', () => {
   const data = { name: 'photos', task: 'imageClassification', metric: 'accuracy', command: 'thaw run' } as const;
   const ranking = ranked([best, aNetwork('poor', [50, 52, 51, 49, 48])], 'accuracy');
   const text = comparisonText({ ...data, folds: 5, samples: 90, available: 90, groups: null, ...ranking }, 80);
@@ -106,14 +116,14 @@ it("the significance threshold matches a table of Student's t", () => {
   }
 });
 
-it('calls a single model not the best', () => {
+it('the comparison text does not call a single model the best', () => {
   const data = { name: 'photos', task: 'imageClassification', metric: 'accuracy', command: 'thaw run' } as const;
   const counts = { folds: 5, samples: 90, available: 90, groups: null };
   const text = comparisonText({ ...data, ...counts, ...ranked([best], 'accuracy') }, 80);
   assert.match(text, /\n\n± .*\n.*\n\n.*this model:\n {2}thaw run\n$/);
 });
 
-it('of models that make no mistake the quicker one is recommended', () => {
+it('the faster of two models with 100% accuracy is recommended', () => {
   const [slow, quick] = [aNetwork('slow', [100, 100]), aNetwork('quick', [100, 100], 0.01)];
   assert.equal(ranked([slow, quick], 'accuracy').recommended, 'quick');
 });

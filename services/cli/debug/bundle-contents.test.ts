@@ -39,7 +39,7 @@ async function serving(context: TestContext, text?: string): Promise<string> {
   return `{"metricsAddress":"${await serveMetrics(context, text)}"}\n`;
 }
 
-it("takes metrics from the newest address of each log, if they are Thaw's", async (context) => {
+it("a debug bundle fetches metrics from each log's latest address, and keeps only Thaw metrics", async (context) => {
   const [own, other] = [await serving(context, '# HELP thaw_steps\n'), await serving(context, 'a private page')];
   const { files, why } = await bundleOf(context, {
     'a.jsonl': other + own,
@@ -58,14 +58,14 @@ it("takes metrics from the newest address of each log, if they are Thaw's", asyn
   assert.match(why.get('logs/d') ?? '', /is not a file$/);
 });
 
-it('includes the tail of a long log from a line boundary, and only the first of many logs', async (context) => {
+it('a debug bundle truncates a long log at a line boundary, and includes at most 100 log files', async (context) => {
   const many = Object.fromEntries(Array.from({ length: logFilesMax }, (_, i) => [`b${100 + i}`, '']));
   const { files, why } = await bundleOf(context, { a: `first\n${'x'.repeat(logBytesMax)}\nlast\n`, ...many });
   assert.deepEqual([files.get('logs/a'), files.has('logs/b198'), files.has('logs/b199')], ['last\n', true, false]);
   assert.match(why.get('logs') ?? '', / 1 .* 100 files$/);
 });
 
-it('has the status of a run that does not listen yet, its changes of trainers, and none of its secrets', async (context) => {
+it('the debug bundle of a starting run has its status and trainer events, with secrets redacted', async (context) => {
   const line = (kind: string): string => `{"kind":"${kind}"}\n`;
   const kept = ['jobStarted', 'trainerJoined', 'generationStarted', 'trainersScaled', 'trainingResumed'].map(line);
   const mark = { uid: '01A', name: 'digits', jobDigest: 'sha256:0', pid: process.pid, state: 'Running' };
@@ -85,7 +85,7 @@ it('has the status of a run that does not listen yet, its changes of trainers, a
   assert.match(why.get('logs') ?? '', /no such file or directory/);
 });
 
-it('takes no log from a folder that a link leads to', async (context) => {
+it('a debug bundle skips logs in a symlinked folder', async (context) => {
   const { files, why } = await bundleOf(context, { 'a.log': 'private' }, async (out) => {
     await rename(path.join(out, 'logs'), path.join(out, '../elsewhere'));
     await symlink('../elsewhere', path.join(out, 'logs'));

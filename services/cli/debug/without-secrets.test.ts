@@ -4,7 +4,7 @@ import { secretValues, withoutSecrets } from './without-secrets.ts';
 
 const redact = withoutSecrets(['0123456789abcdef']);
 
-describe('what leaves the machine holds no secret', () => {
+describe('secret redaction', () => {
   const secret = 's3cr3t-Value';
   const texts: readonly string[] = [
     `source: https://ann:${secret}@host.example/data.zip`,
@@ -30,17 +30,17 @@ describe('what leaves the machine holds no secret', () => {
     });
   }
 
-  it('by its value, wherever it occurs', () => {
+  it('removes a known secret value wherever it occurs', () => {
     assert.equal(redact('found run token 0123456789abcdef in'), 'found run token [removed] in');
     assert.deepEqual(secretValues({ MY_API_KEY: 'one', PATH: '/bin', THAW_TOKEN: 'two' }), ['one', 'two']);
   });
 
-  it('by a value of eight characters or more, and whole where another one is a part of it', () => {
+  it('removes known values of eight or more characters, and prefers the longest match', () => {
     const byValue = withoutSecrets(['1234567', 'abcdefgh', 'abcdefgh-and-more']);
     assert.equal(byValue('1234567 abcdefgh abcdefgh-and-more'), '1234567 [removed] [removed]');
   });
 
-  it('under any name that secrets have', () => {
+  it('recognizes common names of secret keys and URL parameters', () => {
     const names = ['secret', 'passwd', 'passphrase', 'credential', 'credentials', 'Cookie', 'api-key', 'private_key'];
     for (const name of names) assert.equal(redact(`my_${name}='a b'`), `my_${name}=[removed]`);
     for (const name of ['sig', 'signature', 'key', 'X-Amz-Security-Token']) {
@@ -50,13 +50,13 @@ describe('what leaves the machine holds no secret', () => {
     assert.deepEqual(secretValues({ TOKEN_FILE: '/a', A_TOKEN: '', B_TOKEN: undefined }), []);
   });
 
-  it('and JSON stays JSON', () => {
+  it('keeps JSON valid', () => {
     const text = JSON.stringify({ token: secret, text: JSON.stringify({ password: secret, n: 1 }), kept: 'a: b' });
     const parsed = JSON.parse(redact(text)) as { token: string; kept: string };
     assert.deepEqual([parsed.token, parsed.kept], ['[removed]', 'a: b']);
   });
 
-  it('and other text is unchanged', () => {
+  it('leaves other text unchanged', () => {
     const plain = 'seed: 7\nsource: file:data/tokens.csv\nmaxTokens: 512\nhttps://host.example/a@b?x=1\n';
     assert.equal(redact(plain), plain);
   });

@@ -8,7 +8,7 @@ import { fetchAdvice, reasonOf } from './check.ts';
 import { checkFfmpeg, checkNatsServer, checkNodeVersion, checkSharp, checkTools } from './installed-components.ts';
 import { checkS3 } from './s3-check.ts';
 
-test('S3 is reported as sources will find it, without any key', () => {
+test('the S3 check reports the effective endpoint without revealing credentials', () => {
   const keys = { accessKeyId: 'AKID', secretAccessKey: 'SECRET' };
   const plain = checkS3({});
   assert.equal(plain.state, 'ok');
@@ -20,17 +20,17 @@ test('S3 is reported as sources will find it, without any key', () => {
   assert.match(checkS3({ endpoint: 'not an address' } as never).found, /^AWS_ENDPOINT_URL: .*invalid/);
 });
 
-test('Node is fine from 20.19 on', () => {
+test('the Node version check accepts 20.19 and newer', () => {
   const stateOf = (version: string) => checkNodeVersion(version).state;
   assert.deepEqual(['20.19.0', '22.12.0', '20.18.9', '18.20.0'].map(stateOf), ['ok', 'ok', 'missing', 'missing']);
 });
 
-test('a reason is the first line of an error', () => {
+test("a check's failure reason is the first non-empty line of the error", () => {
   assert.equal(reasonOf(new Error('\nno library\n  at x')), 'no library');
   assert.equal(reasonOf('gone'), 'gone');
 });
 
-test('parts are reported with the version that is there, and the one that is needed', async () => {
+test('component checks report the installed version and the required version', async () => {
   assert.equal(checkNodeVersion('22.12.0').found, '22.12.0 (needed: 20.19 or newer)');
   assert.match(checkNodeVersion('18.20.0').found, /18\.20\.0.*20\.19/);
   assert.equal((await checkSharp()).found, `${sharp.versions.sharp}, libvips ${sharp.versions.vips}`);
@@ -52,7 +52,7 @@ test('a setup tool is reported without its path, and is required only while down
   assert.equal((await said(true))[0], 'npm: note, not found');
 });
 
-test('ffmpeg is fine once it is downloaded', async (context) => {
+test('the ffmpeg check passes once ffmpeg is downloaded', async (context) => {
   const env = { THAW_CACHE: await temporaryFolder(context) };
   assert.equal(checkFfmpeg(env).state, 'note');
   await writeFiles('/', { [cachedFfmpeg(env)]: '' });

@@ -16,7 +16,7 @@ for (const [said, cpuFeatures, found] of [
   ['oneDNN custom operations are on.\n', 'avx2', '2.19, oneDNN on, CPU features: avx2'],
   ['loaded\n', '', '2.19, oneDNN off, CPU features: unknown'],
 ] as const) {
-  it(`reports for TensorFlow: ${found}`, async (context) => {
+  it(`the TensorFlow check reports "${found}"`, async (context) => {
     const models = scriptedModels(context, {
       async describe() {
         models.at(-1)?.stderr.write(said);
@@ -29,7 +29,7 @@ for (const [said, cpuFeatures, found] of [
   });
 }
 
-it('reports each engine that fails to load as missing, with the reason', async (context) => {
+it('an engine that fails to load is reported as missing, with the reason', async (context) => {
   scriptedModels(context, { describe: ({ engine }) => Promise.reject(new Error(`no ${engine}`)) });
   const [tensorflow, wasm] = await checkImageEngines(env, true);
   const missing = { state: 'missing', advice: imageAdvice };
@@ -37,7 +37,7 @@ it('reports each engine that fails to load as missing, with the reason', async (
   assert.deepEqual(wasm, { part: 'wasm engine', found: 'does not load: no wasm', ...missing });
 });
 
-it('loads an engine that is there, also where none would be downloaded', {
+it('an installed TensorFlow engine is checked even with THAW_WITHOUT_TENSORFLOW=1', {
   skip: engineUnavailableReason(env) ?? false,
 }, async (context) => {
   scriptedModels(context);
@@ -46,7 +46,7 @@ it('loads an engine that is there, also where none would be downloaded', {
   assert.equal((await checkEngines(without))[0]?.state, 'ok');
 });
 
-it('names the version of the engine wasm, and the device on which TensorFlow computes', async (context) => {
+it("the engine checks report the wasm engine's version and TensorFlow's device", async (context) => {
   const engineClass = { version: '4.22', cpuFeatures: 'simd', device: 'GPU' } as never;
   scriptedModels(context, { describe: () => ({ description: { engineClass, withoutGpu: null } }) });
   const [, wasm, gpu] = await checkImageEngines(env, true);

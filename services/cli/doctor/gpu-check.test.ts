@@ -9,15 +9,43 @@ const missing = 'Cannot dlopen some GPU libraries';
 for (const [what, gpus, device, withoutGpu, state, found] of [
   ['no GPU', [], 'CPU', null, 'ok', /^none; .*CPU/],
   ['a GPU that only TensorFlow lists', [], 'GPU', null, 'ok', /^one, visible to TensorFlow$/],
-  ['a GPU', [h100], 'GPU', null, 'ok', /^NVIDIA H100, compute capability 9\.0, driver 570\.86\.15: visible to Tens/],
-  ['a GPU that TensorFlow was not built for', [h100], 'CPU', null, 'note', /: not visible.*CPU build/],
-  ['a GPU that it cannot use', [h100], 'CPU', missing, 'note', /: not visible to TensorFlow: Cannot dlopen some/],
-  ['a GPU without an engine', [h100], null, null, 'note', /15: not checked/],
-  ['too old a driver', [{ ...h100, driver: '470.1', capability: null }], 'CPU', null, 'note', /470\.1 is too old.*525/],
-  ['Blackwell', [h100, { ...h100, name: 'RTX 5090', capability: '12.0' }], 'GPU', null, 'note', /; RTX 5090.*575/],
-  ['Maxwell', [{ ...h100, capability: '5.2' }], 'CPU', null, 'note', /5\.2 is not supported/],
+  [
+    'a usable GPU',
+    [h100],
+    'GPU',
+    null,
+    'ok',
+    /^NVIDIA H100, compute capability 9\.0, driver 570\.86\.15: visible to Tens/,
+  ],
+  ['a GPU and a CPU-only TensorFlow build', [h100], 'CPU', null, 'note', /: not visible.*CPU build/],
+  [
+    'a GPU whose CUDA libraries fail to load',
+    [h100],
+    'CPU',
+    missing,
+    'note',
+    /: not visible to TensorFlow: Cannot dlopen some/,
+  ],
+  ['a GPU but no TensorFlow engine', [h100], null, null, 'note', /15: not checked/],
+  [
+    'an outdated driver',
+    [{ ...h100, driver: '470.1', capability: null }],
+    'CPU',
+    null,
+    'note',
+    /470\.1 is too old.*525/,
+  ],
+  [
+    'a Blackwell GPU that needs a newer driver',
+    [h100, { ...h100, name: 'RTX 5090', capability: '12.0' }],
+    'GPU',
+    null,
+    'note',
+    /; RTX 5090.*575/,
+  ],
+  ['an unsupported Maxwell GPU', [{ ...h100, capability: '5.2' }], 'CPU', null, 'note', /5\.2 is not supported/],
 ] as const) {
-  it(`describes ${what}`, async (context) => {
+  it(`the GPU check describes a machine with ${what}`, async (context) => {
     const PATH = await scriptGpus(await temporaryFolder(context), gpus);
     const check = checkGpu({ device, withoutGpu, gpus: listGpus({ PATH }) });
     assert.equal(check.state, state);
@@ -25,7 +53,7 @@ for (const [what, gpus, device, withoutGpu, state, found] of [
   });
 }
 
-it('announces the download only if the CUDA build is all that is missing', () => {
+it('the GPU check suggests gpus: 1 only if nothing but the CUDA build is missing', () => {
   for (const [gpu, device, withoutGpu, downloads] of [
     [h100, 'CPU', null, true],
     [h100, 'CPU', missing, false],
@@ -37,7 +65,7 @@ it('announces the download only if the CUDA build is all that is missing', () =>
   }
 });
 
-it('reports the library check of the CUDA build only', () => {
+it('the CUDA library check is reported only for the CUDA build', () => {
   const states = [undefined, true, false].map((passed) => checkCudaLibraries(passed, '').map(({ state }) => state));
   assert.deepEqual(states, [[], ['ok'], ['missing']]);
 });

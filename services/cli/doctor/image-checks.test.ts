@@ -28,7 +28,7 @@ for (const [program, engine, parts, missing] of [
   ['trainer', 'tensorflow', ['TensorFlow engine', 'wasm engine', 'GPU', ...ofAll], ['ffmpeg']],
   ['trainer', 'wasm', ['wasm engine', ...ofAll], ['ffmpeg']],
 ] as const) {
-  it(`checks the components of a ${program} with ${engine}, and reports absent ones as missing`, async (context) => {
+  it(`the check of a ${program} container image with ${engine} reports absent components as missing`, async (context) => {
     const checks = await check(context, { programs: [program], trainerEngines: [engine] });
     assert.deepEqual(
       checks.map(({ part }) => part),
@@ -41,7 +41,7 @@ for (const [program, engine, parts, missing] of [
   });
 }
 
-it('advises a new image for a part that is there and does not run', async (context) => {
+it('the container image check advises a new image if an installed component does not run', async (context) => {
   const checks = await check(context, { programs: ['coordinator'], trainerEngines: [] }, 'no program');
   const { found = '', advice } = checks.find(({ part }) => part === 'nats-server') ?? {};
   assert.deepEqual([found.endsWith('does not run'), advice], [true, imageAdvice]);

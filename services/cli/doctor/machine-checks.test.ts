@@ -7,27 +7,31 @@ import { mockMachine } from '../processes/testing/mock-machine.ts';
 import { checkNodeVersion } from './installed-components.ts';
 import { checkCacheFolder, checkCpu, checkMemory, checkWorkingFolder } from './machine-checks.ts';
 
-describe('the limit on CPU cores', () => {
+describe('the cgroup CPU limit', () => {
   const own = '/proc/self/cgroup';
   for (const [what, files, expected] of [
-    ['of the own control group', { [own]: '0::/a/b\n', '/sys/fs/cgroup/a/b/cpu.max': '150000 100000\n' }, 1.5],
-    ['that is none', { [own]: '0::/\n', '/sys/fs/cgroup/cpu.max': 'max 100000\n' }, null],
     [
-      'of a container, whose group is its root',
+      "is read from the process's own cgroup",
+      { [own]: '0::/a/b\n', '/sys/fs/cgroup/a/b/cpu.max': '150000 100000\n' },
+      1.5,
+    ],
+    ['is null if cpu.max is unlimited', { [own]: '0::/\n', '/sys/fs/cgroup/cpu.max': 'max 100000\n' }, null],
+    [
+      'is read from the root cgroup in a container',
       { [own]: '0::/host/path\n', '/sys/fs/cgroup/cpu.max': '50000 100000\n' },
       0.5,
     ],
     [
-      'of version 1',
+      'is read from the cgroup v1 quota',
       { '/sys/fs/cgroup/cpu/cpu.cfs_quota_us': '200000\n', '/sys/fs/cgroup/cpu/cpu.cfs_period_us': '100000\n' },
       2,
     ],
     [
-      'of version 1 that is none',
+      'is null for an unlimited cgroup v1 quota',
       { '/sys/fs/cgroup/cpu/cpu.cfs_quota_us': '-1\n', '/sys/fs/cgroup/cpu/cpu.cfs_period_us': '100000\n' },
       null,
     ],
-    ['where there are no control groups', {}, null],
+    ['is null without cgroups', {}, null],
   ] as readonly [string, Readonly<Record<string, string>>, number | null][]) {
     it(what, () =>
       assert.equal(
@@ -38,7 +42,7 @@ describe('the limit on CPU cores', () => {
   }
 });
 
-describe('Node', () => {
+describe('the Node version check', () => {
   for (const [version, state] of [
     ['18.20.4', 'missing'],
     ['20.18.3', 'missing'],
@@ -46,11 +50,11 @@ describe('Node', () => {
     ['22.12.0', 'ok'],
     ['24.0.0', 'ok'],
   ] as const) {
-    it(`${version} is ${state}`, () => assert.equal(checkNodeVersion(version).state, state));
+    it(`gives version ${version} the state "${state}"`, () => assert.equal(checkNodeVersion(version).state, state));
   }
 });
 
-describe('memory', () => {
+describe('the memory check', () => {
   for (const [limit, state, found] of [
     [0, 'ok', '8.0 GB, 3.0 GB free, no limit'],
     [2 ** 63, 'ok', '8.0 GB, 3.0 GB free, no limit'],
@@ -58,7 +62,7 @@ describe('memory', () => {
     [2e9, 'ok', '2.0 GB, 2.0 GB free, cgroup limit (the machine has 8.0 GB)'],
     [1.9e9, 'note', '1.9 GB, 1.9 GB free, cgroup limit (the machine has 8.0 GB)'],
   ] as const) {
-    it(`with a limit of ${limit} bytes is ${state}`, ({ mock }) => {
+    it(`gives a limit of ${limit} bytes the state "${state}"`, ({ mock }) => {
       mock.method(process, 'constrainedMemory', () => limit);
       mock.method(os, 'totalmem', () => 8e9);
       mock.method(os, 'freemem', () => 3e9);
@@ -68,12 +72,12 @@ describe('memory', () => {
   }
 });
 
-describe('processors', () => {
+describe('the CPU check', () => {
   for (const [allowed, found] of [
     [undefined, 'CPU cores: 8, no limit (Xeon)'],
     [1.5, 'CPU cores: 8, cgroup limit 1.5 (Xeon)'],
   ] as const) {
-    it(`are ${found}`, (context) => {
+    it(`reports "${found}"`, (context) => {
       mockMachine(context, { processors: 8, allowed });
       context.mock.method(os, 'cpus', () => [{ model: ' Xeon ' }]);
       assert.equal(checkCpu().found, found);
@@ -81,14 +85,14 @@ describe('processors', () => {
   }
 });
 
-describe('folders', () => {
+describe('the folder check', () => {
   for (const [check, freeBytes, free, advice] of [
     [checkCacheFolder, 2e9, '2.0 GB', undefined],
     [checkCacheFolder, 1.9e9, '1.9 GB', 'free some space: 2.0 GB is enough'],
     [checkWorkingFolder, 1e9, '1.0 GB', undefined],
     [checkWorkingFolder, 0.9e9, '900.0 MB', 'free some space: 1.0 GB is enough'],
   ] as const) {
-    it(`with ${free} free get ${advice ?? 'no advice'}`, async (context) => {
+    it(`with ${free} free responds with: ${advice ?? 'no advice'}`, async (context) => {
       mockMachine(context, { freeBytes });
       const { part: _, ...found } = await check(os.tmpdir());
       const verdict = advice ? { state: 'note', advice } : { state: 'ok' };
@@ -96,7 +100,7 @@ describe('folders', () => {
     });
   }
 
-  it('that are not there yet are missing where the one above them may not be written', async (context) => {
+  it('reports a folder as missing if it does not exist and its parent is not writable', async (context) => {
     const readOnly = await temporaryFolder(context);
     mockMachine(context, { readOnly });
     const { state, found } = await checkCacheFolder(`${readOnly}/a/b`);

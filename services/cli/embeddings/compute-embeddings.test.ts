@@ -8,7 +8,7 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { computeEmbeddings, type EmbeddingRunOptions, inOrder } from './compute-embeddings.ts';
 
-it('delivers chunks in order and holds at most one per loop', async () => {
+it('embedding chunks are delivered in order, with at most one pending chunk per worker', async () => {
   const sizes = fc.record({
     count: fc.nat(30),
     partSize: fc.integer({ min: 1, max: 4 }),
@@ -57,20 +57,20 @@ async function partsOf(count: number, { task = 'imageClassification', outputs = 
 const outputsFillingMemory = availableMemory() / (3 * 32 * 4);
 
 for (const [what, count, options, processes, partSize] of [
-  ['one process for few pictures', 3, { processesMax: 8 }, 1, 3],
-  ['no process for less than four blocks', 383, { processesMax: 8 }, 2, 32],
+  ['one process for a few images', 3, { processesMax: 8 }, 1, 3],
+  ['at most one process per four batches of images', 383, { processesMax: 8 }, 2, 32],
   ['no more processes than are allowed', 512, { processesMax: 3 }, 3, 32],
-  ['a process for each whole part of texts', 1535, { processesMax: 8, task: 'textClassification' }, 2, 512],
-  ['no more processes than have memory for a block', 256, { outputs: [1, 0.6 * outputsFillingMemory, 1] }, 1, 32],
+  ['one process per full chunk of 512 texts', 1535, { processesMax: 8, task: 'textClassification' }, 2, 512],
+  ['no more processes than fit in memory', 256, { outputs: [1, 0.6 * outputsFillingMemory, 1] }, 1, 32],
 ] as const) {
-  it(`starts ${what}`, async (context) => {
+  it(`computing embeddings starts ${what}`, async (context) => {
     const models = scriptedModels(context, { embed: () => ({ embedded: [] }) });
     const sizes = await partsOf(count, options);
     assert.deepEqual([models.length, sizes[0], sizes.reduce((sum, size) => sum + size)], [processes, partSize, count]);
   });
 }
 
-it('keeps embeddings that were computed alone out of the cache, as their last digits differ', async (context) => {
+it('unbatched embeddings bypass the cache, because they are not bitwise identical to batched ones', async (context) => {
   const caches: unknown[] = [];
   scriptedModels(context, {
     openVectors({ model }) {
@@ -84,7 +84,9 @@ it('keeps embeddings that were computed alone out of the cache, as their last di
   assert.deepEqual(caches, ['/cache', null]);
 });
 
-it('ends all processes when one fails, and starts none after Ctrl-C', { timeout: 60_000 }, async (context) => {
+it('computing embeddings kills all processes when one fails, and starts none after Ctrl-C', {
+  timeout: 60_000,
+}, async (context) => {
   const models = scriptedModels(context, {
     embed: ({ samples }) =>
       samples[0] === '/0' ? Promise.reject(new ThawError('OutOfMemory', 'no')) : new Promise(() => undefined),

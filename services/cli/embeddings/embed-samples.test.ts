@@ -16,7 +16,7 @@ import { withScratch } from './named-samples.ts';
 
 const golden = goldenFile(import.meta.url);
 
-it('records how the embeddings were made and where their paths begin, and reports what it has written', async (context) => {
+it('thaw embed records the model, settings and base folder as metadata, and reports its output files', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyEncoder(cwd, 'bert');
   await writeFiles(cwd, { 'a.txt': 'One.', 'b.txt': 'Two.' });
@@ -51,13 +51,13 @@ async function embeddedBy(context: TestContext, embed: NonNullable<ModelScript['
   return { files: readdirSync(path.join(cwd, 'sets')), shown: world.stderrText() };
 }
 
-it('leaves no file behind when the model fails, or at Ctrl-C', async (context) => {
+it('thaw embed leaves no file behind after a model failure or Ctrl-C', async (context) => {
   const failing = await embeddedBy(context, () => Promise.reject(new Error('no memory')));
   const stopped = await embeddedBy(context, () => new Promise(() => process.emit('SIGINT', 'SIGINT')));
   assert.deepEqual([failing.files, stopped.files], [[], []]);
 });
 
-it('shows how far it is on a terminal, in a line that gives way to what cannot be read', async (context) => {
+it('thaw embed shows a progress line in a terminal, and clears it to report an unreadable sample', async (context) => {
   let now = 0;
   context.mock.method(systemClock, 'monotonic', () => now);
   const { shown } = await embeddedBy(context, () => {

@@ -21,7 +21,7 @@ async function aFolder(context: TestContext) {
 
 const preset = 'model.input.preset=unit';
 
-it('embeds an image or clip at the cut, mean-pooling feature maps', async (context) => {
+it('the embedder takes image or clip features at the cut layer, mean-pooling feature maps', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyModel(path.join(folder, 'net'));
   const mean = 'head/global_average_pooling';
@@ -44,7 +44,7 @@ it('embeds an image or clip at the cut, mean-pooling feature maps', async (conte
   assert.equal(digests.size, cases.length);
 });
 
-it('takes samples for clips where the model was made for them, and passes on what it warns of', async (context) => {
+it('the embedder treats inputs as clips for a video model, and prints model warnings', async (context) => {
   const { folder, world, open } = await aFolder(context);
   await writeClipModel(path.join(folder, 'clips'), 'VideoMAE');
   assert.equal((await open('clips')).task, 'videoClassification');
@@ -52,7 +52,7 @@ it('takes samples for clips where the model was made for them, and passes on wha
   assert.match(world.stderrText(), /^warning: .* random weights/m);
 });
 
-it('samples whole videos in the requested segments, or their center with the earlier defaults', async (context) => {
+it('the embedder samples videos uniformly in segments, except with dense sampling or defaults=3', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeClipModel(path.join(folder, 'clips'), 'X-CLIP');
   const digests = new Set<string>();
@@ -70,7 +70,7 @@ it('samples whole videos in the requested segments, or their center with the ear
   assert.equal(digests.size, cases.length);
 });
 
-it('buckets texts from 16 tokens up to a limit, if that is below the context length', async (context) => {
+it('the embedder buckets texts from 16 tokens up to a limit, if that is below the context length', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyEncoder(folder, 'bert');
   for (const [wanted, expected] of [
@@ -84,7 +84,7 @@ it('buckets texts from 16 tokens up to a limit, if that is below the context len
   }
 });
 
-it('names fields as --set takes them, and the hub only for what may be a name of it', async (context) => {
+it('embedder errors name fields in --set syntax, and suggest hf: only for plausible Hub names', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyModel(path.join(folder, 'net'));
   await mkdir(path.join(folder, 'empty'));
@@ -101,7 +101,7 @@ it('names fields as --set takes them, and the hub only for what may be a name of
   }
 });
 
-it('has another digest with another limit of tokens, another tokenizer or another pooling', async (context) => {
+it("the embedder's digest changes with the token limit, the tokenizer and the pooling mode", async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyEncoder(folder, 'bert');
   const digests = [(await open('bert')).digest, (await open('bert', ['model.input.tokens=20'])).digest];
@@ -116,7 +116,7 @@ it('has another digest with another limit of tokens, another tokenizer or anothe
   assert.equal(new Set(digests).size, 4);
 });
 
-it('treats a folder with a report or job marker as a trained model with fixed settings', async (context) => {
+it('the embedder treats a folder with a report or job marker as a trained model, and rejects --set', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeFiles(folder, { [resultFiles('copied').report]: '', [resultFiles('begun').jobMark]: '' });
   for (const model of ['copied', 'begun']) {

@@ -34,7 +34,7 @@ async function read(folder: string, name: string): Promise<Rows> {
 }
 
 for (const name of ['set.npy', 'set.parquet']) {
-  it(`${name}: lists the unreadable samples in its metadata`, async (context) => {
+  it(`${name}: the metadata lists unreadable samples`, async (context) => {
     const folder = await temporaryFolder(context);
     const writer = await embeddingWriter(path.join(folder, name), about, ['id']);
     writer.add([{ id: 'a' }], [Float32Array.of(1, 2, 3)]);
@@ -44,7 +44,7 @@ for (const name of ['set.npy', 'set.parquet']) {
     assert.deepEqual(await read(folder, name), twoRows.slice(0, 1));
   });
 
-  it(`${name}: reads the entries and the bits that were written`, async (context) => {
+  it(`${name}: entries and embeddings round-trip exactly`, async (context) => {
     const folder = await temporaryFolder(context);
     const text = fc.string({ unit: 'binary' });
     const entry = fc.record(
@@ -59,7 +59,7 @@ for (const name of ['set.npy', 'set.parquet']) {
     await fc.assert(property, { seed: 1, numRuns: 10 });
   });
 
-  it(`${name}: reads a set of several parts`, async (context) => {
+  it(`${name}: embeddings that span several chunks round-trip`, async (context) => {
     const folder = await temporaryFolder(context);
     const rows: Rows = Array.from({ length: 300 }, (_, row) => [
       { id: String(row), text: 'é🦊'.repeat(2500) },
@@ -69,7 +69,7 @@ for (const name of ['set.npy', 'set.parquet']) {
     assert.deepEqual(await read(folder, name), rows);
   });
 
-  it(`${name}: discarding keeps the previous embeddings and leaves no other file`, async (context) => {
+  it(`${name}: discarding a write keeps the previous embeddings and leaves no other file`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeEmbeddings(path.join(folder, name), twoRows);
     const before = await readdir(folder);
@@ -82,7 +82,7 @@ for (const name of ['set.npy', 'set.parquet']) {
     await requireOutputPath(folder, name);
   });
 
-  it(`${name}: refuses a later version, a torn file, and to replace a file of others`, async (context) => {
+  it(`${name}: a newer version or truncated file is rejected, and an unrelated file is not overwritten`, async (context) => {
     const folder = await temporaryFolder(context);
     const file = path.join(folder, name);
     await writeFile(file, 'mine');
@@ -96,7 +96,7 @@ for (const name of ['set.npy', 'set.parquet']) {
   });
 }
 
-it('writes the header of NumPy, and refuses ids or embeddings of another run', async (context) => {
+it('an .npy embedding file has a NumPy header, and mismatched IDs or embeddings are rejected', async (context) => {
   const folder = await temporaryFolder(context);
   const [file, ids] = [path.join(folder, 'set.npy'), path.join(folder, 'set.ids.jsonl')];
   await writeEmbeddings(file, twoRows);
@@ -118,7 +118,7 @@ it('writes the header of NumPy, and refuses ids or embeddings of another run', a
   await assert.rejects(read(folder, 'set.npy'), /set\.npy: found 152 bytes .* 2 x 3 float32/);
 });
 
-it('reports an unexpected file in place of the embeddings or their folder', async (context) => {
+it('a missing, malformed or wrong kind of embeddings path causes a specific error', async (context) => {
   const folder = await folderWith(context, {
     'set.csv': '',
     'folder.npy/a': '',
@@ -141,7 +141,7 @@ it('reports an unexpected file in place of the embeddings or their folder', asyn
   await assert.rejects(embeddingWriter(path.join(folder, 'set.csv/a.npy'), about, ['id']), { code: 'StorageFailed' });
 });
 
-it('never overwrites an unrelated file with a sidecar, and Parquet needs no sidecars', async (context) => {
+it('an .npy sidecar never overwrites an unrelated file, and Parquet needs no sidecars', async (context) => {
   const folder = await folderWith(context, { 'a.ids.jsonl': '', 'b.about.json': '{}', 'c.par.about.json': '{}' });
   await assert.rejects(requireOutputPath(folder, 'a.npy'), {
     code: 'OutputConflict',
@@ -154,7 +154,7 @@ it('never overwrites an unrelated file with a sidecar, and Parquet needs no side
   await requireOutputPath(folder, 'c.parquet');
 });
 
-it('refuses a Parquet file of another program, and one whose embeddings are not as its record says', async (context) => {
+it('a Parquet file without Thaw metadata, or with a wrong embedding dimension, is rejected', async (context) => {
   const folder = await temporaryFolder(context);
   parquetWriteFile({ filename: path.join(folder, 'other.parquet'), columnData: [{ name: 'id', data: ['a'] }] });
   await assert.rejects(read(folder, 'other.parquet'), /other\.parquet: .*no metadata/);
@@ -166,7 +166,7 @@ it('refuses a Parquet file of another program, and one whose embeddings are not 
   await assert.rejects(set.vectorsAt([1]), /set\.parquet: .*dimension 3 in row 3;/);
 });
 
-it('names the field of a record that is not as it was written', () => {
+it('invalid embedding metadata is rejected with the name of the field', () => {
   const commit = 'a1'.repeat(20);
   for (const samples of ['picture', 'clip', 'text']) {
     assert.deepEqual(parseMetadata({ ...about, samples, commit }, 'a.json'), { ...about, samples, commit });
@@ -184,7 +184,7 @@ it('names the field of a record that is not as it was written', () => {
   }
 });
 
-it('reports that the disk is full where embeddings cannot be added', async (context) => {
+it('a full disk while writing embeddings causes StorageFailed', async (context) => {
   const writer = await embeddingWriter(path.join(await temporaryFolder(context), 'set.npy'), about, ['id']);
   replace(context, fs, 'writeFileSync', () => {
     throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });

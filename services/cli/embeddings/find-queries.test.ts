@@ -41,7 +41,7 @@ async function aSet(context: TestContext, entries: readonly Entry[], file = 'a.n
   return { cwd, world, find };
 }
 
-it('takes the stored embedding of a text that the set has in that file or under that id, and computes others', async (context) => {
+it('a query reuses its stored embedding if its file or ID and text match, and is embedded otherwise', async (context) => {
   const { cwd, world, find } = await aSet(context, [
     { id: 'a', text: 'One.' },
     { id: 'b', text: 'Two.' },
@@ -67,7 +67,7 @@ it('takes the stored embedding of a text that the set has in that file or under 
   assert.equal(world.stderrText(), '');
 });
 
-it('compares no embeddings of two models, and advises --model only for one that is gone', async (context) => {
+it('a query is rejected if the model differs from the model that produced the stored embeddings', async (context) => {
   const { cwd, find } = await aSet(context, [{ id: 'a', text: 'One.' }]);
   await writeTinyEncoder(cwd, 'bert');
   await assert.rejects(find(['word'], { model: 'bert' }), {
@@ -89,7 +89,7 @@ for (const [samples, name] of [
   ['picture', 'photos/old/cta.png'],
   ['clip', 'jumping'],
 ] as const) {
-  it(`reports that ${name} is no query for a set of ${samples}s`, async (context) => {
+  it(`${name} is reported as an invalid query for ${samples} embeddings`, async (context) => {
     const { cwd, world, find } = await aSet(context, [{ id: 'a' }]);
     await writeFiles(cwd, { 'photos/dog.png': '', 'photos/old/cat.png': '' });
     assert.deepEqual(await find([name], { samples }), []);
@@ -97,7 +97,7 @@ for (const [samples, name] of [
   });
 }
 
-it('gives each id its own embedding, in whatever order the ids of several groups of rows are asked', async (context) => {
+it('query IDs from several Parquet row groups get the right embeddings in any order', async (context) => {
   const { find } = await aSet(context, [{ id: 'a', text: 'a'.repeat(2 ** 19) }, { id: 'b' }, { id: 'c' }], 'a.parquet');
   assert.deepEqual(await find(['c', 'a', 'b']), [
     ['c', 2],
@@ -106,7 +106,7 @@ it('gives each id its own embedding, in whatever order the ids of several groups
   ]);
 });
 
-it('finds images in numbered tar shards by their offsets', async (context) => {
+it('query images in numbered tar shards are matched by their offsets', async (context) => {
   const entries = [1, 0].map((part) => ({ id: `of ${part}`, file: `part-${part}.tar`, offset: 512, bytes: 1 }));
   const { cwd, find } = await aSet(context, [...entries, { id: 'later', file: 'part-0.tar', offset: 1536, bytes: 1 }]);
   await writeFiles(cwd, { 'part-0.tar': tarFile({ 'a.png': 'a' }), 'part-1.tar': tarFile({ 'b.png': 'b' }) });

@@ -8,7 +8,7 @@ import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/f
 import { capturedWorld } from '../testing/captured-world.ts';
 import { areClips, entryFields, entryOf, listSamples, withScratch } from './named-samples.ts';
 
-it('takes samples for clips where there are videos and no images', async (context) => {
+it('inputs are treated as clips if they include videos and no images', async (context) => {
   const cwd = await folderWith(context, { 'a.mp4': '', 'b.png': '' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd }), async (work) => {
     const given = [['a.mp4', '-'], ['a.mp4', 'b.png'], ['b.png'], ['-']];
@@ -16,7 +16,7 @@ it('takes samples for clips where there are videos and no images', async (contex
   });
 });
 
-it('names the samples of an example from within it, and keeps the text of stdin in its entry', async (context) => {
+it('IDs of an example dataset are relative to its folder, and stdin text is stored in its entry', async (context) => {
   const cwd = await temporaryFolder(context);
   const example = 'cache/examples/licences-v1';
   await writeFiles(cwd, { [`${example}/licences.csv`]: 'path,family\nmit.txt,MIT\n', [`${example}/mit.txt`]: 'Free.' });
@@ -30,7 +30,7 @@ it('names the samples of an example from within it, and keeps the text of stdin 
   });
 });
 
-it('ends its work at Ctrl-C, with the status for that', async () => {
+it('Ctrl-C aborts the embedding work with exit status 130', async () => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   const endings: AbortSignal[] = [];
   const isThrough = await withScratch(world, ({ ending }) => {
@@ -41,7 +41,7 @@ it('ends its work at Ctrl-C, with the status for that', async () => {
   assert.deepEqual([isThrough, endings[0]?.aborted, world.status()], [false, true, 130]);
 });
 
-it('stores texts from tables in a temporary folder and does not consume stdin early', async (context) => {
+it('texts from tables are stored in a temporary folder, and stdin is not consumed early', async (context) => {
   const cwd = await folderWith(context, { 'my-example:a.jsonl': '{"id": "a", "text": "Listed."}\n' });
   let folder = '';
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'Piped.' }), async (work) => {
@@ -57,7 +57,7 @@ it('stores texts from tables in a temporary folder and does not consume stdin ea
   assert.ok(!existsSync(folder));
 });
 
-it('knows an image by its id alone where that is its path, or where it came by a pipe', async (context) => {
+it('an image entry has only an ID if the ID is its path or the image came from stdin', async (context) => {
   const cwd = await folderWith(context, { 'photos/a.png': '' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'GIF89a' }), async (work) => {
     const { files } = await listSamples(work, ['photos/a.png', '-'], { of: imageModality });

@@ -19,7 +19,7 @@ function cosine(one: readonly number[], other: readonly number[]): number {
   return scale === 0 ? 0 : Math.max(-1, Math.min(1, dot(one, other) / scale));
 }
 
-it('finds what sorting all rows finds, however the set is divided', async () => {
+it('nearest-neighbor search matches a brute-force sort, however the embeddings are chunked', async () => {
   const property = fc.asyncProperty(searches, async ({ parts, queries, top }) => {
     const expected = queries.map((query) =>
       parts

@@ -8,7 +8,7 @@ import { withScratch } from './named-samples.ts';
 import { showNearest } from './show-nearest.ts';
 import { writeEmbeddings } from './testing/stored-embeddings.ts';
 
-it('shows a text that is its own id once, and replaces its own page but no other', async (context) => {
+it('thaw nearest does not repeat a text that is its own ID, and overwrites only its own HTML page', async (context) => {
   const cwd = await temporaryFolder(context);
   const whole = '🦊'.repeat(2000);
   await writeEmbeddings(path.join(cwd, 'a.npy'), [
@@ -30,7 +30,7 @@ it('shows a text that is its own id once, and replaces its own page but no other
   await assert.rejects(show('mine.html', false), { code: 'OutputConflict' });
 });
 
-it('names the samples of every group of rows, whole in a pipe, and the set on its page', async (context) => {
+it('thaw nearest prints neighbors from all row groups at full width to a pipe, and lists them on its page', async (context) => {
   const cwd = await temporaryFolder(context);
   const [long, wide] = ['a'.repeat(2 ** 19), 'b'.repeat(100)];
   await writeEmbeddings(path.join(cwd, 'a.parquet'), [

@@ -62,7 +62,7 @@ async function answerByFiles({ args, child }: Spawned, changes: readonly Partial
 const check = (count: number, ...formats: ('safetensors' | 'onnx' | 'gguf')[]) =>
   checkExports(aWorld(), out, { formats, questions: count, engine: 'cpu', report: () => undefined });
 
-it('sends every runtime the same prompts with room for 32 tokens, and scores identical outputs once', async (context) => {
+it('the export check sends all runtimes the same prompts, and scores identical outputs only once', async (context) => {
   await writeFiles('/', { [files.writerOnnx]: '' });
   const read = thawSaysYes(context);
   const prompt: Promise<Record<string, unknown>>[] = [];
@@ -90,7 +90,7 @@ it('sends every runtime the same prompts with room for 32 tokens, and scores ide
   assert.equal((await prompt[2])?.contextLength, 48 - 1);
 });
 
-it('numbers the differing prompts and counts no tokens for one that was tokenized differently', async (context) => {
+it('the export check numbers differing prompts, and counts no tokens for a tokenizer mismatch', async (context) => {
   thawSaysYes(context);
   const changes = [
     { likeliest: [sure(y, 0.5), sure(end)] },
@@ -109,7 +109,7 @@ it('numbers the differing prompts and counts no tokens for one that was tokenize
   await assert.rejects(checkNewExports(aWorld(), out, ['safetensors']), { code: 'ExportDiffers', message });
 });
 
-it('leaves an export unchecked whose program was killed, and ends that program at Ctrl-C', async (context) => {
+it('an export stays unchecked if its runtime is killed, and Ctrl-C kills the runtime', async (context) => {
   const started = scriptedPrograms(context, ({ child }) =>
     setImmediate(() => (started.length === 1 ? child.kill('SIGKILL') : process.emit('SIGINT', 'SIGINT'))),
   );
@@ -149,7 +149,7 @@ function completed(token: number, likeliest = token): object {
   };
 }
 
-it('asks llama.cpp token by token up to the end, without the settings of its user', async (context) => {
+it("llama.cpp is queried token by token until EOS, without the user's LLAMA_ variables", async (context) => {
   await writeFile(files.gguf, '');
   thawSaysYes(context);
   const prompts: string[] = [];
@@ -170,7 +170,7 @@ it('asks llama.cpp token by token up to the end, without the settings of its use
   assert.ok(started[0]?.args.join(' ').includes(`--model ${files.gguf} --ctx-size 37 `));
 });
 
-it('takes the likeliest token where llama.cpp lists none unless it is made to write a letter', async (context) => {
+it('the llama.cpp check retries a failed completion with a grammar, and takes the most likely token', async (context) => {
   await writeFile(files.gguf, '');
   const read = thawSaysYes(context);
   llamaServer(context, ({ prompt, grammar }) =>
@@ -180,7 +180,7 @@ it('takes the likeliest token where llama.cpp lists none unless it is made to wr
   assert.deepEqual(read, [{ question: tokensOf('u:Aa:'), answer: [y, end], listed: 8 }]);
 });
 
-it('compares the answers of one program where another one is missing', async (context) => {
+it('the export check still checks one runtime if another runtime is missing', async (context) => {
   await writeFiles('/', { [files.writerOnnx]: '' });
   thawSaysYes(context);
   scriptedPrograms(context, (spawned) =>
@@ -193,7 +193,7 @@ it('compares the answers of one program where another one is missing', async (co
   );
 });
 
-it('limits llama.cpp to the requested tokens and the context length', async (context) => {
+it('llama.cpp generation stops at the token limit and at the context length', async (context) => {
   llamaServer(context, () => completed(y));
   const prompt = [
     { prompt: 'Hi', tokensMax: 1 },
@@ -218,7 +218,7 @@ it('limits llama.cpp to the requested tokens and the context length', async (con
   );
 });
 
-it('fails the command where an export differs, and says nothing of checks after a run without questions', async (context) => {
+it('thaw model check fails on a mismatch, and a run without saved prompts reports no checks', async (context) => {
   thawSaysYes(context);
   scriptedPrograms(context, (spawned) => answerByFiles(spawned, [{ question: [1] }]));
   const checking = checkCommand(aWorld()).parseAsync(['out', '--format', 'safetensors', '--engine', 'cpu'], {
@@ -229,7 +229,7 @@ it('fails the command where an export differs, and says nothing of checks after 
   assert.deepEqual(await withExportChecks(aWorld(), folder, ending, {} as RunView), ending);
 });
 
-it('has Thaw read each answer that differs, keeps transformers off the hub, and leaves no folder', async (context) => {
+it('the export check scores each distinct output, runs transformers offline, and leaves no folder', async (context) => {
   await writeFiles('/', { [files.writerOnnx]: '' });
   const [read, left] = [thawSaysYes(context), watchScratch(context)];
   const started = scriptedPrograms(context, (spawned) =>
@@ -243,7 +243,7 @@ it('has Thaw read each answer that differs, keeps transformers off the hub, and 
   assert.deepEqual([started[0]?.env?.HF_HUB_OFFLINE, left()], ['1', []]);
 });
 
-it('has llama.cpp apply its own template, and take the likeliest token without any rounding of its own', async (context) => {
+it('llama.cpp runs with its own chat template, greedy decoding and a float32 KV cache', async (context) => {
   const sent: Sent[] = [];
   const started = llamaServer(context, (one) => {
     sent.push(one);
@@ -268,7 +268,7 @@ it('has llama.cpp apply its own template, and take the likeliest token without a
   );
 });
 
-it('starts llama.cpp again where it has ended before its log said why, but not forever', async (context) => {
+it('llama.cpp is restarted a limited number of times if it exits before logging the reason', async (context) => {
   const logs = ['loading model', 'error loading model: missing tensor', ...Array(4).fill('loading model')];
   const started = scriptedPrograms(context, ({ child }) => child.end(1, { stderr: logs[started.length - 1] }));
   const { signal } = new AbortController();

@@ -16,12 +16,12 @@ const same = {
   differences: [],
 } as const;
 
-it('reports how much was compared, and how many ties went the other way', () => {
+it('the export check summary counts the compared prompts, tokens and differently resolved ties', () => {
   golden('matching export', checkText(same, ''));
   assert.match(checkText({ ...same, ties: 1 }, ''), /, 9 tokens, .* 1 tie /);
 });
 
-it('makes an error of the checks that differ or have failed, a line each', () => {
+it('mismatched and failed export checks form one error, with a line for each', () => {
   const difference = {
     question: 2,
     fault: 'template',
@@ -36,7 +36,7 @@ it('makes an error of the checks that differ or have failed, a line each', () =>
   golden('failed checks', faultOf([same, differs, { ...about, outcome: 'failed', reason: 'too old' }])?.message ?? '');
 });
 
-it('blames the end of an answer or the weights, as the first difference says', () => {
+it('the export check attributes a mismatch to stop tokens or weights, based on the first difference', () => {
   const where = { question: 1, place: 1, found: 1, expected: 2, message: '' };
   const differences = (['ends', 'weights'] as const).map((fault) => ({ ...where, fault }));
   const check = { ...same, outcome: 'differs', differences } as const;

@@ -28,15 +28,15 @@ const said = (own: Partial<RuntimeOutput>): RuntimeOutput => ({
 const two = (first: number, second: number, behind = 2): TopLogprobs => [[first, -0.5], [second, -0.5 - behind]]; // biome-ignore format: a table
 
 for (const [name, other, fault, place] of [
-  ['the same tokens, where the tokenizer adds the first', { text: 'ab' }, undefined, undefined],
-  ['other words', { text: '<s>ac', question: [9, 1, 3] }, 'template', 3],
-  ['a missing beginning', { text: 'ab', question: [1, 2] }, 'template', 1],
-  ['the same text in other tokens', { question: [9, 4] }, 'tokenizer', 2],
-  ['other tokens behind a beginning that the tokenizer adds', { text: 'ab', question: [9, 4] }, 'tokenizer', 2],
-  ['a double beginning', { question: [9, 9, 1, 2] }, 'tokenizer', 2],
-  ['a token more at the end', { question: [9, 1, 2, 0] }, 'tokenizer', 4],
+  ['the same tokens and a BOS added by the tokenizer', { text: 'ab' }, undefined, undefined],
+  ['different text', { text: '<s>ac', question: [9, 1, 3] }, 'template', 3],
+  ['a missing BOS token', { text: 'ab', question: [1, 2] }, 'template', 1],
+  ['the same text but different tokens', { question: [9, 4] }, 'tokenizer', 2],
+  ['different tokens after a BOS added by the tokenizer', { text: 'ab', question: [9, 4] }, 'tokenizer', 2],
+  ['a duplicated BOS token', { question: [9, 9, 1, 2] }, 'tokenizer', 2],
+  ['an extra trailing token', { question: [9, 1, 2, 0] }, 'tokenizer', 4],
 ] as const) {
-  it(`a question with ${name}: ${fault ?? 'no fault'}`, () => {
+  it(`comparing an export's prompt with ${name} reports: ${fault ?? 'no fault'}`, () => {
     const found = comparePrompt(question, said(other), reading);
     assert.deepEqual([found?.fault, found?.place], [fault, place]);
   });
@@ -46,33 +46,33 @@ const tie = two(1, 2, 0.0001);
 for (const [name, own, other, expected] of [
   ['the same tokens', [two(1, 2), two(0, 1)], { answer: [1, 0], likeliest: [two(1, 2), two(0, 1)], isEnded: true }, [0]],
   ['the other token of a tie', [tie], { answer: [2], likeliest: [two(2, 1, 0.0001)] }, [1]],
-  ['a fault behind a tie', [tie, two(3, 4)], { answer: [2, 4], likeliest: [two(2, 1, 0), two(4, 3)] }, [1, 'weights', 2]],
-  ['a sure token where Thaw has a tie', [tie], { answer: [2], likeliest: [two(2, 1)] }, [0, 'weights', 1]],
-  ['the same token with other probabilities', [two(1, 2)], { answer: [1], likeliest: [two(1, 2, 2.1)] }, [0, 'weights', 1]],
-  ['a likely token that Thaw does not list', [two(1, 2)], { answer: [1], likeliest: [two(1, 3, 1)] }, [0, 'weights', 1]],
-  ['another one of two that are last', [two(1, 2)], { answer: [1], likeliest: [two(1, 3)] }, [0]],
-  ['two tokens that are off in opposite directions', [two(1, 2, 0.03)], { answer: [2], likeliest: [[[2, -0.514], [1, -0.516]]] }, [1]],
-  ['a token that is too far behind for a tie', [two(1, 2, 0.05)], { answer: [2], likeliest: [[]] }, [0, 'weights', 1]],
+  ['a wrong token after a tie', [tie, two(3, 4)], { answer: [2, 4], likeliest: [two(2, 1, 0), two(4, 3)] }, [1, 'weights', 2]],
+  ['a confident token where Thaw has a tie', [tie], { answer: [2], likeliest: [two(2, 1)] }, [0, 'weights', 1]],
+  ['the same token but different probabilities', [two(1, 2)], { answer: [1], likeliest: [two(1, 2, 2.1)] }, [0, 'weights', 1]],
+  ["a likely token outside Thaw's top-k", [two(1, 2)], { answer: [1], likeliest: [two(1, 3, 1)] }, [0, 'weights', 1]],
+  ['a different, equally likely token in the last top-k rank', [two(1, 2)], { answer: [1], likeliest: [two(1, 3)] }, [0]],
+  ['two nearly tied tokens swapped by rounding', [two(1, 2, 0.03)], { answer: [2], likeliest: [[[2, -0.514], [1, -0.516]]] }, [1]],
+  ['a runner-up token outside the tie tolerance', [two(1, 2, 0.05)], { answer: [2], likeliest: [[]] }, [0, 'weights', 1]],
   ['probabilities that differ by more than rounding', [two(1, 2)], { answer: [1], likeliest: [two(1, 2, 2.03)] }, [0, 'weights', 1]],
-  ['an end that it does not tell of', [two(0, 1)], { answer: [0], likeliest: [two(0, 1)], isEnded: null }, [0]],
+  ['an EOS token but no stop flag', [two(0, 1)], { answer: [0], likeliest: [two(0, 1)], isEnded: null }, [0]],
   ['no token at all', [], { isEnded: true }, [0]],
-  ['another token, and no probabilities', [two(1, 2)], { answer: [2], likeliest: [[]] }, [0, 'weights', 1]],
-  ['words behind its end', [two(0, 1), two(1, 2)], { answer: [0, 1], likeliest: [two(0, 1), two(1, 2)] }, [0, 'ends', 2]],
-  ['an end at a word', [two(1, 2)], { answer: [1], likeliest: [two(1, 2)], isEnded: true }, [0, 'ends', 1]],
-  ['an end at another special token', [two(9, 2)], { answer: [9], likeliest: [two(9, 2)], isEnded: true }, [0]],
+  ['a different token and no probabilities', [two(1, 2)], { answer: [2], likeliest: [[]] }, [0, 'weights', 1]],
+  ['tokens after EOS', [two(0, 1), two(1, 2)], { answer: [0, 1], likeliest: [two(0, 1), two(1, 2)] }, [0, 'ends', 2]],
+  ['a stop at an ordinary token', [two(1, 2)], { answer: [1], likeliest: [two(1, 2)], isEnded: true }, [0, 'ends', 1]],
+  ['a stop at another special token', [two(9, 2)], { answer: [9], likeliest: [two(9, 2)], isEnded: true }, [0]],
 ] as const) {
-  it(`an answer with ${name}: ${expected[1] ?? 'no fault'}`, () => {
+  it(`comparing an export's output with ${name} reports: ${expected[1] ?? 'no fault'}`, () => {
     const { ties, difference } = compareOutput(own, said(other), reading);
     assert.deepEqual([ties, ...(difference ? [difference.fault, difference.place] : [])], expected);
   });
 } // biome-ignore format: a table
 
-it('names the first differing token', () => {
+it('an output mismatch names the first differing token', () => {
   const { difference } = compareOutput([two(1, 2)], said({ answer: [2], likeliest: [two(2, 1)] }), reading);
   assert.match(difference?.message ?? '', /^token 1 .*: found "b" \(2\); expected "a" \(1\)$/);
 });
 
-it('names the first differing prompt token and quotes twenty characters on each side', () => {
+it('a prompt mismatch names the first differing token, and quotes 20 characters on each side', () => {
   const around = (sign: string, before: number, after: number): string =>
     `${'a'.repeat(before)}${sign}${'b'.repeat(after)}`;
   const own = { ...question, text: around('X', 25, 25) };
@@ -90,7 +90,7 @@ it('names the first differing prompt token and quotes twenty characters on each 
   });
 });
 
-it('reports how far the probabilities of the expected token are apart', () => {
+it('a weights mismatch reports the largest log-probability difference', () => {
   const other = said({ answer: [1, 1], likeliest: [two(1, 2, 2.25), two(1, 2, 2.5)] });
   const { difference, ...counts } = compareOutput([two(1, 2), two(1, 2)], other, reading);
   assert.deepEqual(counts, { ties: 0, largestDifference: 0.5 });
@@ -98,12 +98,12 @@ it('reports how far the probabilities of the expected token are apart', () => {
 });
 
 for (const [what, answer, isEnded, expected] of [
-  ['ends there', [1, 3], true, null],
-  ['writes on, and ends later', [1, 3, 2], true, { place: 3, found: 2, expected: null }],
-  ['would write on', [1, 3], false, { place: 3, found: null, expected: null }],
-  ['ends before', [1, 2], true, { place: 2, found: null, expected: 2 }],
+  ['stops at that token', [1, 3], true, null],
+  ['continues and stops later', [1, 3, 2], true, { place: 3, found: 2, expected: null }],
+  ['does not stop at that token', [1, 3], false, { place: 3, found: null, expected: null }],
+  ['stops earlier', [1, 2], true, { place: 2, found: null, expected: 2 }],
 ] as const) {
-  it(`where a letter ends an answer, a program that ${what} has ${expected ? 'a' : 'no'} fault`, () => {
+  it(`with a non-special stop token, a runtime that ${what} has ${expected ? 'a' : 'no'} fault`, () => {
     const likeliest = answer.map((token) => two(token, 8));
     const { difference } = compareOutput(likeliest, said({ answer, likeliest, isEnded }), { ...reading, ends: [3] });
     assertDifference(what, difference, expected && { fault: 'ends', ...expected });

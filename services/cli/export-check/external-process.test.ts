@@ -6,7 +6,7 @@ import { withExternalProcess } from './external-process.ts';
 
 const asking = { env: { LANG: 'C', HF_TOKEN: 'mine' }, signal: new AbortController().signal };
 
-it("gives a program none of the user's secrets, and ends it where the work with it fails", async (context) => {
+it('an external runtime gets no secret environment variables, and is killed if the check fails', async (context) => {
   const started = scriptedPrograms(context, () => undefined);
   context.mock.method(globalThis, 'setTimeout', (done: () => void) => setImmediate(done));
   const working = withExternalProcess(['server'], asking, () => Promise.reject(new Error('it said no JSON')));
@@ -14,7 +14,7 @@ it("gives a program none of the user's secrets, and ends it where the work with 
   assert.deepEqual([started[0]?.env, started[0]?.child.signal], [{ LANG: 'C' }, 'SIGKILL']);
 });
 
-it('ends a program that has not answered within an hour', async (context) => {
+it('an external runtime times out after one hour', async (context) => {
   scriptedPrograms(context, () => undefined);
   context.mock.method(globalThis, 'setTimeout', (done: () => void) => setImmediate(done));
   const late = new AbortController();
@@ -25,7 +25,7 @@ it('ends a program that has not answered within an hour', async (context) => {
   assert.deepEqual(timeout.mock.calls[0]?.arguments, [3_600_000]);
 });
 
-it('starts no program after Ctrl-C, and does not blame memory for one that Ctrl-C has ended', async (context) => {
+it('Ctrl-C is not reported as an out-of-memory kill, and no further runtime is started', async (context) => {
   const started = scriptedPrograms(context, () => undefined);
   context.mock.method(globalThis, 'setTimeout', (done: () => void) => setImmediate(done));
   const stopping = new AbortController();

@@ -57,7 +57,7 @@ function aBuilder(context: TestContext) {
   return { builder, built };
 }
 
-test('the parts are built once on the base, and each image on the parts', async (context) => {
+test('the parts image is built once per base image, and each container image is built on top of it', async (context) => {
   const env = { ...(await aCache(context)), THAW_WITHOUT_TENSORFLOW: '1' };
   const { builder, built } = aBuilder(context);
   assert.equal(await buildImage(image, builder, { base: 'node:22', tag: 'a', env }), 'localhost/thaw:a');
@@ -93,7 +93,9 @@ test('the parts are built once on the base, and each image on the parts', async 
   assert.deepEqual(JSON.parse(whole.files.get('programs/image.json') ?? ''), about);
 });
 
-test('trainers get the libraries of the engine, stripped once, and nats-server', { skip }, async (context) => {
+test('the trainer image includes nats-server and the engine libraries, which are stripped only once', {
+  skip,
+}, async (context) => {
   const env = await aCache(context);
   const { calls } = await programsOnPath(context, { strip: 'printf "less of %s" "$(basename "$4")" > "$3"' });
   const [first, second] = ['tensorflow/libtensorflow_cc.so.2', 'tensorflow/libtensorflow_framework.so.2'];
@@ -122,7 +124,7 @@ test('trainers get the libraries of the engine, stripped once, and nats-server',
   assert.match(await read('Containerfile'), /COPY video\/ .*\nCOPY engine\/ .*\nCOPY packages\//);
 });
 
-test('the key of the parts changes with the packages and with the engine', { skip }, async (context) => {
+test('the cache key of the parts image changes with the packages and the engine', { skip }, async (context) => {
   const env = await aCache(context);
   const keys = [
     await partsKey(trainer, env),
@@ -134,18 +136,18 @@ test('the key of the parts changes with the packages and with the engine', { ski
   assert.equal(await partsKey(trainer, env), keys[0]);
 });
 
-test('an image with a broker is refused where setup has none', async (context) => {
+test('building an image that needs a broker fails if nats-server is not installed', async (context) => {
   await assert.rejects(partsKey(image, { THAW_CACHE: await temporaryFolder(context) }), { code: 'SetupMissing' });
 });
 
-test('a base that is here is not pulled, and an image names the engines of its trainers', { skip }, async (context) => {
+test('a local base image is not pulled, and image.json lists the trainer engines', { skip }, async (context) => {
   const { builder, built } = aBuilder(context);
   const withAll = { ...builder, idOf: async () => 'sha256:7', pull: () => assert.fail('nothing is pulled') };
   await buildImage(image, withAll, { base: 'node:22', tag: 'a', env: await aCache(context) });
   assert.deepEqual(JSON.parse(built[0]?.files.get('programs/image.json') ?? '').trainerEngines, ['tensorflow', 'wasm']);
 });
 
-test('parts have another name on the same base once they have changed, and commands can be run', async (context) => {
+test('changed packages give the parts image a new tag, and the thaw launcher is executable', async (context) => {
   const env = await aCache(context);
   const bases = new Set<string>();
   const build: Builder['build'] = async (folder, { base }) => {
@@ -158,7 +160,7 @@ test('parts have another name on the same base once they have changed, and comma
   assert.equal(bases.size, 2);
 });
 
-test('the image of coordinators has the examples with their model, a cache folder, and no engine', async (context) => {
+test('the coordinator image has the examples and their model, a cache folder, and no engine', async (context) => {
   const hub = await smallHub({});
   context.after(() => hub.close());
   const folder = await temporaryFolder(context);

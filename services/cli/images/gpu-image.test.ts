@@ -15,7 +15,7 @@ function environmentOf(image: ImageContents, base: NodeJS.ProcessEnv = {}): Node
   return Object.fromEntries(lines.map((line) => line.split('=')));
 }
 
-test('trainers find the driver that GKE or the NVIDIA container runtime mounts', () => {
+test('the trainer image finds the GPU driver that GKE or the NVIDIA container runtime mounts', () => {
   const env = environmentOf(trainerImage);
   assert.equal(env.PATH, '/thaw/bin:/usr/bin:/usr/local/nvidia/bin');
   assert.equal(env.LD_LIBRARY_PATH, '/usr/local/nvidia/lib64');
@@ -26,13 +26,13 @@ test('trainers find the driver that GKE or the NVIDIA container runtime mounts',
   );
 });
 
-test('no image requests GPUs, even on a CUDA base', () => {
+test('no container image requests GPUs by default, even on a CUDA base image', () => {
   for (const image of [thawImage, trainerImage]) {
     assert.equal(environmentOf(image, { NVIDIA_VISIBLE_DEVICES: 'all' }).NVIDIA_VISIBLE_DEVICES, 'void');
   }
 });
 
-test('the base check fails if an NVIDIA library does not load or ptxas does not run', async (context) => {
+test('the base image check fails if an NVIDIA library does not load or ptxas does not run', async (context) => {
   const folder = await temporaryFolder(context);
   const ptxas = 'engine/nvidia/cuda_nvcc/bin/ptxas';
   await writeFiles(folder, {

@@ -8,7 +8,7 @@ import { imageContainerfile, partsContainerfile } from './containerfile.ts';
 import { copyRuntimeFiles, linkOrCopy, normalizeMetadata } from './copy-files.ts';
 import { thawImage } from './image-list.ts';
 
-test('of a package only what programs load is copied, and its license', async (context) => {
+test("only a package's runtime files and license are copied into a container image", async (context) => {
   const folder = await temporaryFolder(context);
   const kept = [
     'LICENSE',
@@ -30,7 +30,7 @@ test('of a package only what programs load is copied, and its license', async (c
   assert.deepEqual(names.map((name) => path.relative(path.join(folder, 'to'), name)).sort(), kept);
 });
 
-test('the same files get the same modes and times, whoever made them', async (context) => {
+test('file modes and timestamps are normalized for reproducible container images', async (context) => {
   const folder = await folderWith(context, { 'a/data': '1', 'a/run': '2' });
   await chmod(path.join(folder, 'a/data'), 0o600);
   await chmod(path.join(folder, 'a/run'), 0o700);
@@ -49,7 +49,7 @@ test('the same files get the same modes and times, whoever made them', async (co
   }
 });
 
-test('the base is checked in a stage that leaves only its result', () => {
+test('the Containerfile checks the base image in a separate build stage, and copies only the result', () => {
   const lines = partsContainerfile(['video', 'packages']).split('\n');
   assert.deepEqual(lines.slice(2, 4), ['COPY video/ /thaw/', 'COPY packages/ /thaw/']);
   const [, , last] = lines.flatMap((text, i) => (text.startsWith('FROM') ? [i] : []));
@@ -75,14 +75,14 @@ async function programs(context: TestContext, answers: Readonly<Record<string, s
   return { env: { PATH: path.join(folder, 'bin') }, calls };
 }
 
-test('uses the first working builder and skips docker without a daemon', async (context) => {
+test('the first working image builder is used, and docker without a daemon is skipped', async (context) => {
   const { env } = await programs(context, { docker: 'echo "no engine" >&2; exit 1', buildah: 'exit 0' });
   assert.equal((await findBuilder(undefined, env)).name, 'buildah');
   await assert.rejects(findBuilder('docker', env), { code: 'SetupMissing', message: /builder: no engine;/ });
   await assert.rejects(findBuilder('podman', env), /podman is not on PATH; expected docker/);
 });
 
-test('an image is known by its id, and pushed under the digest that its own registry has', async (context) => {
+test("the docker builder looks up image IDs, and returns the target registry's digest after a push", async (context) => {
   const digests = 'echo other/thaw@sha256:1; echo host:5000/thaw@sha256:2';
   const docker = `case "$*" in *RepoDigests*) ${digests};; *" gone") exit 1;; "image inspect"*) echo " sha256:7 ";; esac`;
   const { env, calls } = await programs(context, { docker });
@@ -95,7 +95,7 @@ test('an image is known by its id, and pushed under the digest that its own regi
   assert.match(call ?? '', /^docker build .*SOURCE_DATE_EPOCH=0 .*BASE=node:22 --tag thaw:dev \/context$/);
 });
 
-test("pulls a missing base image or fails with the builder's last line", async (context) => {
+test('the builder pulls a missing base image, or fails with its last output line', async (context) => {
   const buildah = 'case "$*" in "pull gone") echo trying; echo no such image; exit 1;; inspect*) echo 7;; esac';
   const { env, calls } = await programs(context, { buildah });
   const builder = await findBuilder('buildah', env);
@@ -110,7 +110,7 @@ test("pulls a missing base image or fails with the builder's last line", async (
   });
 });
 
-test('podman builds without times, and pushes without TLS to this machine alone', async (context) => {
+test('podman builds with a zero timestamp, and disables TLS verification only for loopback registries', async (context) => {
   const { env, calls } = await programs(context, { podman: '[ "$1" != push ] || echo sha256:3 > "$3"' });
   const builder = await findBuilder('podman', env);
   await builder.build('/context', { base: 'node:22', tag: 'thaw:dev' });

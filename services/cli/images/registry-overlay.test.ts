@@ -22,7 +22,7 @@ test('images built for another CPU architecture select matching nodes', async (c
   assert.deepEqual(parse(await readFile(path.join(folder, 'helm-values.yaml'), 'utf8')).nodeSelector, nodeSelector);
 });
 
-test('the operator and the pods of jobs get the images as they were pushed, by digest', async (context) => {
+test('the overlay and Helm values pin the operator and job images to their pushed digests', async (context) => {
   const folder = await temporaryFolder(context);
   const file = await writeOverlay(path.join(folder, 'overlays', 'mine'), path.join(folder, 'base'), pushed, 'amd64');
   const { resources, images, patches } = parse(await readFile(file, 'utf8'));

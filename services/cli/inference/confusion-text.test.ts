@@ -5,7 +5,7 @@ import { confusionText } from './confusion-text.ts';
 
 const golden = goldenFile(import.meta.url);
 
-test('a few classes are shown as a matrix, each row a truth', () => {
+test('a few classes are shown as a confusion matrix with one row per true class', () => {
   const confusion = [
     [10, 2],
     [0, 7],
@@ -18,7 +18,7 @@ test('a few classes are shown as a matrix, each row a truth', () => {
   ]);
 });
 
-test('of more than twelve classes the ten most confused pairs are listed', () => {
+test('with more than twelve classes, the ten most confused pairs replace the confusion matrix', () => {
   const classes = Array.from({ length: 13 }, (_, i) => `class ${i}`);
   const pair = (count: number) => ({ truth: 'a', prediction: 'b c', count, share: count / 200 });
   const shown = (pairs: number) =>
@@ -34,7 +34,7 @@ test('of more than twelve classes the ten most confused pairs are listed', () =>
   assert.equal(confusionText({ confusion: matrix, confusedPairs: [], classes: classes.slice(1) }).length, 14);
 });
 
-test('labels of five characters head their columns, and long ones are shortened to what the cells leave', () => {
+test('confusion matrix headers use labels of up to five characters, and long row labels are truncated', () => {
   const confusion = [[10, 2], [0, 7]]; // biome-ignore format: a matrix
   const shown = (first: string) => confusionText({ confusion, confusedPairs: [], classes: [first, 'dog'] });
   assert.deepEqual([shown('horse')[1], shown('donkey')[1]], ['truth horse   dog', 'truth       a  b']);

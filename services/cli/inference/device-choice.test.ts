@@ -31,7 +31,7 @@ const chosen: readonly (readonly [Case, gpu: string | undefined, stderr: RegExp]
   [{ env: { THAW_TENSORFLOW_GPU: '0' } }, undefined, silent],
 ];
 for (const [given, gpu, expected] of chosen) {
-  it(`${JSON.stringify(given)} runs on ${gpu ?? 'the CPU'}`, async (context) => {
+  it(`inference with ${JSON.stringify(given)} runs on ${gpu ?? 'the CPU'}`, async (context) => {
     const { gpus, env, stderr } = await choose(context, given);
     assert.deepEqual([gpus, env.CUDA_VISIBLE_DEVICES], [gpu ? 1 : 0, gpu]);
     assert.match(stderr, expected);

@@ -11,7 +11,7 @@ const cases: readonly (readonly [choice: EngineChoice, hasTensorflow: boolean, e
 ];
 
 for (const [choice, hasTensorflow, engine, isSaid] of cases) {
-  it(`${choice} ${hasTensorflow ? 'with' : 'without'} TensorFlow is ${engine}${isSaid ? ', which is said' : ''}`, () => {
+  it(`--engine ${choice} ${hasTensorflow ? 'with' : 'without'} TensorFlow selects ${engine}${isSaid ? ', with a warning' : ''}`, () => {
     const said: string[] = [];
     const stderr = { write: (text: string) => said.push(text) > 0 } as NodeJS.WriteStream;
     assert.equal(

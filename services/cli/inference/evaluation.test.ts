@@ -34,7 +34,7 @@ function aLayer(path: string, outputs: number): Layer {
   return { path, kind: 'Dense', config: {}, inputs: [], weights: [], outputShape: [outputs] };
 }
 
-it('adds parts up to the metrics of a report', () => {
+it("partial evaluation results are aggregated into the report's metrics", () => {
   const parts = [aPart(0, 2 ** 24, [1, 1, 0, 0], 0), aPart(1, 2 ** 25, [0, 0, 0, 2], 1)];
   const badSamples = [{ id: 'no/3.png', reason: 'torn' }];
   const {
@@ -67,25 +67,25 @@ it('adds parts up to the metrics of a report', () => {
   );
 });
 
-it('has a dash for a class that was not there, and for the AUC of a single one', () => {
+it('the evaluation shows a dash for a class without samples, and for the AUC of a single class', () => {
   const evaluated = { parts: [aPart(0, 1, [2, 1, 0, 0], 0)], counts: {} };
   const text = evaluationText(evaluationOf(evaluated, noOrYes, { ids: [], badSamples: [] }));
   assert.match(text, /\nAUC +–\n/);
   assert.match(text, /\nno +100\.0 % +66\.7 % +0\.800 +3\nyes +– +– +– +0\n/);
 });
 
-describe('confusion', () => {
-  it('is a matrix with the labels themselves where they are short', () => {
+describe('the confusion summary', () => {
+  it('uses short labels as column headers', () => {
     const digits = aConfusion(2, (truth, guess) => (truth === guess ? 10 : truth), String);
     assert.deepEqual(confusionText(digits).slice(1), ['truth  0  1', '0     10  .', '1      1 10']);
   });
 
-  it('heads the columns with letters where labels are long', () => {
+  it('uses letters as column headers for long labels', () => {
     const lines = confusionText(aConfusion(2, (truth, guess) => 2 * truth + guess));
     assert.deepEqual(lines.slice(1), ['truth       a b', 'a = class 0 . 1', 'b = class 1 2 3']);
   });
 
-  it('is readable at 80 columns for ten classes of any name', () => {
+  it('fits 80 columns for ten classes with any names', () => {
     const name = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 40 });
     fc.assert(
       fc.property(fc.array(name, { minLength: 10, maxLength: 10 }), fc.nat(9999), (names, count) => {
@@ -102,7 +102,7 @@ describe('confusion', () => {
     );
   });
 
-  it('names the most confused pairs from thirteen classes on', () => {
+  it('lists the most confused pairs for 13 or more classes', () => {
     const many = aConfusion(13, (truth, guess) => (truth === guess ? 90 : truth === 3 && guess === 5 ? 10 : 0));
     assert.deepEqual(confusionText(many).slice(1), ['class 3  class 5      10   10.0 %']);
     const [, first, ...more] = confusionText(aConfusion(13, (truth, guess) => truth + 1 + guess));
@@ -110,12 +110,12 @@ describe('confusion', () => {
     assert.equal(more.at(-1), 'and 146 other pairs');
   });
 
-  it('reports it when many classes are never confused', () => {
+  it('reports "no misclassifications" for a diagonal matrix of many classes', () => {
     assert.deepEqual(confusionText(aConfusion(20, (a, b) => (a === b ? 4 : 0))), ['no misclassifications']);
   });
 });
 
-it('reports in how many views samples were seen, and aligns further tables at the right', () => {
+it('the evaluation text reports the test views per sample, and right-aligns additional tables', () => {
   const tables = [
     {
       title: 'By size',
@@ -134,7 +134,7 @@ it('reports in how many views samples were seen, and aligns further tables at th
   assert.ok(text.endsWith('\n\nBy size\n size   AP\nsmall    5\n  big  100\n'), text);
 });
 
-it('aligns the metrics of classes below their headings, however long the names are', () => {
+it('per-class metrics stay aligned with their headings for long class names', () => {
   const evaluated = { parts: [aPart(0, 1, [1, 1, 0, 2], 0)], counts: {} };
   const result = { ...noOrYes, labels: ['no', 'certainly'] };
   const table = [
@@ -145,7 +145,7 @@ it('aligns the metrics of classes below their headings, however long the names a
   assert.ok(evaluationText(evaluationOf(evaluated, result, { ids: [], badSamples: [] })).includes(table.join('\n')));
 });
 
-it("lists a long video's bad windows as merged time ranges", () => {
+it("a long video's undecodable windows are listed as merged time ranges", () => {
   const windows = [3, 0, 1, 1].map((number) => ({ id: 'a', start: number * 1.28, end: (number + 1) * 1.28 }));
   const sample = withBadWindows({ id: 'a', reason: 'torn' }, [...windows, { id: 'b', start: 2, end: 4 }]);
   assert.deepEqual(sample.undecoded, [

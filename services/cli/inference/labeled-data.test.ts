@@ -44,7 +44,7 @@ for (const [data, expected] of [
   ['list.csv', inCsv],
   ['file:list.csv', inCsv],
 ] as const) {
-  it(`lists every sample of ${data}, by id, with the model's labels`, async () => {
+  it(`evaluation data from ${data} is sorted by ID and uses the model's label indices`, async () => {
     const { ids, files, labels } = await readLabeledData(data, options(['cat', 'dog']));
     assert.deepEqual(
       ids.map((id, i) => [id, labels[i]]),
@@ -56,7 +56,7 @@ for (const [data, expected] of [
   });
 }
 
-it('reads a table with inline texts and returns their byte ranges', async () => {
+it('inline texts of an evaluation table are returned as byte ranges', async () => {
   await writeFile(path.join(folder, 'reviews.csv'), 'text,label\nfine,cat\n"bad, very",dog\n');
   const isRequested = readLabeledData('reviews.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
   const { ids, labels, files, pieces = [] } = await isRequested;
@@ -65,7 +65,7 @@ it('reads a table with inline texts and returns their byte ranges', async () => 
   assert.deepEqual(texts.map(String), ['fine', 'bad, very']);
 });
 
-it('keeps each text with its sample, although line 10 sorts before line 2', async () => {
+it('sorting evaluation samples by ID keeps each text with its sample', async () => {
   const lines = Array.from({ length: 9 }, (_, i) => `text of ${i + 2},cat`);
   await writeFile(path.join(folder, 'long.csv'), ['text,label', ...lines].join('\n'));
   const isRequested = readLabeledData('long.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
@@ -75,7 +75,7 @@ it('keeps each text with its sample, although line 10 sorts before line 2', asyn
   assert.deepEqual(texts.slice(0, 2).map(String), ['text of 10', 'text of 2']);
 });
 
-it('keeps each time range with its sample, in any row order', async () => {
+it('sorting evaluation clips by ID keeps each time range with its sample', async () => {
   for (const name of ['a.mp4', 'b.mp4']) await writeFile(path.join(folder, name), '');
   const rows = ['path,label,start,end', 'b.mp4,dog,3,4', 'b.mp4,cat,0,1', 'a.mp4,dog,5,7'];
   await writeFile(path.join(folder, 'clips.csv'), rows.join('\n'));
@@ -85,17 +85,17 @@ it('keeps each time range with its sample, in any row order', async () => {
   assert.deepEqual(timeRanges, [5000, 7000, 0, 1000, 3000, 4000]);
 });
 
-it('takes an absolute path', async () => {
+it('evaluation data can be given as an absolute path', async () => {
   const { ids } = await readLabeledData(path.join(folder, 'images'), options(['cat', 'dog']));
   assert.equal(ids.length, 3);
 });
 
-it('takes data in which a class of the model does not occur', async () => {
+it("evaluation data may lack some of the model's classes", async () => {
   const { labels } = await readLabeledData('images', options(['cat', 'emu', 'dog']));
   assert.deepEqual(labels, [0, 0, 2]);
 });
 
-describe('refuses', () => {
+describe('loading evaluation data rejects', () => {
   for (const [what, data, labels, code, message] of [
     [
       'an unknown class',
@@ -111,16 +111,16 @@ describe('refuses', () => {
       'DataInvalid',
       /found class "dog".*\(.*"dogs" .*"dog"\?\); expected/,
     ],
-    ['a place that is not there', 'gone', ['cat'], 'SourceNotFound', /^DATA: file:gone does not exist \(.*gone\)/],
-    ['a source of another kind', 's3://bucket/x', ['cat'], 'NotSupported', /^DATA: found "s3:\/\/bucket\/x"/],
+    ['a missing path', 'gone', ['cat'], 'SourceNotFound', /^DATA: file:gone does not exist \(.*gone\)/],
+    ['an S3 source', 's3://bucket/x', ['cat'], 'NotSupported', /^DATA: found "s3:\/\/bucket\/x"/],
     ['an unknown example', 'example:cats', ['cat'], 'SourceNotFound', /^DATA: unknown example.* "cats"/],
-    ['a file that is no CSV', 'images/cat/a.png', ['cat'], 'DataInvalid', /a\.png: .*empty; expected a table/],
+    ['a file that is not a table', 'images/cat/a.png', ['cat'], 'DataInvalid', /a\.png: .*empty; expected a table/],
   ] as const) {
     it(what, () => assert.rejects(readLabeledData(data, options(labels)), { code, message }));
   }
 });
 
-it("maps annotation classes to the model's indices and names a sample with an unknown class", async () => {
+it("entity types are mapped to the model's indices, and an unknown type is reported with its sample", async () => {
   const line = {
     text: 'Ada in Rome',
     entities: [
@@ -141,22 +141,22 @@ it("maps annotation classes to the model's indices and names a sample with an un
   await assert.rejects(read('ORG', 'PER'), { code: 'DataInvalid', message });
 });
 
-it('keeps regression targets unchanged', async () => {
+it('regression targets in evaluation data are loaded unchanged', async () => {
   await writeFile(path.join(folder, 'ages.csv'), 'path,label\nimages/dog/b.png,2.5\nimages/cat/a.png,-7\n');
   assert.deepEqual((await readLabeledData('ages.csv', { ...options([]), task: 'regression' })).labels, [-7, 2.5]);
 });
 
-it('names eight classes of a model that has more', () =>
+it("the unknown-class error lists at most eight of the model's classes", () =>
   assert.rejects(readLabeledData('images', options([...'0123456789'])), { message: /"6", "7" and 2 more$/ }));
 
-it('names all unknown classes in order, and takes none for the misspelt name of one that occurs too', async () => {
+it('the unknown-class error lists all unknown classes, and suggests no class that the data also has', async () => {
   await writeFile(path.join(folder, 'zoo.csv'), 'text,label\none,zebra\ntwo,cats\nthree,cat\n');
   await assert.rejects(readLabeledData('zoo.csv', { ...options(['cat', 'emu']), task: 'textClassification' }), {
     message: /: found classes "cats", "zebra".*; expected .* classes "cat", "emu"$/,
   });
 });
 
-it('warns of texts that it leaves out, and of how it reads numbers', async () => {
+it('loading evaluation data warns about skipped texts and about how percentages are parsed', async () => {
   const lines = [3, 99].map((end) => JSON.stringify({ text: 'Ada came', entities: [[0, end, 'PER']] }));
   await writeFile(path.join(folder, 'slipped.jsonl'), lines.join('\n'));
   await writeFile(path.join(folder, 'shares.csv'), 'path,label\nimages/dog/b.png,5%\nimages/cat/a.png,6%\n');
@@ -167,7 +167,7 @@ it('warns of texts that it leaves out, and of how it reads numbers', async () =>
   assert.match(warnings.join('\n'), /^1 of 2 texts .*slipped\.jsonl:2 .*\n.*"5%" .* 5$/);
 });
 
-it("rejects keypoints that differ from the model's", async () => {
+it("evaluation data with keypoint names that differ from the model's is rejected", async () => {
   await writeShapes(folder, 1);
   const skeleton = { names: ['left', 'right', 'bottom'], mirrored: [], sigmas: [], links: [] };
   await assert.rejects(
@@ -176,14 +176,14 @@ it("rejects keypoints that differ from the model's", async () => {
   );
 });
 
-it('takes answers to questions for a model that has no classes', async () => {
+it('question answering data loads for a model without classes', async () => {
   const line = { question: 'Who?', context: 'Ada came.', answers: { text: ['Ada'], answer_start: [0] } };
   await writeFile(path.join(folder, 'asked.jsonl'), JSON.stringify(line));
   const { ids, regions } = await readLabeledData('asked.jsonl', { ...options([]), task: 'questionAnswering' });
   assert.deepEqual([ids.length, regions?.length], [1, 1]);
 });
 
-it('returns only files and labels for plain images, and accepts a table without the training columns', async () => {
+it('an image table without the training columns loads as plain IDs, files and labels', async () => {
   const ids = inCsv.map(([id]) => id);
   const found = await readLabeledData('list.csv', {
     ...options(['cat', 'dog']),
@@ -192,7 +192,7 @@ it('returns only files and labels for plain images, and accepts a table without 
   assert.deepEqual(found, { ids, files: ids.map((id) => path.join(folder, id)), labels: [0, 1] });
 });
 
-it("maps box classes to the model's indices, also without keypoints", async () => {
+it("bounding box classes are mapped to the model's indices for object detection", async () => {
   await writeShapes(folder, 1);
   const labelsFor = async (...classes: string[]) => {
     const { regions = [] } = await readLabeledData('shapes', { ...options(classes), task: 'objectDetection' });
@@ -205,7 +205,7 @@ it("maps box classes to the model's indices, also without keypoints", async () =
   assert.deepEqual(await labelsFor('star', 'square', 'ring', 'disc'), found);
 });
 
-it('rereads a table for other columns and for text pairs', async () => {
+it('an evaluation table is read again for different columns and for text pairs', async () => {
   await writeFile(path.join(folder, 'both.csv'), 'text,text_pair,title,label\none,two,three,cat\n');
   for (const [reading, text] of [
     [{}, /^one$/],

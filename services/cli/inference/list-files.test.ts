@@ -28,7 +28,7 @@ before(async () => {
   }
 });
 
-it('takes files as they are named and the images of folders, in the order of the arguments', async () => {
+it('input listing keeps file arguments, expands folders to their images, and preserves argument order', async () => {
   const { files, unreadable } = await listFiles(
     ['odd.dat', './a', 'a/2.png'],
     { cwd: folder, cacheDirectory: folder },
@@ -42,7 +42,7 @@ it('takes files as they are named and the images of folders, in the order of the
   for (const { name, file } of files) assert.equal(file, path.join(folder, name));
 });
 
-it('follows symlinks in a folder, tolerating dangling links and cycles', async () => {
+it('input listing follows symlinks, keeps dangling links, and reports cycles', async () => {
   const place = { cwd: folder, cacheDirectory: folder };
   await mkdir(path.join(folder, 'linked'));
   await symlink(path.join(folder, 'a', 'deep'), path.join(folder, 'linked', 'deep'));
@@ -61,7 +61,7 @@ it('follows symlinks in a folder, tolerating dangling links and cycles', async (
   assert.match(unreadable[0]?.reason ?? '', /linked\/again .*cycle.*linked$/);
 });
 
-it('also lists unreadable files, with the reason', async () => {
+it('input listing reports unreadable paths with the reason', async () => {
   const { files, unreadable } = await listFiles(
     ['gone.png', 'empty', 'odd.dat/x', '/dev/null', 'a/2.png'],
     { cwd: folder, cacheDirectory: folder },
@@ -77,7 +77,7 @@ it('also lists unreadable files, with the reason', async () => {
   );
 });
 
-it('lists the samples in tars, by the names of the tars as they were given', async () => {
+it("samples in a tar archive are named after the archive's given path", async () => {
   const tar = tarFile({ '1.png': 'one', '1.cls': 'cat', '2.png': 'two' });
   for (const name of ['tars/0.tar', 'tars/1.tar']) {
     await mkdir(path.dirname(path.join(folder, name)), { recursive: true });
@@ -95,7 +95,7 @@ it('lists the samples in tars, by the names of the tars as they were given', asy
   }
 });
 
-it('takes the tars of a folder only where it has no images', async () => {
+it('the tar archives of a folder are used only if it has no images', async () => {
   const tar = tarFile({ '1.png': 'one' });
   await writeFiles(folder, { 'packed/0.tar': tar, 'packed/notes.md': '', 'mixed/0.tar': tar, 'mixed/2.png': '' });
   const { files } = await listFiles(['packed', 'mixed'], { cwd: folder, cacheDirectory: folder }, imageModality);
@@ -105,7 +105,7 @@ it('takes the tars of a folder only where it has no images', async () => {
   );
 });
 
-it('reads tables only for text models, ignoring the case of the extension', async () => {
+it('input tables are parsed only for text models, ignoring the case of the extension', async () => {
   const line = '{"text": "one"}\n';
   const lists = {
     'A.CSV': 'text\none\n',
@@ -126,7 +126,7 @@ it('reads tables only for text models, ignoring the case of the extension', asyn
   ]);
 });
 
-it('suggests a pipe if literal text is passed as a file', async () => {
+it('literal text passed as a file name causes a hint to use a pipe', async () => {
   const byPipe = 'does not exist; .*pipe.* thaw predict OUT';
   for (const [name, of, reason] of [
     ['What a film!', textModality, byPipe],
@@ -143,7 +143,7 @@ it('suggests a pipe if literal text is passed as a file', async () => {
   }
 });
 
-it('treats a plain text file as one sample', async () => {
+it('a plain text file is listed as one sample', async () => {
   const { files } = await listFiles(['a/notes.txt'], { cwd: folder, cacheDirectory: folder }, textModality);
   assert.deepEqual(files, [{ name: 'a/notes.txt', file: path.join(folder, 'a/notes.txt') }]);
 });

@@ -29,7 +29,7 @@ test('--draw, --masks and --score apply only to the matching tasks', async () =>
   assert.equal(await createLocalizer({ task: 'imageClassification' } as never, {}, '/'), null);
 });
 
-test("masks and drawings have the image's own size, and a second image of the same name gets a number", async (context) => {
+test('masks and drawings have the original image size, and duplicate file names get a numeric suffix', async (context) => {
   const cwd = await temporaryFolder(context);
   const file = path.join(cwd, 'a.png');
   await sharp({ create: { width: 4, height: 2, channels: 3, background: 'black' } }).toFile(file);
@@ -66,7 +66,7 @@ test('the postprocessing context includes the confidence threshold', async (cont
   assert.deepEqual([size?.width, size?.height, placement?.map.xx, placement?.map.yy, scoreMin], [8, 2, 0.5, 2, 0.25]);
 });
 
-test('an option that does not fit is refused with the tasks that it is for', async () => {
+test('the error for an inapplicable --draw, --masks or --score lists the supported tasks', async () => {
   for (const [option, tasks] of Object.entries({
     draw: 'semanticSegmentation, objectDetection, instanceSegmentation, keypointDetection, or actionDetection',
     masks: 'semanticSegmentation or instanceSegmentation',
@@ -92,13 +92,13 @@ async function written(context: TestContext, options: object, names: readonly st
   return (await readdir(cwd, { recursive: true })).sort();
 }
 
-test('only what was asked for is written', async (context) => {
+test('drawings and masks are written only with --draw and --masks', async (context) => {
   assert.deepEqual(await written(context, {}, ['a.jpg']), []);
   assert.deepEqual(await written(context, { draw: 'drawn' }, ['a.jpg']), ['drawn', 'drawn/a.png']);
   assert.deepEqual(await written(context, { masks: 'masks' }, ['a.jpg']), ['masks', 'masks/a.png']);
 });
 
-test('the context of a long video has its duration and the confidence threshold', async (context) => {
+test('the postprocessing context of a long video has its duration and the confidence threshold', async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 2 });
   const graph = { layers: [{ path: 'out', outputShape: [8, 3] }], output: 'out' };
   const result = { task: 'actionDetection', graph, preprocessing: { windows: 4, frames: 2, framesPerSecond: 4 } };
@@ -107,7 +107,7 @@ test('the context of a long video has its duration and the confidence threshold'
   assert.deepEqual([size?.width, scoreMin], [2, 0.25]);
 });
 
-test('no mask is written over another one, also where an image is called like a numbered one', async (context) => {
+test('mask files never overwrite each other, even if an image name looks like a numbered duplicate', async (context) => {
   const names = ['x/a.jpg', 'y/a.jpg', 'a-2.jpg', 'a-3.jpg', 'z/a.jpg'];
   assert.deepEqual(await written(context, { masks: 'm' }, names), [
     'm',

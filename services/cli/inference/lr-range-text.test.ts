@@ -23,7 +23,7 @@ function found(smoothed: readonly number[], changes: Partial<RangeTestResult> = 
   };
 }
 
-test('whatever the losses are, no line is wider than 80 columns and every point is inside the chart', () => {
+test('the LR range chart fits 80 columns and 12 rows for any losses', () => {
   const losses = fc.array(fc.double({ min: 0, max: 1e12, noNaN: true }), { minLength: 1, maxLength: 100 });
   fc.assert(
     fc.property(losses, (smoothed) => {
@@ -37,7 +37,7 @@ test('whatever the losses are, no line is wider than 80 columns and every point 
   );
 });
 
-test('the chart falls from top left to bottom right, with the suggestion marked on the axis', () => {
+test('the LR range chart plots a falling loss from top left to bottom right, and marks the suggestion', () => {
   const rate = rangeRateAt(range, 50);
   const text = rangeTestText(
     found(
@@ -54,7 +54,7 @@ test('the chart falls from top left to bottom right, with the suggestion marked 
   assert.match(text, /Suggestion: learningRate 0.0011, .* 0\.02\./);
 });
 
-test('reports why it ended, and that there is nothing to suggest', () => {
+test('the LR range summary reports why the test stopped, and that there is no suggestion', () => {
   const ends = {
     diverged: /Stopped at 2\.\d+e-7: the smoothed/,
     notFinite: /Stopped after .*NaN/,
@@ -67,14 +67,14 @@ test('reports why it ended, and that there is nothing to suggest', () => {
   }
 });
 
-test('JSON has every step, and the suggestion as it would be written', () => {
+test('the LR range JSON includes the steps and the rounded suggestion', () => {
   const json = JSON.parse(rangeTestJson(found([2, 1], { suggestion: 0.0031622 }))) as RangeTestResult;
   assert.equal(json.suggestion, 0.0032);
   assert.equal(JSON.parse(rangeTestJson(found([2, 1]))).suggestion, null);
   assert.deepEqual(json.points[0], { learningRate: 1e-7, loss: 2, smoothedLoss: 2 });
 });
 
-test('a short test has each step in the table and in the chart, whose ends are labeled', () => {
+test('a short LR range test shows every step in the table and in the chart, with labeled axis ends', () => {
   const points = [
     { learningRate: 1e-7, loss: 13, smoothedLoss: 12 },
     { learningRate: 1e-3, loss: 5, smoothedLoss: 6.4 },
@@ -105,7 +105,7 @@ test('a short test has each step in the table and in the chart, whose ends are l
   );
 });
 
-test('the table of a long test has the twelve steps that lie nearest to even distances', () => {
+test('the table of a long LR range test shows twelve evenly spaced steps', () => {
   const rows = rangeTestText(found([...Array(20).keys()]))
     .split('\n\n')[1]
     ?.split('\n')

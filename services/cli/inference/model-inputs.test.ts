@@ -64,7 +64,7 @@ test('answer offsets refer to the original text, whatever its line endings', asy
   }
 });
 
-test('a question without a text is refused by its name, also where it is the only one', async (t) => {
+test('a question with an empty context is reported as unreadable, even if it is the only input', async (t) => {
   const { samples, unreadable } = await ask(t, {}, { question: 'Who?', context: ' ' });
   assert.deepEqual(samples, []);
   assert.match(unreadable.map(({ name, reason }) => `${name} ${reason}`).join('\n'), /^--context .*without a context$/);
@@ -78,7 +78,7 @@ test('a file of questions is recognized by its extension, ignoring case', async 
   );
 });
 
-test("a sample's inputs may span blocks, and an unreadable input affects no other sample", async () => {
+test("a sample's inputs may span batches, and an unreadable input affects no other sample", async () => {
   const samples = [['1'], ['2', '3'], ['torn', '4'], ['5']].map((rows) => ({ name: '', file: '', rows }));
   const predict: Inference['predict'] = async (rows, _isSoon, onProgress) => {
     if (rows[0] === '1') onProgress?.({ kind: 'progress', phase: 'features', done: 1, total: 9 });
@@ -96,7 +96,7 @@ test("a sample's inputs may span blocks, and an unreadable input affects no othe
   assert.deepEqual(told, ['1 of 9', '2 of 6', '4 of 6']);
 });
 
-test('a sample is its file, or its piece of one', async () => {
+test("a sample's model input is its whole file or its byte range", async () => {
   const piece = { offset: 4, bytes: 3 };
   const files = [
     { name: 'a', file: '/a' },
@@ -109,7 +109,7 @@ test('a sample is its file, or its piece of one', async () => {
   );
 });
 
-test('each question has one sequence per window, stored consecutively', async (t) => {
+test('each question becomes one token sequence per context window, stored consecutively', async (t) => {
   const { samples } = await ask(t, { 'a.txt': 'so far, '.repeat(8), 'b.txt': 'Ada came.' }, { question: 'Who?' });
   assert.deepEqual(
     samples.map(({ name, rows }) => [name, rows.length > 1]),
@@ -131,7 +131,7 @@ test('JSON is accepted as questions under any file name, but plain text is not',
   assert.equal((await ask(t, { stdin: '{"question": "Who?", "context": "Ada came."}' }, {})).samples.length, 1);
 });
 
-test('truncation is reported for the truncated text only', async () => {
+test('truncation is reported only for texts that were truncated', async () => {
   const cut = { tokens: 64, read: 48 };
   const whole = { kind: 'predicted', outputs: Float32Array.of(1) } as const;
   const samples = ['long', 'short'].map((name) => ({ name, file: name, rows: [name] }));
@@ -141,7 +141,7 @@ test('truncation is reported for the truncated text only', async () => {
   assert.deepEqual(cuts, [cut, undefined]);
 });
 
-test('a GPU gets further requests while it computes one, and a CPU does not', async () => {
+test('a GPU gets up to four concurrent prediction requests, and a CPU gets one', async () => {
   const samples = Array.from({ length: 12 }, (_, index) => ({ name: '', file: '', rows: [String(index)] }));
   for (const [device, expected] of [
     ['GPU', 4],

@@ -27,20 +27,20 @@ const summary: ModelSummary = {
 
 const wide = { columns: 80, layers: false };
 
-test('a summary has the facts first, then the blocks, then what a head replaces', () => {
+test('the model summary shows general properties, then blocks, then the layers that a head replaces', () => {
   golden('summary', modelText(summary, wide));
   const whole = { ...summary, layers: summary.layers.filter(({ kept }) => kept) };
   assert.match(modelText(whole, wide), /\n\nno layers follow b2: /);
 });
 
-test('lists layers on request and marks cut points', () => {
+test('the model summary lists layers on request and marks cut points', () => {
   const lines = modelText(summary, { columns: 80, layers: true }).split('\n');
   assert.ok(lines.includes('|  backbone/b1  Conv2D  14 x 14 x 8     999,000'));
   assert.ok(lines.includes('   backbone/b2  Conv2D  14 x 14 x 8       1,000'));
   assert.ok(!lines.some((line) => line.includes('--layers')));
 });
 
-test('a narrow terminal truncates names at the start, but never numbers', () => {
+test('in a narrow terminal, the model summary truncates names at the start, but never numbers', () => {
   const [block, ...others] = summary.blocks as [ModelSummary['blocks'][number]];
   const long = { ...block, name: 'a-very-long-name-of-a-block-1' };
   const lines = modelText({ ...summary, blocks: [long, ...others] }, { columns: 70, layers: false }).split('\n');
@@ -49,7 +49,7 @@ test('a narrow terminal truncates names at the start, but never numbers', () => 
   assert.equal(row.length, 70);
 });
 
-test('facts wrap with a hanging indent, and long words stay whole', () => {
+test('model summary fields wrap with a hanging indent, without splitting long words', () => {
   const changes = { source: 'file:a/long/way/to/the/model', preparation: 'scaled to 24 x 24 and divided by 255' };
   assert.deepEqual(
     modelText({ ...summary, ...changes }, { columns: 29, layers: false })
@@ -66,11 +66,11 @@ test('facts wrap with a hanging indent, and long words stay whole', () => {
   );
 });
 
-test('four layers after the cut are all named', () => {
+test('the model summary names all layers after the cut if there are only four', () => {
   assert.match(modelText({ ...summary, layers: summary.layers.slice(0, -1) }, wide), /\n {2}t1, t2, t3, t4\n/);
 });
 
-test('a layer without parameters has no number for them', () => {
+test('the layer list leaves the parameter count blank for a layer without parameters', () => {
   const text = modelText({ ...summary, layers: [layer('pool', 0)] }, { columns: 80, layers: true });
   assert.match(text, /^ +pool +Conv2D +14 x 14 x 8$/m);
 });

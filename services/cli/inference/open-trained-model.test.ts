@@ -41,7 +41,7 @@ describe('a trained model', () => {
   }
 });
 
-it('that is calibrated comes with its temperature, any other with 1', async () => {
+it('a trained model loads its calibration temperature, which defaults to 1', async () => {
   const out = await mkdtemp(path.join(folder, 'calibrated-'));
   await cp(result.out, out, { recursive: true });
   assert.equal((await openTrainedModel(out)).temperature, 1);
@@ -85,28 +85,28 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
   ],
   ['no weights.bin', 'tfjs', without('model/weights.bin'), 'SourceNotFound', /weights\.bin is missing/],
   [
-    'another report version',
+    'an unknown report version',
     'safetensors',
     json('report.json', (r) => ({ ...r, version: 2 })),
     'VersionUnknown',
     /report\.json has version 2; .* version 1/,
   ],
   [
-    'another calibration version',
+    'an unknown calibration version',
     'safetensors',
     (file) => writeFile(file('calibration.json'), '{"version": 2, "temperature": 1.5, "samples": 9}'),
     'VersionUnknown',
     /calibration\.json has version 2/,
   ],
   [
-    'a temperature of nothing',
+    'a temperature of 0',
     'safetensors',
     (file) => writeFile(file('calibration.json'), '{"version": 1, "temperature": 0, "samples": 9}'),
     'ModelInvalid',
     /calibration\.json: temperature: found 0/,
   ],
   [
-    'another graph version',
+    'an unknown graph version',
     'safetensors',
     json('model/graph.json', (g) => ({ ...g, version: 9 })),
     'VersionUnknown',
@@ -120,7 +120,7 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
     /report\.json: version: found nothing; expected a number/,
   ],
   [
-    'a torn report',
+    'a truncated report',
     'safetensors',
     (file) => truncate(file('report.json'), 40),
     'ModelInvalid',
@@ -134,28 +134,28 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
     /labels\.json: found 2 classes; expected as many as .*graph\.json has outputs: \[3\]/,
   ],
   [
-    'labels that are no texts',
+    'labels that are not strings',
     'safetensors',
     json('labels.json', () => [1, 2, 3]),
     'ModelInvalid',
     /labels\.json: \[0\]: found 1; expected a string/,
   ],
   [
-    'another input size',
+    'a mismatched input size',
     'safetensors',
     json('preprocessing.json', (p) => ({ ...p, height: 32 })),
     'ModelInvalid',
     /preprocessing\.json: found \[32,24,3\]; expected the input of .*\[24,24,3\]/,
   ],
   [
-    'an unknown resize',
+    'an unknown resize mode',
     'safetensors',
     json('preprocessing.json', (p) => ({ ...p, resize: 'stretch' })),
     'ModelInvalid',
     /resize: found "stretch"; expected squash, crop, pad/,
   ],
   [
-    'a layer changed',
+    'a modified layer',
     'safetensors',
     json('model/graph.json', (g) => changedStride(g)),
     'ModelInvalid',
@@ -169,7 +169,7 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
     /layer class "Mish" is not supported/,
   ],
   [
-    'no such output',
+    'a missing output layer',
     'safetensors',
     json('model/graph.json', (g) => ({ ...g, output: 'head/gone' })),
     'ModelInvalid',
@@ -190,7 +190,7 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
     /weights\.bin is truncated/,
   ],
   [
-    'bytes left over',
+    'trailing bytes in weights.bin',
     'tfjs',
     async (file) =>
       writeFile(file('model/weights.bin'), Buffer.concat([await readFile(file('model/weights.bin')), Buffer.alloc(4)])),
@@ -198,21 +198,21 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
     /weights\.bin: found \d+ bytes; expected \d+/,
   ],
   [
-    'a tensor missing',
+    'a missing tensor',
     'safetensors',
     tensors((held) => held.delete(bias)),
     'ModelInvalid',
     /head\/output\/bias: found nothing; expected shape \[3\]/,
   ],
   [
-    'a tensor more',
+    'an extra tensor',
     'safetensors',
     tensors((held) => held.set('extra', { shape: [1], data: new Float32Array(1) })),
     'ModelInvalid',
     /extra: unexpected tensor/,
   ],
   [
-    'many tensors more',
+    'many extra tensors',
     'safetensors',
     tensors((held) => {
       for (const name of 'abcde') held.set(name, { shape: [1], data: new Float32Array(1) });
@@ -221,7 +221,7 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
     /safetensors: ([a-e]: unexpected tensor; ){3}and 2 more$/,
   ],
   [
-    'a tensor of another shape',
+    'a tensor of the wrong shape',
     'safetensors',
     tensors((held) => held.set(bias, { shape: [4], data: new Float32Array(4) })),
     'ModelInvalid',
@@ -243,7 +243,7 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
   ],
 ];
 
-describe('an incomplete output folder is rejected, naming the file', () => {
+describe('loading a trained model rejects an output folder with', () => {
   for (const [name, format, change, code, message] of broken) {
     it(name, async () => {
       const out = await mkdtemp(path.join(folder, 'broken-'));
@@ -254,20 +254,20 @@ describe('an incomplete output folder is rejected, naming the file', () => {
   }
 });
 
-describe('a folder without a trained model is rejected', () => {
-  it('that is not there', () =>
+describe('loading a trained model rejects', () => {
+  it('a missing folder', () =>
     assert.rejects(openTrainedModel(path.join(folder, 'nothing')), {
       code: 'SourceNotFound',
       message: /nothing: does not exist; expected the output folder/,
     }));
 
-  it('that is a file', async () => {
+  it('a path that is a file', async () => {
     const file = path.join(folder, 'file');
     await writeFile(file, '');
     await assert.rejects(openTrainedModel(file), { code: 'SourceNotFound', message: /not a folder/ });
   });
 
-  it("that is somebody else's", async () => {
+  it('an unrelated folder', async () => {
     const other = path.join(folder, 'other');
     await mkdir(other);
     await assert.rejects(openTrainedModel(other), {
@@ -276,7 +276,7 @@ describe('a folder without a trained model is rejected', () => {
     });
   });
 
-  it('whose run is still going', async () => {
+  it('a run that is still in progress', async () => {
     const out = path.join(folder, 'running');
     await writeJobMarker(out, { uid: '01A', name: 'cats', jobDigest: 'sha256:a', pid: process.pid, state: 'Running' });
     await assert.rejects(openTrainedModel(out), {
@@ -300,7 +300,7 @@ async function flippedBit(file: (name: string) => string): Promise<void> {
   await writeFile(file('model/weights.bin'), bytes);
 }
 
-it('a multi-label model needs all thresholds and returns them in output order', async () => {
+it('a multi-label model requires a threshold for every label, and loads them in output order', async () => {
   const out = await mkdtemp(path.join(folder, 'tagging-'));
   await cp(result.out, out, { recursive: true });
   const withReport = (kind: string) =>
@@ -320,7 +320,7 @@ it('a multi-label model needs all thresholds and returns them in output order', 
   });
 });
 
-it('columns and views come from the report, and old reports get the default task and loss', async () => {
+it('columns and test views are read from the report, and old reports get the default task and loss', async () => {
   const out = await mkdtemp(path.join(folder, 'early-'));
   await cp(result.out, out, { recursive: true });
   const said = { columns: { path: 'photo', label: ['a', 'b'] }, labelForm: 'csv', testViews: { clips: 2, crops: 3 } };

@@ -32,13 +32,13 @@ async function ask(model: Partial<TrainedModel>, said: Prediction, { samples = [
 
 const predicted = { kind: 'predicted', outputs: Float32Array.of(0.25, 0.75) } as const;
 
-test('applies per-label thresholds and reports truncation', async () => {
+test('a multi-label prediction applies per-label thresholds and reports truncation', async () => {
   const cut = { tokens: 64, read: 48 };
   const { fields } = await ask({ task: 'textTagging', thresholds: [0.2, 0.9] }, { ...predicted, cut });
   assert.deepEqual(fields, { labels: ['cat'], probabilities: { cat: 0.25, dog: 0.75 }, cut });
 });
 
-test('the fields that are printed and served, and a warning, name the ranges that could not be decoded', async () => {
+test("undecodable time ranges of a video appear in the prediction's fields and in a warning", async () => {
   const undecoded = [{ start: 10, end: 75.5, reason: 'is torn', concealed: false }];
   const { fields } = await ask({ task: 'videoClassification' }, { ...predicted, undecoded });
   assert.deepEqual(fields?.undecoded, undecoded);
@@ -53,7 +53,7 @@ test('a prediction includes the geometry of its image', async () => {
   assert.equal(found?.prediction && found.seen, seen);
 });
 
-test('batches clips, runs long videos one by one and reports unreadable samples', async () => {
+test('clips are predicted in batches and long videos one by one, and unreadable samples are reported', async () => {
   const samples = ['a', 'b'].map(aSample);
   for (const [task, sizes] of [
     ['videoClassification', [2]],

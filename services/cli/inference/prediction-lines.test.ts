@@ -23,7 +23,7 @@ test('an answer follows its question and is highlighted in its context', () => {
   assert.equal(detailedPredictionLines([{ name: '1', shown }], true), null);
 });
 
-test('each video lists its action segments, or a placeholder', () => {
+test("prediction output lists each video's action segments, or a placeholder if there are none", () => {
   const videos = [
     { name: 'a.mp4', shown: [['jump', '0.91']] as const, moments: [] },
     { name: 'b.mp4', shown: [], moments: [] },

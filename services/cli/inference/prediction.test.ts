@@ -13,10 +13,10 @@ const of = (name: string, classes: readonly string[], probabilities: Float32Arra
   ...answer(name, probabilities, classes),
 });
 
-describe('the table', () => {
+describe('the prediction table', () => {
   const aPrediction = (name: string) => of(name, labels, Float32Array.of(0.9, 0.07, 0.03));
 
-  it('aligns file, label, probability and the next ones', () => {
+  it('aligns the file, the top label with its probability, and the runner-up labels', () => {
     const table = predictionTable([aPrediction('a.png'), aPrediction('long/b.png')], { headings, top: 2, columns: 80 });
     assert.equal(
       table,
@@ -29,7 +29,7 @@ describe('the table', () => {
     );
   });
 
-  it('reports where nothing was found, and has a heading forevery column, also when that is so of the first file', () => {
+  it('marks files without detections, and has all column headings even if the first file has none', () => {
     const found = [
       { name: 'a.png', shown: [] },
       { name: 'b.png', shown: [['bird', '0.91'], ['bird', '0.52']] as const }, // biome-ignore format: a table
@@ -55,12 +55,12 @@ describe('the table', () => {
     assert.match(table, /\na\.png +cat .* dog .* emu /);
   });
 
-  it('shows no more labels than there are', () => {
+  it('shows at most as many labels as the model has', () => {
     const [, row] = predictionTable([aPrediction('a.png')], { headings, top: 10, columns: 80 }).split('\n');
     assert.match(row ?? '', /^a\.png +cat +90\.0 % +dog +7\.0 % +emu +3\.0 %$/);
   });
 
-  it('fits 80 columns for any names and labels, every line alike', () => {
+  it('fits 80 columns with rows of equal width, for any names and labels', () => {
     const text = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 60 });
     fc.assert(
       fc.property(
@@ -78,7 +78,7 @@ describe('the table', () => {
     );
   });
 
-  it('keeps the end of a long name, and every name whole where there is no limit', () => {
+  it('truncates a long file name at the start, and not at all without a width limit', () => {
     const name = `${'folder/'.repeat(20)}picture.png`;
     assert.match(predictionTable([aPrediction(name)], { headings, top: 3, columns: 80 }), /\n….*\/picture\.png {2}cat/);
     assert.ok(
@@ -86,7 +86,7 @@ describe('the table', () => {
     );
   });
 
-  it('gives labels what a name of twenty cells leaves, and names what the labels leave', () => {
+  it('reserves up to 20 columns for file names, plus any width that the labels do not need', () => {
     const widths = (name: number, label: number) => {
       const found = [{ name: 'n'.repeat(name), shown: [['l'.repeat(label), '1']] as const }];
       const [, row = ''] = predictionTable(found, { headings, top: 1, columns: 60 }).split('\n');
@@ -103,7 +103,7 @@ describe('the table', () => {
     );
   });
 
-  it('lets no control character of a name through', () => {
+  it('prints no control characters from file names', () => {
     const table = predictionTable([aPrediction('a\u001b[31m\rb.png')], { headings, top: 1, columns: 80 });
     assert.doesNotMatch(table.replaceAll('\n', ''), /\p{Cc}/u);
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { predictionsCsv } from './predictions-csv.ts';
 
-test('each class has a column, and texts stay texts', () => {
+test('the predictions CSV has a column per class, and escapes quotes and formulas', () => {
   const probabilities = { '=1+1': 0.25, 'a "b"': 0.75 };
   const text = predictionsCsv(
     [{ name: '-x,\n.png', fields: { label: 'a "b"', probability: 0.75, probabilities } }],
@@ -14,12 +14,12 @@ test('each class has a column, and texts stay texts', () => {
   );
 });
 
-test('multiple labels share one cell', () => {
+test('the predictions CSV joins multiple labels in one cell', () => {
   const answers = [['run', 'jump'], []].map((labels) => ({ name: 'a.png', fields: { labels } }));
   assert.equal(predictionsCsv(answers, '/'), '"file","labels"\n"a.png","run|jump"\n"a.png",""\n');
 });
 
-test('each object has a row, and an image without one too', () => {
+test('the predictions CSV has a row per detected object, and one row for an image without objects', () => {
   const objects = [
     { class: 'cat', score: 0.9, box: [1, 2, 3, 4] },
     { class: 'dog', score: 0.5, box: [5, 6, 7, 8] },
@@ -40,7 +40,7 @@ test('each object has a row, and an image without one too', () => {
   ]);
 });
 
-test('keypoints have columns, and RLE masks do not', () => {
+test('the predictions CSV has columns for keypoints, but not for RLE masks', () => {
   const objects = [
     {
       class: 'cat',
@@ -57,7 +57,7 @@ test('keypoints have columns, and RLE masks do not', () => {
   );
 });
 
-test('a text from a table follows its name, and a missing value is an empty cell', () => {
+test('the predictions CSV puts an inline text after the file column, and leaves null values empty', () => {
   const text = predictionsCsv([{ name: 'a.csv:2', text: 'Who?', fields: { answer: null, score: 0.5 } }], '/');
   assert.equal(text, '"file","text","answer","score"\n"a.csv:2","Who?",,0.5\n');
 });

@@ -6,7 +6,7 @@ import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/f
 import { mockMachine } from '../processes/testing/mock-machine.ts';
 import { predictionsFile } from './predictions-file.ts';
 
-test('the output path is checked before predicting', async (context) => {
+test("the predictions file's path is checked before predicting", async (context) => {
   const folder = await folderWith(context, {
     'old.csv': 'what was there before, and is longer than the answers',
     'file/x': '',
@@ -24,7 +24,7 @@ test('the output path is checked before predicting', async (context) => {
   assert.equal(await readFile(inNewFolder, 'utf8'), written);
 });
 
-test('an existing file is replaced atomically', async (context) => {
+test('an existing predictions file is replaced atomically', async (context) => {
   const folder = await temporaryFolder(context);
   const [file, held] = [path.join(folder, 'a.csv'), path.join(folder, 'held')];
   await writeFiles('/', { [file]: 'before' });

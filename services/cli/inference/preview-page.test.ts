@@ -42,7 +42,7 @@ function cardsOf(page: string, set: string): string[] {
   return [...section.matchAll(/<b>(.*?)<\/b><\/p><p class="file">(.*?)</g)].map(([, label, id]) => `${id} ${label}`);
 }
 
-test('shows evenly spaced training samples in two augmented views, and validation samples once', async () => {
+test('the data preview shows evenly spaced training samples in two views, and validation samples once', async () => {
   const data = { ...job.data, views: 8, augment: [{ kind: 'flip', horizontal: true, vertical: false }] };
   const page = await preview({ data }, aSet(Array(36).fill('a.png')), undefined, aSet(['a.png', 'torn.png']));
   const everyThird = Array.from({ length: 12 }, (_, i) => `${3 * i} ${i % 2 ? 'dog' : 'cat'}`);
@@ -68,14 +68,14 @@ for (const [task, regions, words, isMarked] of [
   ['objectDetection', { kind: 'boxes', ...size, boxes: [box(2), box(1), box(2)] }, 'dog, cat', true],
   ['semanticSegmentation', { kind: 'mask', ...size, mask }, 'dog', true],
 ] satisfies [string, Annotations, string, boolean][]) {
-  test(`a sample of ${task} is called "${words}", and its image is ${isMarked ? '' : 'not '}marked`, async () => {
+  test(`the ${task} preview has the caption "${words}", and its image is ${isMarked ? '' : 'not '}annotated`, async () => {
     const page = await preview({ task }, aSet(['a.png'], { regions: [packAnnotations(regions)] }), names);
     assert.deepEqual(cardsOf(page, 'train'), [`0 ${words}`]);
     assert.equal(imageIn(page) !== imageIn(await preview({}, aSet(['a.png']))), isMarked);
   });
 }
 
-test('a number is its own label', async () => {
+test('the preview of a regression sample has its target value as the caption', async () => {
   const page = await preview({ task: 'regression' }, aSet(['a.png'], { labels: [2.5] }), []);
   assert.deepEqual(cardsOf(page, 'train'), ['0 2.5']);
 });
@@ -90,7 +90,7 @@ for (const [task, regions, quote, words] of [
   ['questionAnswering', answer(), 'Hi!', 'no answer'],
   ['chat', learned, 'Hi<mark>!</mark>', 'loss on 1 of 3 tokens'],
 ] satisfies [string, Annotations | undefined, string, string][]) {
-  test(`a row of ${task} is quoted, and called "${words}"`, async () => {
+  test(`the ${task} preview shows the decoded sequence with the caption "${words}"`, async () => {
     const model = { ...job.model, preprocessing: { tokens: 4, ...(task === 'chat' && { chat: { end: null } }) } };
     const page = await preview({ task, model }, aSet(['row'], regions && { regions: [packAnnotations(regions)] }));
     assert.deepEqual(cardsOf(page, 'train'), [`0 ${words}`]);
@@ -98,14 +98,14 @@ for (const [task, regions, quote, words] of [
   });
 }
 
-test('a sample with one augmented view is shown once', async () => {
+test('the data preview shows a sample with one augmented view once', async () => {
   const data = { ...job.data, views: 1, augment: [{ kind: 'flip', horizontal: true, vertical: false }] };
   const page = await preview({ data }, aSet(['a.png']));
   assert.deepEqual(cardsOf(page, 'train'), ['0 cat']);
   assert.match(page, / 1 of its 1 /);
 });
 
-test('each split has a title and count, and unaugmented samples are shown once', async () => {
+test('the data preview has a title and count for each split, and shows unaugmented samples once', async () => {
   const page = await preview(
     { data: { ...job.data, views: 8, augment: [] } },
     aSet(['a.png', 'a.png']),

@@ -16,16 +16,16 @@ function drawn(isTTY: boolean, moments: readonly number[]): string {
   return String((stderr as unknown as PassThrough).read() ?? '');
 }
 
-it('redraws one line with the time left, not more than ten times a second, and takes it away', () => {
+it('the progress line shows the remaining time, redraws at most ten times a second, and is cleared', () => {
   assert.equal(
     drawn(true, [1000, 1050, 3000]),
     '\revaluated 10 of 100, 0:09 left\u001b[K\revaluated 30 of 100, 0:07 left\u001b[K\r\u001b[K',
   );
 });
 
-it('says nothing to a pipe', () => assert.equal(drawn(false, [1000, 3000]), ''));
+it('the progress line writes nothing to a pipe', () => assert.equal(drawn(false, [1000, 3000]), ''));
 
-it('counts time from its own start, guesses none before anything is done, and is taken away once', () => {
+it('the progress line times from its creation, has no estimate at zero progress, and is cleared once', () => {
   const written: string[] = [];
   const stderr = { isTTY: true, write: (text: string) => written.push(text) } as unknown as NodeJS.WriteStream;
   let now = 5000;

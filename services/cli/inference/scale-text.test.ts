@@ -26,7 +26,7 @@ const measured = {
   ],
 };
 
-test('the first pass reads every view of each training sample, and is shared by all trainers', () => {
+test('the first-pass estimate covers every view of each training sample, divided among all trainers', () => {
   const { stages } = scaleSummary(plan as never, measured, 8);
   // 100 samples in two views and 20 of the validation set, at half a second each.
   assert.deepEqual(
@@ -50,7 +50,7 @@ test('the first pass reads every view of each training sample, and is shared by 
   );
 });
 
-test('the table has a column per number of trainers and names the bottleneck', () => {
+test('the scaling table has a column per trainer count and names the bottleneck', () => {
   const lines = scaleLines(scaleSummary(plan as never, measured, 4));
   golden('scaling estimates', lines.slice(1, 6));
   assert.match(lines.join('\n'), /first pass of head .*decoding: 100 %/);
@@ -58,14 +58,14 @@ test('the table has a column per number of trainers and names the bottleneck', (
   assert.match(lines.at(-1) ?? '', /epoch of whole .* 1 trainer$/);
 });
 
-test('a table that is too wide keeps the largest trainer count, and slow frozen layers are named as the bottleneck', () => {
+test('a wide scaling table keeps the largest trainer count, and names slow frozen layers as the bottleneck', () => {
   const lines = scaleLines(scaleSummary(plan as never, { ...measured, readSeconds: 0.01 }, 1024));
   assert.match(lines[3] ?? '', /^trainers +1 +2 +4 .* 1024$/);
   assert.ok(lines.every((line) => line.length <= 80));
   assert.match(lines.join('\n'), /first pass of head .*frozen layers: 100 %/);
 });
 
-test('of long videos the first pass reads windows, and its share of reading is rounded', () => {
+test('the first-pass estimate for long videos counts windows, and rounds the decoding percentage', () => {
   const data = { ...plan.data, windows: { train: 400, validation: 200 } };
   const lines = scaleLines(
     scaleSummary({ ...plan, data } as never, { ...measured, readSeconds: 0.2, computingShare: 1 }, 1),
@@ -75,7 +75,7 @@ test('of long videos the first pass reads windows, and its share of reading is r
   assert.match(lines.join('\n'), /first pass of head .*decoding: 67 %/);
 });
 
-test('times of hours get wider columns, so that they stay apart', () => {
+test('the scaling table widens its columns for durations of an hour or more', () => {
   const slow = { ...measured, stages: [{ frozenSeconds: 0.1, shardSeconds: 400 }] };
   // Ten steps take 1600 s each, 800 + 1 s with two trainers, and 400 + 1.5 s with four.
   assert.equal(scaleLines(scaleSummary(plan as never, slow, 4))[5], 'epoch, head          4:26:40 2:13:30 1:06:55');

@@ -6,7 +6,7 @@ const way = (name: string, epochSeconds: number | null) => {
   return { name, epochSeconds, memoryBytes: 6e9, trainableParameters: 1e6, brokerBytesPerStep: 226.8e6 };
 };
 
-test('compares strategies within 80 columns and names the assumed bandwidth', () => {
+test('the fine-tuning strategy table fits 80 columns and names the assumed bandwidth', () => {
   const ways = [way('the last 2 blocks', 451), way('all layers', 1689)];
   for (const [trainers, head] of [
     [1, /epoch time$/],
@@ -19,12 +19,12 @@ test('compares strategies within 80 columns and names the assumed bandwidth', ()
   }
 });
 
-test('suggests --measure if times are unknown', () => {
+test('the fine-tuning strategy table suggests --measure if epoch times are unknown', () => {
   assert.match(strategyLines([way('adapters', null), way('all layers', null)], 2).at(-1) ?? '', /--measure/);
   assert.deepEqual(strategyLines([way('adapters', null)], 2), []);
 });
 
-test('lists traffic, memory and time per strategy, with no traffic for one trainer', () => {
+test('the fine-tuning strategy table lists traffic, memory and time, with no traffic for one trainer', () => {
   const ways = [way('adapters', 12.34), way('the last block', 451), way('all layers', null)];
   assert.deepEqual(strategyLines(ways, 2).slice(2, -1), [
     'adapters           226.8 MB           6.0 GB             about 12.3 s',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { elideEnd, elideStart, table, widest } from './text-columns.ts';
 
-test('texts are shortened to a width in cells, at the end or at the start', () => {
+test('text is truncated to a display width, at either the end or the start', () => {
   for (const [text, width, atEnd, atStart] of [
     ['picture.png', 11, 'picture.png', 'picture.png'],
     ['picture.png', 10, 'picture.p…', '…cture.png'],
@@ -16,7 +16,7 @@ test('texts are shortened to a width in cells, at the end or at the start', () =
   assert.deepEqual([widest([]), widest(['a', '漢字', 'abc'])], [0, 4]);
 });
 
-test('a table that is too wide shortens its widest names first, and none below twelve cells', () => {
+test('a table that is too wide truncates its widest name columns first, to no less than 12 characters', () => {
   const rows = [
     ['block', 'cut', 'size'],
     ['the-first-block', 'after-the-first-block', '1.5 MB'],

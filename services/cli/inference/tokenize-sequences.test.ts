@@ -32,7 +32,7 @@ test('evaluation adds EOS tokens, except for older models trained without them',
   assert.ok((await countEnds()) > 0);
 });
 
-test('rejects texts that fill no sequence, naming the first unreadable one', () => {
+test('texts too short for one sequence are rejected, naming the first unreadable text', () => {
   const requiring =
     (ids: string[], ...bad: string[]) =>
     () => {
@@ -44,7 +44,7 @@ test('rejects texts that fill no sequence, naming the first unreadable one', () 
   assert.throws(requiring([], 'a.txt', 'b.txt'), { message: / 8 tokens; a\.txt: is empty; expected/ });
 });
 
-test('reports progress before each text and skips unreadable ones', async (context) => {
+test('tokenization reports progress before each text and skips unreadable texts', async (context) => {
   const folder = await folderWith(context, {
     a: Uint8Array.of(0xff, 0, 1, 0xfe, 2),
     b: 'ten signs.',

@@ -11,7 +11,7 @@ import { writeSegments } from './write-segments.ts';
 const jump = { class: 'high jump', score: 0.912345, start: 0.256, end: 1.5 };
 const blink = { class: '=<b>', score: 0.5, start: 1.001, end: 1.002 };
 
-test('writes action segments as a page and as a CSV file that is a valid dataset', async (context) => {
+test('action segments are written as an HTML page and as a CSV file that is a valid dataset', async (context) => {
   const folder = await temporaryFolder(context);
   await mkdir(path.join(folder, 'tapes'));
   const file = await writeVideo(path.join(folder, 'tapes'), { name: "=it's #1 100%.mp4" });
@@ -34,7 +34,7 @@ test('writes action segments as a page and as a CSV file that is a valid dataset
   assert.equal(predictionsCsv(answers, out), await readFile(list, 'utf8'));
 });
 
-test('the CSV file uses relative paths and escapes spreadsheet formulas', () => {
+test('the action segment CSV uses relative paths and escapes spreadsheet formulas', () => {
   const listed = (name: string, file: string, moments = [jump]): string | undefined =>
     predictionsCsv([{ name, fields: {}, video: { name, file, moments } }], '/a').split('\n')[1];
   assert.equal(listed('x', '/a/-1.mp4'), '"./-1.mp4",0.26,1.5,"high jump",0.9123');

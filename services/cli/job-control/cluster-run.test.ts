@@ -71,7 +71,7 @@ interface Case {
 
 const cases: readonly Case[] = [
   {
-    what: 'another number of trainers',
+    what: 'a change of the trainer count',
     command: scaleCommand,
     args: ['digits', '4', '-n', 'team'],
     script: becomes(training, training),
@@ -79,7 +79,7 @@ const cases: readonly Case[] = [
     isRequested: `--namespace=team scale ${resource}/digits --replicas=4`,
   },
   {
-    what: 'a suspension, once it is so',
+    what: 'a completed suspension',
     command: suspendCommand,
     args: ['digits'],
     script: becomes(training, suspended),
@@ -87,7 +87,7 @@ const cases: readonly Case[] = [
     isRequested: `patch ${resource} digits --type=merge --patch={"spec":{"suspend":true}} --output=json`,
   },
   {
-    what: 'that a job goes on',
+    what: 'a resumed job',
     command: resumeCommand,
     args: ['digits'],
     script: becomes(suspended, notSuspended),
@@ -95,7 +95,7 @@ const cases: readonly Case[] = [
     isRequested: `patch ${resource} digits --type=merge --patch={"spec":{"suspend":false}} --output=json`,
   },
   {
-    what: 'the end of a job',
+    what: 'a cancelled job',
     command: cancelCommand,
     args: ['digits', '--reason', 'enough; "now"'],
     script: becomes(training, cancelled),
@@ -103,7 +103,7 @@ const cases: readonly Case[] = [
     isRequested: `patch ${resource} digits --type=merge --patch={"metadata":{"annotations":{"thaw.dev/cancelled":"enough; \\"now\\""}},"spec":{"suspend":true}} --output=json`,
   },
   {
-    what: 'how far a job is',
+    what: "a running job's progress",
     command: statusCommand,
     args: ['digits'],
     script: becomes(training, training),
@@ -120,7 +120,7 @@ live page   http://127.0.0.1:7003/ while this command runs:
 `,
   },
   {
-    what: 'how a job ended',
+    what: "a finished job's outcome",
     command: statusCommand,
     args: ['digits', '-n', 'team'],
     script: becomes(complete, complete),
@@ -134,7 +134,7 @@ next        thaw results digits -n team
 ];
 
 for (const { what, command, args, script, said, isRequested } of cases) {
-  it(`reports ${what}`, async (context) => {
+  it(`job control with --kube reports ${what}`, async (context) => {
     const answer = await ask(context, command, args, script);
     assert.equal(answer.said, said);
     assert.equal(answer.status, 0);
@@ -142,7 +142,7 @@ for (const { what, command, args, script, said, isRequested } of cases) {
   });
 }
 
-it('watches a job until it is over: a line per change, then how it ended', async (context) => {
+it('thaw status --kube --watch prints a line per change, then the outcome', async (context) => {
   const answer = await ask(context, statusCommand, ['digits', '--watch'], becomes(training, cancelled));
   const [first = '', second = ''] = answer.said.split('\n');
   assert.equal(first, 'stage "block5", epoch 3, 41.0 %, about 1:23 left, 1/2 trainers');
@@ -150,7 +150,7 @@ it('watches a job until it is over: a line per change, then how it ended', async
   assert.equal(answer.status, 1);
 });
 
-it('uses the same JSON fields as a local run', async (context) => {
+it('thaw status --kube --json uses the same fields as for a local run', async (context) => {
   const { said } = await ask(context, statusCommand, ['digits', '--json'], becomes(complete, complete));
   assert.deepEqual(JSON.parse(said), {
     out: 'pvc/thaw/jobs/team/digits',
@@ -170,28 +170,28 @@ const refusals: readonly (Pick<Case, 'what' | 'args' | 'script'> & {
   readonly message: RegExp;
 })[] = [
   {
-    what: 'a number that the job does not allow',
+    what: "a trainer count above the job's maximum",
     args: ['digits', '9'],
     script: becomes(training, training),
     code: 'JobInvalid',
     message: /^found 9 trainers; expected 1 to 4$/,
   },
   {
-    what: 'a job that is over',
+    what: 'a finished job',
     args: ['digits', '2'],
     script: becomes(complete, complete),
     code: 'NotRunning',
     message: /^digits .*succeeded; `thaw results digits`/,
   },
   {
-    what: 'a name that is nearly one',
+    what: 'a misspelled job name, with a suggestion',
     args: ['digist', '2'],
     script: { [`get ${resource} digist`]: '', [`get ${resource} --output=name`]: `${resource}/digits\n` },
     code: 'NotRunning',
     message: /FineTuneJob digist .* digits\?$/,
   },
   {
-    what: 'a file that is not there',
+    what: 'a missing job file',
     args: ['digits.yaml', '2'],
     script: {},
     code: 'SourceNotFound',
@@ -200,7 +200,7 @@ const refusals: readonly (Pick<Case, 'what' | 'args' | 'script'> & {
 ];
 
 for (const { what, args, script, code, message } of refusals) {
-  it(`refuses ${what}`, async (context) => {
+  it(`thaw scale --kube rejects ${what}`, async (context) => {
     await assert.rejects(ask(context, scaleCommand, args, script), { code, message });
   });
 }
@@ -210,7 +210,7 @@ function runOf(job: FineTuneJob, answers: KubectlResponses = {}) {
   return clusterRun(capturedWorld({ cwd: '/', cacheDirectory: '/' }), { name: 'digits', resource, kubectl }, job);
 }
 
-it('scales a job without trainers.max beyond its shards, but not below trainers.min', async () => {
+it('a cluster job without trainers.max scales beyond its shard count, but not below trainers.min', async () => {
   const job = aFineTuneJob({ spec: { trainers: { ...training.spec.trainers, min: 2, max: undefined } as never } });
   const run = runOf(job, { scale: '' });
   for (const to of [2, 64]) assert.deepEqual(await run.scale(to), { from: 2, isSuspended: false });
@@ -221,7 +221,7 @@ it('scales a job without trainers.max beyond its shards, but not below trainers.
     });
 });
 
-it('neither resumes a job that trains, nor steers one that has ended', async () => {
+it('a running cluster job cannot be resumed, and a finished job cannot be controlled', async () => {
   await assert.rejects(runOf(training).resume(), { code: 'JobInvalid', message: 'digits is not suspended' });
   await assert.rejects(runOf(complete).cancel(''), { code: 'NotRunning' });
   await assert.rejects(runOf(cancelled).resume(), { code: 'NotRunning' });
@@ -230,7 +230,7 @@ it('neither resumes a job that trains, nor steers one that has ended', async () 
   await assert.rejects(ending.suspend(''), { message: /^not suspended, .*: Trained$/ });
 });
 
-it('names the live page of a recurring job while its newest run trains', async () => {
+it('the status of a recurring job links to the live page while its newest run is training', async () => {
   const job = aFineTuneJob({
     spec: { repeat: {} as never },
     status: { repeat: { isUnderWay: true, lastRun: 'digits-7' } },
@@ -246,7 +246,7 @@ it('names the live page of a recurring job while its newest run trains', async (
   );
 });
 
-it('names no live page without a coordinator, and no result of a job that never started', async () => {
+it('cluster status omits the live page without a coordinator, and the download hint if never started', async () => {
   const { startTime: _startTime, ...unbegun } = cancelled.status as NonNullable<FineTuneJob['status']>;
   const waiting = aFineTuneJob({ spec: { repeat: {} as never }, status: { repeat: { isUnderWay: false } } });
   for (const job of [suspended, waiting, { ...cancelled, status: unbegun }]) {
@@ -255,7 +255,7 @@ it('names no live page without a coordinator, and no result of a job that never 
   }
 });
 
-it('reads the logs of a recurring job from the pods of its newest run', async () => {
+it('the logs of a recurring job are read from the pods of its newest run', async () => {
   const job = aFineTuneJob({
     spec: { repeat: {} as never },
     status: { repeat: { isUnderWay: true, lastRun: 'digits-7' } },
@@ -267,7 +267,7 @@ it('reads the logs of a recurring job from the pods of its newest run', async ()
   await assert.rejects(run.logs({ follow: false }, assert.fail as never), { message: 'pods of the run' });
 });
 
-it('returns null if the user stops waiting for the operator', async () => {
+it('Ctrl-C while waiting for the operator returns null and sets exit status 130', async () => {
   for (const [what, job] of [
     ['watch', training],
     ['suspend', training],
@@ -286,7 +286,7 @@ it('returns null if the user stops waiting for the operator', async () => {
   }
 });
 
-it("knows a job's output folder, and scales a suspended job for its resumption", async () => {
+it('a suspended cluster job reports its output folder, and can be scaled before it resumes', async () => {
   const run = runOf(suspended, { scale: '' });
   assert.deepEqual([run.out, await run.scale(3)], ['pvc/thaw/jobs/team/digits', { from: 2, isSuspended: true }]);
 });

@@ -17,7 +17,7 @@ async function aRun(context: TestContext, options: ServedOptions = {}) {
   return { served, run: localRun(world, await findRun(world, 'out')), pauses: withoutPauses(context) };
 }
 
-it('polls until the coordinator has applied the request', async (context) => {
+it('suspend and resume poll until the coordinator has applied the request', async (context) => {
   // The first call finds the coordinator, and the second one sends the request.
   const states = ['Training', 'Training', 'Storing', 'Suspended', 'Suspended', 'Suspended', 'Suspended', 'Gathering'];
   const status = () => ({ uid: '01TEST', state: states.shift() ?? '', trainersWanted: 3, progress: { step: 7 } });
@@ -28,7 +28,7 @@ it('polls until the coordinator has applied the request', async (context) => {
   assert.deepEqual(pauses, [100, 100]);
 });
 
-it('gives up after ten minutes', async (context) => {
+it('waiting for a local run to suspend times out after ten minutes', async (context) => {
   const { run, pauses } = await aRun(context);
   context.mock.method(performance, 'now', () => 300_000 * pauses.length);
   await assert.rejects(run.suspend(''), {
@@ -38,7 +38,7 @@ it('gives up after ten minutes', async (context) => {
   assert.equal(pauses.length, 2);
 });
 
-it('watches a run whose coordinator does not listen yet as soon as it does', async (context) => {
+it('watching a starting run connects as soon as its coordinator listens', async (context) => {
   const { served, run, pauses } = await aRun(context, { view: { ended: () => true } });
   const { coordinator: address } = resultFiles(served.out);
   await rename(address, `${address}.later`);
@@ -53,7 +53,7 @@ it('watches a run whose coordinator does not listen yet as soon as it does', asy
   assert.deepEqual([(await watching)?.facts.state, shown], ['Cancelled', ['Training']]);
 });
 
-it('waits for logs only where it is asked to and the run is in progress', async (context) => {
+it('reading local logs waits for new lines only with --follow and a run in progress', async (context) => {
   const { served, run, pauses } = await aRun(context);
   const logs = (follow: boolean, trainer?: string) => run.logs({ follow, trainer }, () => assert.deepEqual(pauses, []));
   await logs(false);
@@ -62,7 +62,7 @@ it('waits for logs only where it is asked to and the run is in progress', async 
   await assert.rejects(logs(true, 'trainer-7'), { code: 'SourceNotFound' });
 });
 
-it('does not wait for the suspension of a job that has ended first', async (context) => {
+it('suspending a local run fails immediately if the job has already ended', async (context) => {
   let state = '';
   const { run } = await aRun(context, { view: { status: () => ({ uid: '01TEST', state }) } });
   for (state of ['Succeeded', 'Failed', 'Cancelled']) {

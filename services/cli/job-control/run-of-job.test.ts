@@ -16,16 +16,20 @@ interface Told {
 }
 
 const told: readonly Told[] = [
-  { what: 'the second run while it is under way', runs: ['films', 'films-2*', 'films-3'], chosen: 'films-2' },
-  { what: 'the newest where none is under way', runs: ['films', 'films-2'], chosen: 'films-2' },
-  { what: 'the folder that the job names where several are under way', runs: ['films*', 'films-2*'], chosen: 'films' },
-  { what: 'no run of another job', runs: ['films', 'pets*!'], chosen: 'films' },
-  { what: 'a run of any name in the folder that the job names', runs: ['films-2', 'films*!'], chosen: 'films' },
-  { what: 'the folder that the job names where there is no run', runs: [], chosen: 'films' },
+  {
+    what: 'the run in progress, even if it is not the newest',
+    runs: ['films', 'films-2*', 'films-3'],
+    chosen: 'films-2',
+  },
+  { what: 'the newest run if none is in progress', runs: ['films', 'films-2'], chosen: 'films-2' },
+  { what: 'its own output folder if several runs are in progress', runs: ['films*', 'films-2*'], chosen: 'films' },
+  { what: "its own finished run, not another job's active run", runs: ['films', 'pets*!'], chosen: 'films' },
+  { what: "the run in its output folder, whatever that run's name", runs: ['films-2', 'films*!'], chosen: 'films' },
+  { what: 'its own output folder if there is no run', runs: [], chosen: 'films' },
 ];
 
 for (const { what, runs, chosen } of told) {
-  it(`takes ${what}`, async (context) => {
+  it(`a job file resolves to ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     for (const run of runs) {
       const out = path.join(folder, run.replaceAll(/\W+$/g, ''));

@@ -43,13 +43,13 @@ const begun = async (folder: string) => {
 
 const refusals: readonly Refused[] = [
   {
-    what: 'a path with nothing there',
+    what: 'a missing path',
     job: 'nowhere',
     code: 'SourceNotFound',
     message: /^nowhere: no such file/,
   },
   {
-    what: 'a folder that is none of a run',
+    what: 'a folder without a run',
     job: 'other',
     there: (folder) => mkdir(path.join(folder, 'other')),
     code: 'NotRunning',
@@ -80,7 +80,7 @@ const refusals: readonly Refused[] = [
     message: /in out: it ended as Cancelled; `thaw run --resume out` resumes after step 12$/,
   },
   {
-    what: 'a run that was killed, with the address that it left',
+    what: 'a killed run that left a stale address file',
     job: 'out',
     there: async (folder) => {
       await marked(nobody, 'Running')(folder);
@@ -100,7 +100,7 @@ const refusals: readonly Refused[] = [
 ];
 
 for (const { what, job: given, there, code, message } of refusals) {
-  it(`refuses ${what}`, async (context) => {
+  it(`job control rejects ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     await there?.(folder);
     await assert.rejects(scale(folder, given, '2'), { code, message });
@@ -117,31 +117,31 @@ interface Served {
 
 const served: readonly Served[] = [
   {
-    what: 'somebody else listens at the address that a killed run left',
+    what: "another run listens at a killed run's stale address",
     options: { status: { uid: '01OTHER' } },
     code: 'NotRunning',
     message: /^no active run in out: /,
   },
   {
-    what: 'the number is refused, with the reason',
+    what: 'the coordinator rejects the trainer count',
     options: { view: { scale: () => 'found 9 trainers; expected 1 to 8' } },
     code: 'JobInvalid',
     message: /^found 9 trainers; expected 1 to 8$/,
   },
   {
-    what: 'the coordinator is gone between two questions',
+    what: 'the coordinator has stopped listening',
     change: ({ close }) => close(),
     code: 'NotRunning',
     message: /^no active run in out: /,
   },
   {
-    what: 'the coordinator is there and gives no answer',
+    what: 'the coordinator is reachable but returns no status',
     options: { view: { status: () => assert.fail('too busy') } },
     code: 'CoordinatorLost',
     message: /did not respond/,
   },
   {
-    what: 'the certificates of the run are gone',
+    what: "the run's certificates are missing",
     change: async ({ out }) =>
       writeRunAddress(out, { ...((await readRunAddress(out)) as RunAddress), certificates: path.join(out, 'certs') }),
     code: 'SetupMissing',
@@ -150,7 +150,7 @@ const served: readonly Served[] = [
 ];
 
 for (const { what, options, change, code, message } of served) {
-  it(`reports that ${what}`, async (context) => {
+  it(`job control reports an error if ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     const run = await serveRun(context, folder, options);
     await change?.(run);
@@ -158,7 +158,7 @@ for (const { what, options, change, code, message } of served) {
   });
 }
 
-it('finds a run by its folder, or by a job file that sets the output folder', async (context) => {
+it('job control finds a run by its folder, or by a job file that sets the output folder', async (context) => {
   const folder = await temporaryFolder(context);
   const run = await serveRun(context, folder);
   await writeFile(path.join(folder, 'job.yaml'), aTinyJob({ spec: { output: { uri: 'file:out' } } }));
@@ -169,14 +169,14 @@ it('finds a run by its folder, or by a job file that sets the output folder', as
   assert.deepEqual(run.isRequested, ['scale: 3', 'scale: 2']);
 });
 
-it('rejects an invalid trainer count', async (context) => {
+it('thaw scale rejects an invalid trainer count', async (context) => {
   const folder = await temporaryFolder(context);
   for (const number of ['0', '-1', 'two', '1.5']) {
     await assert.rejects(scale(folder, 'out', '--', number), { name: 'CommanderError' }, number);
   }
 });
 
-it('distinguishes a rejection, a missing coordinator and a timeout', async () => {
+it('gRPC errors distinguish a rejected call, a missing coordinator and a timeout', async () => {
   for (const [failure, code, message] of [
     [status.UNIMPLEMENTED, 'NotSupported', 'why'],
     [status.UNAUTHENTICATED, 'AccessDenied', 'why'],
@@ -191,7 +191,7 @@ it('distinguishes a rejection, a missing coordinator and a timeout', async () =>
   }
 });
 
-it('names no live page of a coordinator that serves none', async (context) => {
+it('a run has no live page URL if its coordinator serves no page', async (context) => {
   const cwd = await temporaryFolder(context);
   const { out } = await serveRun(context, cwd);
   const { page: _page, ...where } = (await readRunAddress(out)) as RunAddress;

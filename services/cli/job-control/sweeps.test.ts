@@ -89,7 +89,7 @@ const cluster = (now: FineTuneSweep, then = now): KubectlResponses => ({
   patch: now,
 });
 
-it('shows a sweep’s progress', async (context) => {
+it('thaw status shows the same progress for a local sweep and a cluster sweep', async (context) => {
   const here = await aLocalSweep(context, process.pid);
   const lines = ['rates training', ...progress, ''].join('\n');
   assert.equal(await run(here.world, statusCommand, 'rates.yaml'), `${lines}output      out/rates\n`);
@@ -97,7 +97,7 @@ it('shows a sweep’s progress', async (context) => {
   assert.equal(await run(world, statusCommand, 'rates', '--kube'), lines);
 });
 
-it('reports how a sweep ended that has chosen the best trial', async (context) => {
+it("thaw status shows a finished sweep's best trial and its test metrics", async (context) => {
   const { out, world } = await aLocalSweep(context, null, 'Succeeded');
   const record = JSON.parse(await readFile(sweepFiles(out).record, 'utf8'));
   await writeSweepRecord(out, { ...record, winner: 2 });
@@ -110,7 +110,7 @@ it('reports how a sweep ended that has chosen the best trial', async (context) =
   );
 });
 
-it('shows the logs of all trials, each with its number', async (context) => {
+it('thaw logs shows the logs of all trials, prefixed with the trial number', async (context) => {
   const { out, world } = await aLocalSweep(context, null, 'Cancelled');
   for (const number of [1, 2]) {
     const line = { level: 30, time: `2026-01-05T12:00:0${3 - number}.000Z`, name: 'trainer-0', msg: 'ready' };
@@ -144,7 +144,7 @@ it('shows the logs of all trials, each with its number', async (context) => {
   }
 });
 
-it('suspends and resumes a sweep on a cluster', async (context) => {
+it('a sweep on a cluster can be suspended and resumed', async (context) => {
   const suspended = await aFakeCluster(context, cluster(aClusterSweep('Running'), aClusterSweep('Suspended')));
   assert.equal(
     await run(suspended.world, suspendCommand, 'rates', '--kube'),
@@ -157,7 +157,7 @@ it('suspends and resumes a sweep on a cluster', async (context) => {
   assert.equal(await run(resumed.world, resumeCommand, 'rates', '--kube'), 'rates: resumed\n');
 });
 
-it('cancels a sweep', async (context) => {
+it('thaw cancel stops a local sweep and prints how to resume it', async (context) => {
   const sweeping = spawn(process.execPath, ['-e', 'console.log(1); setInterval(() => undefined, 1000)']);
   context.after(() => sweeping.kill('SIGKILL'));
   await new Promise((resolve) => sweeping.stdout.once('data', resolve));
@@ -172,7 +172,7 @@ it('cancels a sweep', async (context) => {
   });
 });
 
-describe('a sweep that is cancelled on a cluster', () => {
+describe('cancelling a sweep on a cluster', () => {
   const trials = 'get finetunejobs.thaw.dev --selector=thaw.dev/sweep=rates';
   const ended = aFineTuneJob({ conditions: [{ type: 'Failed', reason: 'Cancelled' }] });
   const ending = (then: FineTuneSweep): KubectlResponses => ({
@@ -181,7 +181,7 @@ describe('a sweep that is cancelled on a cluster', () => {
     ...cluster(aClusterSweep('Running'), then),
   });
 
-  it('is waited for until its trials are over, so that their results are there', async (context) => {
+  it('waits until all its trials have ended', async (context) => {
     const { world, calls } = await aFakeCluster(context, ending(aClusterSweep('Failed')));
     assert.equal(
       await run(world, cancelCommand, 'rates', '--kube'),
@@ -191,13 +191,13 @@ describe('a sweep that is cancelled on a cluster', () => {
     assert.equal(isRequested.length, 2);
   });
 
-  it('has no result before a trial was compared', async (context) => {
+  it('reports that there is no best trial if no trial was compared yet', async (context) => {
     const { best: _best, ...status } = aClusterSweep('Failed').status as FineTuneSweepStatus;
     const { world } = await aFakeCluster(context, ending({ ...aClusterSweep('Failed'), status }));
     assert.match(await run(world, cancelCommand, 'rates', '--kube'), /^rates: cancelled; .*no best trial\n$/);
   });
 
-  it('is only suspended by an earlier operator, which is reported with a remedy', async (context) => {
+  it('advises an upgrade if an older operator only suspends the sweep', async (context) => {
     const { world } = await aFakeCluster(context, ending(aClusterSweep('Suspended')));
     await assert.rejects(run(world, cancelCommand, 'rates', '--kube'), {
       code: 'NotSupported',
@@ -206,14 +206,14 @@ describe('a sweep that is cancelled on a cluster', () => {
   });
 });
 
-it('reports that nothing is known before an operator has seen the sweep', async (context) => {
+it('a sweep is shown as pending until the operator has set its status', async (context) => {
   const { status: _status, ...unseen } = aClusterSweep('Running');
   const { world } = await aFakeCluster(context, cluster(unseen, aClusterSweep('Failed')));
   const [first] = (await run(world, statusCommand, 'rates', '--kube', '--watch')).split('\n');
   assert.equal(first, 'rates pending');
 });
 
-describe('the file of a sweep', () => {
+describe('a sweep file', () => {
   it("resolves to its run even if it is valid only with the run's --set", async (context) => {
     const { world, out } = await aLocalSweep(context, process.pid);
     const text =
@@ -222,7 +222,7 @@ describe('the file of a sweep', () => {
     assert.match(await run(world, statusCommand, 'rates.yaml'), /^rates training\n/);
   });
 
-  it('resolves to a run in a sibling folder, and suggests passing any other folder', async (context) => {
+  it('resolves to a run in a sibling folder, and mentions --out if no run is found', async (context) => {
     const { world, out } = await aLocalSweep(context, process.pid);
     await rename(out, `${out}-b`);
     assert.match(await run(world, statusCommand, 'rates.yaml'), /output +out\/rates-b\n$/);
@@ -234,7 +234,7 @@ describe('the file of a sweep', () => {
   });
 });
 
-it('shows the logs of one trainer or one trial, and refuses a name that has none', async (context) => {
+it('thaw logs --trainer selects one trainer or trial of a sweep, and rejects an unknown name', async (context) => {
   const { out, world } = await aLocalSweep(context, null, 'Cancelled');
   for (const number of [1, 2]) {
     const { logs } = resultFiles(sweepFiles(out).trial(number));
@@ -250,7 +250,7 @@ it('shows the logs of one trainer or one trial, and refuses a name that has none
   assert.match(await run(world, logsCommand, 'out/rates', '--trainer', '1'), / of 2\n.*\n.* of 1\n$/);
 });
 
-it('leads from the name or the file of a sweep on a cluster to the result of its best trial', async (context) => {
+it("thaw results resolves a cluster sweep's name or file to its best trial", async (context) => {
   const trial = { 'get finetunejobs.thaw.dev rates-2': aFineTuneJob({ status: { state: 'Training' } }) };
   const { world, folder } = await aFakeCluster(context, { ...trial, ...cluster(aClusterSweep('Failed')) });
   await writeFiles(folder, { 'rates.yaml': file });
@@ -261,7 +261,7 @@ it('leads from the name or the file of a sweep on a cluster to the result of its
   await assert.rejects(run(going.world, resultsCommand, 'rates'), { message: /sweep rates .*no trained model/ });
 });
 
-it('refuses a reason that nobody would read', async (context) => {
+it('thaw cancel rejects --reason for a local sweep', async (context) => {
   const { world } = await aLocalSweep(context, null);
   await assert.rejects(run(world, cancelCommand, 'out/rates', '--reason', 'enough'), {
     code: 'NotSupported',
@@ -269,7 +269,7 @@ it('refuses a reason that nobody would read', async (context) => {
   });
 });
 
-it('suggests an alternative to commands that a sweep does not support', async (context) => {
+it('scaling or suspending a local sweep is rejected, and suspend suggests an alternative', async (context) => {
   const { world } = await aLocalSweep(context, process.pid);
   await assert.rejects(run(world, scaleCommand, 'out/rates', '2'), {
     code: 'JobInvalid',
@@ -281,7 +281,7 @@ it('suggests an alternative to commands that a sweep does not support', async (c
   });
 });
 
-it('watches a local sweep until it ends, and shows how to resume it', async (context) => {
+it('watching a local sweep continues until it ends, and shows how to resume it', async (context) => {
   const { out, world } = await aLocalSweep(context, process.pid);
   const found = await findRun(world, 'out/rates');
   const shown: (string | null)[] = [];
@@ -294,13 +294,13 @@ it('watches a local sweep until it ends, and shows how to resume it', async (con
   assert.equal(last?.lines.at(-1)?.at(-1)?.text, '`thaw run --resume out/rates` resumes');
 });
 
-it('takes the file of a sweep for the sweep, also where a job of the cluster has its name', async (context) => {
+it('a sweep file resolves to the sweep, even if a cluster job has the same name', async (context) => {
   const { world } = await aLocalSweep(context, null);
   fakeCluster(context, { 'get finetunejobs': aFineTuneJob(), [`get ${resource} rates`]: aClusterSweep('Running') });
   await assert.rejects(run(world, scaleCommand, 'rates.yaml', '2', '--kube'), { message: /^rates is a sweep/ });
 });
 
-it('gives the operator five seconds to end a sweep that it has suspended, and notices a deletion', async (context) => {
+it('cancelling a sweep gives the operator five seconds after suspension, and detects a deletion', async (context) => {
   const pauses = withoutPauses(context);
   context.mock.method(performance, 'now', () => 70_000 + pauses.reduce((sum, pause) => sum + pause, 0));
   const [running, suspended, ended] = [aClusterSweep('Running'), aClusterSweep('Suspended'), aClusterSweep('Failed')];
@@ -314,7 +314,7 @@ it('gives the operator five seconds to end a sweep that it has suspended, and no
   await assert.rejects(seen(running, ''), { code: 'NotRunning', message: 'the FineTuneSweep rates was deleted' });
 });
 
-it('reports how a sweep ended that was over before it heard that it is cancelled', async (context) => {
+it('cancelling a sweep that has just failed reports the failure', async (context) => {
   const { out, world } = await aLocalSweep(context, process.pid);
   const found = await findRun(world, 'out/rates');
   context.mock.method(process, 'kill', (_pid: number, signal: unknown) => {
@@ -324,7 +324,7 @@ it('reports how a sweep ended that was over before it heard that it is cancelled
   assert.equal((await localSweep(world, found).cancel('cancelled by the user'))?.facts.state, 'Failed');
 });
 
-it('follows the log of a trial that is yet to come, each line once, until the sweep is over', async (context) => {
+it("following a sweep's logs waits for a future trainer, prints each line once, and ends with the sweep", async (context) => {
   const pauses = withoutPauses(context);
   const { out, world } = await aLocalSweep(context, process.pid);
   const found = await findRun(world, 'out/rates');
@@ -346,7 +346,7 @@ it('follows the log of a trial that is yet to come, each line once, until the sw
   );
 });
 
-it('reports trials in JSON as a cluster does, and counts the running ones', async (context) => {
+it("a local sweep's JSON status lists trials in the cluster's format, and counts running trials", async (context) => {
   const { world } = await aLocalSweep(context, process.pid);
   const sweep = localSweep(world, await findRun(world, 'out/rates'));
   const { facts } = await sweep.status();

@@ -7,7 +7,7 @@ import { unlessStopped } from './unless-stopped.ts';
 const listeners = (): readonly number[] =>
   (['SIGINT', 'SIGTERM', 'SIGHUP'] as const).map((signal) => process.listenerCount(signal));
 
-test('work ends with its result, or without one when the user stops it', async () => {
+test('an interruptible operation returns its result, or null after Ctrl-C', async () => {
   const before = listeners();
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   let [given, status] = [0, world.status()];
@@ -28,7 +28,7 @@ test('work ends with its result, or without one when the user stops it', async (
   assert.deepEqual([given, listeners()], [1, before]);
 });
 
-test('discards the return value of interrupted work', async () => {
+test('the return value of an interrupted operation is discarded', async () => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   const work = async (): Promise<string> => {
     process.emit('SIGINT', 'SIGINT');

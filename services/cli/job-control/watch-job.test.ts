@@ -6,13 +6,13 @@ import { watchJob } from './watch-job.ts';
 
 for (const [what, endings, isOver, opened, heard] of [
   [
-    'opens a stream that breaks off again, until the coordinator ends one',
+    'a broken watch stream is reopened until the coordinator closes it normally',
     ['error', 'error', 'end'],
     false,
     3,
     'whole',
   ],
-  ['leaves a stream broken when the coordinator is gone', ['error', 'end'], true, 1, 'broken'],
+  ['a broken watch stream is not reopened once the coordinator has exited', ['error', 'end'], true, 1, 'broken'],
 ] as const) {
   it(what, async (context) => {
     const pauses = withoutPauses(context);

@@ -9,7 +9,7 @@ import { chooseSamples } from './choose-samples.ts';
 
 const label = { kind: 'classes', name: 'a', score: 0.5 } as const;
 
-test('skips near-duplicates of a chosen image and takes the next ones', async (context) => {
+test('sample selection for labeling skips near-duplicates of a chosen image and takes the next samples', async (context) => {
   const root = await temporaryFolder(context);
   const drawn = (seed: number) =>
     sharp(
@@ -45,13 +45,13 @@ test('texts that share most words are near-duplicates, as are identical short on
   assert.deepEqual([chosen.map(({ name }) => name), copies], [['a.txt', 'c.txt', 'e.txt'], 2]);
 });
 
-test('copies are named relative to the common folder, with unique stems', () => {
+test('copied samples are named relative to their common folder, with unique stems', () => {
   const files = ['/d/new/x/1.jpg', '/d/new/1.jpg', '/d/new/1.png', '/d/new/..a.jpg'];
   const named = relativeNames(files.map((file) => ({ name: file, file })));
   assert.deepEqual(named, ['x/1.jpg', '1.jpg', '1-2.png', '..a.jpg']);
 });
 
-test('names differ in more than case, and a text from a table is named after its line', () => {
+test('copied samples get case-insensitively unique names, and a table row is named after its line', () => {
   const below = (...files: string[]) => relativeNames(files.map((file) => ({ name: file, file })));
   assert.deepEqual(below('/d/a.jpg', '/d/A.png', '/d/etc../b.png'), ['a.jpg', 'A-2.png', 'etc../b.png']);
   assert.deepEqual(relativeNames([{ name: 'new/a.csv:2', file: '/d/texts', piece: { offset: 0, bytes: 1 } }]), [
@@ -59,7 +59,7 @@ test('names differ in more than case, and a text from a table is named after its
   ]);
 });
 
-test('a file that is too large to be looked at is chosen unseen, but its pieces are compared', async (context) => {
+test('an oversized file skips the near-duplicate check, but byte ranges within it are compared', async (context) => {
   const file = `${await temporaryFolder(context)}/large`;
   await writeFiles('/', { [file]: 'Yes.Yes.' });
   await truncate(file, viewedBytesMax + 1);
@@ -69,7 +69,7 @@ test('a file that is too large to be looked at is chosen unseen, but its pieces 
   assert.deepEqual([chosen, copies], [[whole, whole, pieces[0]], 1]);
 });
 
-test('files that cannot be decoded are copies only where they are the same', async (context) => {
+test('undecodable images count as duplicates only if their bytes are identical', async (context) => {
   const root = await temporaryFolder(context);
   const all = { 'a.png': 'torn', 'b.png': 'torn too', 'c.png': 'torn' };
   await writeFiles(root, all);

@@ -8,7 +8,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { mockMachine } from '../processes/testing/mock-machine.ts';
 import { destinationPath, requireNew } from './destination.ts';
 
-test('a file gets its extension, and a default name if only a folder is given', () => {
+test("a label file gets its format's extension, and a default name if only a folder is given", () => {
   assert.deepEqual(
     ['todo', 'todo.CSV', 'todo/', 'a.csv.old'].map((to) => destinationPath(to, csvWriter)),
     ['todo.csv', 'todo.CSV', 'todo/labels.csv', 'a.csv.old.csv'],
@@ -16,7 +16,7 @@ test('a file gets its extension, and a default name if only a folder is given', 
   assert.equal(destinationPath('todo/', folderWriter), 'todo/');
 });
 
-test('an empty folder is accepted for folder formats only', async (context) => {
+test('an empty folder is accepted as the label destination only for folder formats', async (context) => {
   const place = path.join(await temporaryFolder(context), 'todo');
   await mkdir(place);
   await requireNew(place, 'todo', folderWriter);
@@ -26,13 +26,13 @@ test('an empty folder is accepted for folder formats only', async (context) => {
   });
 });
 
-test('rejects a destination in a read-only folder', async (context) => {
+test('a label destination in a read-only folder is rejected', async (context) => {
   const readOnly = await temporaryFolder(context);
   mockMachine(context, { readOnly });
   await assert.rejects(requireNew(path.join(readOnly, 'todo'), 'todo', folderWriter), { code: 'StorageFailed' });
 });
 
-test('creates parent folders, and rejects a file in place of a folder', async (context) => {
+test("a label destination's parent folders are created, and a file in place of a folder is rejected", async (context) => {
   const folder = await temporaryFolder(context);
   await requireNew(path.join(folder, 'a/b/todo'), 'todo', folderWriter);
   assert.deepEqual(await readdir(path.join(folder, 'a/b')), []);

@@ -28,13 +28,13 @@ async function labelling(context: TestContext, form: string, changes: Partial<Tr
   };
 }
 
-test('a text from a table becomes its own file', async (context) => {
+test('the folders label format writes each text of a table to its own file', async (context) => {
   const { write, read } = await labelling(context, 'folders');
   await write();
   assert.equal(await read('cat/a.txt'), 'One?\nTwo.');
 });
 
-test('text pairs get two columns, named as in training', async (context) => {
+test('the CSV label format writes text pairs in two columns, with the column names from training', async (context) => {
   const { write, read } = await labelling(context, 'csv', {
     preprocessing: { hasPairs: true },
     columns: { label: 'pet' },
@@ -43,7 +43,7 @@ test('text pairs get two columns, named as in training', async (context) => {
   assert.equal(await read(), '"text","text_pair","pet","probability"\n"One?","Two.","cat",0.5\n');
 });
 
-test('a format with inline texts needs no copies', async (context) => {
+test('the Label Studio format inlines texts instead of copying files', async (context) => {
   const { folder, write, read } = await labelling(context, 'labelstudio');
   await write();
   assert.deepEqual((await readdir(path.join(folder, 'todo'))).sort(), ['label_config.xml', 'tasks.json']);
@@ -51,7 +51,7 @@ test('a format with inline texts needs no copies', async (context) => {
   assert.deepEqual([data.text, predictions[0].model_version, predictions[0].score], ['One?\nTwo.', 'pets', 0.75]);
 });
 
-test('keeps labels that appeared at the destination meanwhile, and leaves no partial output', async (context) => {
+test('writing labels keeps files that appeared at the destination meanwhile, and leaves no partial output', async (context) => {
   const { folder, write, read } = await labelling(context, 'folders');
   await writeFiles(folder, { 'todo/cat/a.txt': 'corrected' });
   await assert.rejects(write(), { code: 'StorageFailed' });
@@ -60,10 +60,22 @@ test('keeps labels that appeared at the destination meanwhile, and leaves no par
 
 const tags = ['O', 'B-PER', 'I-PER'];
 for (const [what, form, task, name, classes] of [
-  ['a list names files from its own folder on', { extension: '.csv' }, 'imageClassification', 'a.txt', tags],
-  ['a folder without copies names files from itself on', {}, 'imageClassification', '../a.txt', tags],
-  ['a folder with copies has their names', { copyTo: () => 'copy' }, 'imageClassification', 'b/a.txt', tags],
-  ['a form for names in texts knows their kinds, and not their tags', {}, 'tokenClassification', '../a.txt', ['PER']],
+  [
+    'a CSV label file references samples relative to its parent folder',
+    { extension: '.csv' },
+    'imageClassification',
+    'a.txt',
+    tags,
+  ],
+  ['a label folder without copies references samples relative to itself', {}, 'imageClassification', '../a.txt', tags],
+  [
+    'a label folder with copies references the copied files',
+    { copyTo: () => 'copy' },
+    'imageClassification',
+    'b/a.txt',
+    tags,
+  ],
+  ['a NER label writer receives entity types instead of BIO tags', {}, 'tokenClassification', '../a.txt', ['PER']],
 ] as const) {
   test(what, async (context) => {
     const folder = await folderWith(context, { 'a.txt': 'Ada' });

@@ -9,7 +9,7 @@ import { matchesProcess, openLogFiles, processesIn, requireLog } from './log-fil
 const line = (msg: string): string =>
   `{"level":30,"time":"2026-01-05T12:00:00.000Z","name":"trainer-0","msg":"${msg}"}\n`;
 
-it('reads each line once, and a torn one when it is whole', async (context) => {
+it('the log reader returns each line once, and holds back a partial line until it is complete', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'trainer-0.jsonl');
   const files = openLogFiles(folder, null);
@@ -22,12 +22,12 @@ it('reads each line once, and a torn one when it is whole', async (context) => {
   assert.deepEqual(await read(), ['second']);
 });
 
-it('has nothing to read where no run has come to its logs', async (context) => {
+it('the log reader returns nothing if the log folder does not exist', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'logs');
   assert.deepEqual(await openLogFiles(folder, null).read(), []);
 });
 
-it('merges processes by time, and leaves a line without one behind the line before it', async (context) => {
+it('logs are merged by time, and a line without a timestamp stays after its predecessor', async (context) => {
   const folder = await temporaryFolder(context);
   const at = (second: number, msg: string) => line(msg).replace('12:00:00', `12:00:0${second}`);
   await writeFiles(folder, {
@@ -42,7 +42,7 @@ it('merges processes by time, and leaves a line without one behind the line befo
   assert.deepEqual(await processesIn(folder), ['trainer-0', 'trainer-1']);
 });
 
-it('takes the number of a trial for all of its processes, and for no other trial', () => {
+it('a trial number as a log filter matches all processes of that trial only', () => {
   assert.deepEqual(
     ['3', '3/trainer-0', '3/trainer', '1'].map((wanted) => matchesProcess('3/trainer-0', wanted)),
     [true, true, false, false],
@@ -57,7 +57,7 @@ it('takes the number of a trial for all of its processes, and for no other trial
   assert.throws(() => requireLog([], 'trainer-1'), /: none$/);
 });
 
-it('gives first lines without a time that of the next one, or else that of their file', async (context) => {
+it("leading log lines without a timestamp take the next line's time, or else the file's mtime", async (context) => {
   const folder = await folderWith(context, {
     'nats-server.log': `starting\n${line('ready')}`,
     'trainer-0.stderr.log': 'crashed\n',
@@ -72,13 +72,13 @@ it('gives first lines without a time that of the next one, or else that of their
   );
 });
 
-it('keeps no file open between two readings', async (context) => {
+it('the log reader keeps no file open between reads', async (context) => {
   const folder = await folderWith(context, { 'trainer-0.jsonl': line('one') });
   await openLogFiles(folder, null).read();
   assert.deepEqual(await filesOpenIn(folder), []);
 });
 
-it('tracks a separate read offset for each file', async (context) => {
+it('the log reader tracks a separate offset for each file', async (context) => {
   const folder = await temporaryFolder(context);
   const files = openLogFiles(folder, 'trainer-0');
   for (const text of ['one', 'two', 'three']) {

@@ -30,10 +30,11 @@ const cases: readonly { readonly text: string; readonly line: Omit<LogLine, 'pro
 ];
 
 for (const { text, line } of cases) {
-  it(`reads ${text}`, () => assert.deepEqual(readLogLine(text, 'trainer-0'), { process: 'trainer-0', ...line }));
+  it(`the log parser reads the line ${text}`, () =>
+    assert.deepEqual(readLogLine(text, 'trainer-0'), { process: 'trainer-0', ...line }));
 }
 
-describe('a nats-server line, which uses local time', () => {
+describe('the local timestamp of a nats-server log line', () => {
   const { TZ } = process.env;
   afterEach(() => {
     if (TZ === undefined) delete process.env.TZ;
@@ -46,7 +47,7 @@ describe('a nats-server line, which uses local time', () => {
     ['America/New_York', '2026/01/05 22:00:01.234567', '2026-01-06T03:00:01.234Z'],
     ['America/New_York', '2026/07/05 22:00:01.234567', '2026-07-06T02:00:01.234Z'],
   ] as const) {
-    it(`has the right time: ${written} in ${zone}`, () => {
+    it(`is converted to UTC from ${written} in ${zone}`, () => {
       process.env.TZ = zone;
       const line = readLogLine(`[81] ${written} [INF] Server is ready`, 'broker');
       assert.equal(new Date(line.at ?? Number.NaN).toISOString(), at);
@@ -54,7 +55,7 @@ describe('a nats-server line, which uses local time', () => {
   }
 });
 
-it("knows every level by pino's number and by the letters of nats-server", () => {
+it('the log parser maps every pino level number and nats-server level abbreviation', () => {
   const levels = { TRC: 'trace', DBG: 'debug', INF: 'info', WRN: 'warn', ERR: 'error', FTL: 'fatal' };
   for (const [i, [letters, level]] of Object.entries(levels).entries()) {
     assert.equal(readLogLine(JSON.stringify({ ...own, level: 10 * (i + 1) }), '').level, level);
@@ -62,7 +63,7 @@ it("knows every level by pino's number and by the letters of nats-server", () =>
   }
 });
 
-it('leaves JSON as it is that has no time or no level', () => {
+it('a JSON line without a valid time or level is kept as raw stderr text', () => {
   for (const changes of [{ time: 'noon' }, { time: 2026 }, { level: 'info' }]) {
     const message = JSON.stringify({ ...own, ...changes });
     assert.deepEqual(readLogLine(message, 'a'), { at: null, process: 'a', level: 'stderr', message });

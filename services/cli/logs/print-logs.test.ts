@@ -9,7 +9,7 @@ const lines = [
   { at: at + 993, process: 'coordinator', level: 'warn', message: 'two' },
 ] as const;
 
-test('text output shows the time on each line and the date once', () => {
+test('text log output shows the time on each line, and the date only when it changes', () => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   const print = logPrinter(world, { json: false });
   print([lines[0] as never]);
@@ -24,7 +24,7 @@ test('text output shows the time on each line and the date once', () => {
   ]);
 });
 
-test('JSON output has one object per line', () => {
+test('JSON log output has one object per line', () => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   logPrinter(world, { json: true })(lines as never);
   assert.deepEqual(JSON.parse(world.stdoutText().split('\n')[0] ?? ''), {
@@ -32,7 +32,7 @@ test('JSON output has one object per line', () => {
   });
 });
 
-test('a terminal shows warnings in yellow, and errors in red', () => {
+test('log output in a terminal shows warnings in yellow and errors in red', () => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   Object.assign(world.stdout, { isTTY: true, hasColors: () => true });
   const levels = ['info', 'warn', 'error', 'fatal'] as const;

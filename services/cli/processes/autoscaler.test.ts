@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { createAutoscaler } from './autoscaler.ts';
 
-it('asks once for each advised number, and again for one that was left in between', () => {
+it('the autoscaler sends one request each time the recommended trainer count changes', () => {
   const isRequested: number[] = [];
   const follow = createAutoscaler((replicas) => isRequested.push(replicas), {
     isAutoscaled: (stage) => stage < 1,
@@ -26,7 +26,7 @@ it('asks once for each advised number, and again for one that was left in betwee
   assert.deepEqual(isRequested, [4, 1, 4, 1], 'the next stage has the usual number, whatever is advised');
 });
 
-it('goes back to the usual number also where the stage ends before another one was accepted', () => {
+it('the autoscaler restores the default trainer count if a stage ends while a request is pending', () => {
   const isRequested: number[] = [];
   const follow = createAutoscaler((replicas) => isRequested.push(replicas), {
     isAutoscaled: (stage) => stage < 1,
@@ -42,7 +42,7 @@ it('goes back to the usual number also where the stage ends before another one w
   assert.deepEqual(isRequested, [2, 1], 'what the user asks for stays');
 });
 
-it('asks again for the advised number once somebody has changed it, and never in a job that is not autoscaled', () => {
+it('the autoscaler reapplies its recommendation after a manual change, unless autoscaling is off', () => {
   const askedFor = (isAutoscaled: boolean): number[] => {
     const isRequested: number[] = [];
     const follow = createAutoscaler((replicas) => isRequested.push(replicas), {

@@ -54,7 +54,7 @@ async function isListening(url: string): Promise<boolean> {
     .finally(() => socket.destroy());
 }
 
-it('a broker starts on the files of a run whose launcher was killed only when the one before has ended', {
+it('after its launcher was killed, a new broker starts only once the previous broker has exited', {
   skip,
 }, async (context) => {
   const args = [await compiledScript(context, launcher())];
@@ -77,7 +77,7 @@ async function played(context: TestContext, changes: Partial<BrokerOptions>) {
   return { started, directory, start: () => startBroker({ ...options(), env, directory, ...changes }) };
 }
 
-it('each user has an address with a password of its own, which only the owner of the files reads', async (context) => {
+it('each broker user has its own password, stored in files that only the owner can read', async (context) => {
   const { start, directory } = await played(context, { host: '0.0.0.0', certificates: '/certs' });
   const { urls } = await start();
   const { coordinator, trainer } = JSON.parse(await readFile(path.join(directory, 'passwords.json'), 'utf8'));
@@ -103,14 +103,14 @@ for (const [host, threads] of [
   });
 }
 
-it('leaves a broker the number of threads that the user has set', () => {
+it('the broker keeps a GOMAXPROCS value that the user has set', () => {
   assert.equal(withFewThreads({ GOMAXPROCS: '77' }).GOMAXPROCS, '77');
 });
 
 const shell = (script: string) =>
   startChild({ name: 'nats-server', command: '/bin/sh', args: ['-c', script], env: {} });
 
-it('a broker that ends at once is lost with its last lines', async (context) => {
+it('a broker that exits at startup causes BrokerLost with its last stderr lines', async (context) => {
   const { start } = await played(context, { start: () => shell('echo starting >&2; echo port taken >&2; exit 3') });
   await assert.rejects(start(), {
     code: 'BrokerLost',
@@ -118,7 +118,7 @@ it('a broker that ends at once is lost with its last lines', async (context) => 
   });
 });
 
-it('a broker that reports no port is ended after a while', async (context) => {
+it('a broker that reports no port within 15 seconds is stopped', async (context) => {
   const child = shell('read -r _');
   context.after(() => child.stop(0));
   const { start } = await played(context, { start: () => child });
@@ -128,10 +128,10 @@ it('a broker that reports no port is ended after a while', async (context) => {
   assert.notEqual(child.exit, null);
 });
 
-it('no broker starts where setup has none', () =>
+it('starting a broker fails with SetupMissing if nats-server is not installed', () =>
   assert.rejects(startBroker({ ...options(), env: { THAW_CACHE: folder } }), { code: 'SetupMissing' }));
 
-it('a second broker in a folder writes its settings for the owner alone again, and leaves no note of its port', async (context) => {
+it('a restarted broker rewrites its config with owner-only permissions, and leaves no port file', async (context) => {
   const { start, directory } = await played(context, {});
   const { urls } = await start();
   assert.match(urls.trainer, /:[\w-]{32}@/, 'a password has 24 bytes');

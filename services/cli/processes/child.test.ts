@@ -34,7 +34,7 @@ for (const { of, args, expected } of lastWords) {
   });
 }
 
-test('reports the signal, even if a shell turned it into an exit code', () => {
+test('an exit description names the signal, even if a shell turned it into an exit code', () => {
   const short = 'memory was short';
   for (const [exit, words] of [
     [{ code: 0, signal: null }, 'exited with code 0'],
@@ -57,32 +57,32 @@ test('reports the signal, even if a shell turned it into an exit code', () => {
 
 const shell = (script: string) => startChild({ name: 'child', command: '/bin/sh', args: ['-c', script], env: {} });
 
-test('a process that does not end when it is asked to is killed, and memory is not blamed', async () => {
+test('a child process that ignores SIGTERM is killed, and not reported as out of memory', async () => {
   const child = shell("trap '' TERM; echo ready; read -r _");
   await new Promise((resolve) => child.onLine(resolve));
   await child.stop(1);
   assert.deepEqual(child.exit, { code: null, signal: 'SIGKILL', shortMemory: null });
 });
 
-test('the newest twenty lines of stderr are kept', async () => {
+test('the last 20 stderr lines of a child process are kept', async () => {
   const numbers = Array.from({ length: 21 }, (_, i) => String(i));
   const child = shell(`printf '%s\\n' ${numbers.join(' ')} >&2`);
   await child.exited;
   assert.deepEqual(child.lastLines(), numbers.slice(1));
 });
 
-test('a program that is not there has ended at once', async () => {
+test('a missing executable is reported as "could not be started"', async () => {
   const child = startChild({ name: 'child', command: '/nowhere/program', args: [], env: {} });
   assert.equal(describeExit(await child.exited), 'could not be started');
 });
 
-test('of several errors the newest reports why a process ended', async () => {
+test("a child's error summary is the last error line on its stderr", async () => {
   const child = shell("printf '%s\\n' 'Error: tried again' 'RangeError: too long' '  at x' >&2");
   await child.exited;
   assert.equal(child.errorSummary(), 'RangeError: too long');
 });
 
-test('appends stderr to the file, including earlier lines', async (context) => {
+test("a child's stderr is appended to its log file, including output from before logging began", async (context) => {
   const file = `${await temporaryFolder(context)}/stderr.log`;
   await writeFiles('/', { [file]: 'of the process before\n' });
   const spawned = scriptedPrograms(context, ({ child }) => child.stderr.write('early\n'));

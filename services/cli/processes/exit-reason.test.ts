@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { engineComponents } from './ensure-components.ts';
 import { reportedExitReason } from './exit-reason.ts';
 
-test('reads the exit reason from a last line with a known error code', () => {
+test("a process's exit reason is read from its last stderr line if that has a known error code", () => {
   const reasonOf = (...lines: readonly string[]) =>
     reportedExitReason({ name: 'trainer-0', lastLines: () => [...lines] });
   assert.deepEqual(reasonOf('warning: x', 'error [NonFinite] the loss became NaN'), {
@@ -22,7 +22,7 @@ test('reads the exit reason from a last line with a known error code', () => {
   }
 });
 
-test('TensorFlow is downloaded for every engine but the one that is always there', () => {
+test('TensorFlow is downloaded for the auto and tensorflow engines, but not for wasm', () => {
   assert.deepEqual(
     [engineComponents('auto'), engineComponents('tensorflow'), engineComponents('wasm')],
     [['tensorflow'], ['tensorflow'], []],

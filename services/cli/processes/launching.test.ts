@@ -61,7 +61,7 @@ test('a run reports its startup steps, and stops trainers first and the broker l
   assert.deepEqual(stopped, ['trainer-0', 'coordinator', 'nats-server']);
 });
 
-test('a coordinator that takes over has the addresses of the first one, and starts nothing anew', async (context) => {
+test("a replacement coordinator reuses the first coordinator's addresses and takes over the run", async (context) => {
   const pause = { stage: 1, epochs: 3 };
   const { start, newest } = await aLauncher(context, { trainersOverride: 2, set: ['train.seed=2'], pause });
   const run = await start();
@@ -82,7 +82,7 @@ test('a coordinator that takes over has the addresses of the first one, and star
   assert.equal(run.jobEnd()?.phase, 'Succeeded');
 });
 
-test('a broker that is started again has the port and the passwords that its clients know', async (context) => {
+test('a restarted broker keeps its port and passwords', async (context) => {
   const { start, out } = await aLauncher(context);
   const read = (name: string) => readFile(path.join(resultFiles(out).broker, name), 'utf8');
   const run = await start();
@@ -93,7 +93,7 @@ test('a broker that is started again has the port and the passwords that its cli
   assert.ok(config.includes(`${fakeBrokerPort}`) && config.includes(trainer), config);
 });
 
-test('a trainer that waits is sent to the coordinator once, and a later one has less memory', async (context) => {
+test('a prestarted trainer is used only once, and later trainers get less feature cache memory', async (context) => {
   const { start, started, newest, children, out } = await aLauncher(context, { engine: 'tensorflow', threads: 3 });
   const run = await start();
   const copied = context.mock.method(children[1] as Child, 'copyStderr');
@@ -147,7 +147,7 @@ test('GPU trainers see one GPU each, do not preload the engine, and have one slo
   assertVariables(newest('trainer-1'), { CUDA_VISIBLE_DEVICES: '3', THAW_THREADS_AHEAD: '' });
 });
 
-test('all processes get the certificates, and a later coordinator listens on the same hosts', async (context) => {
+test('all processes get the certificates, and a replacement coordinator listens on the same addresses', async (context) => {
   const certificates = await folderWith(context, { 'ca.pem': 'a', 'operator.pem': 'b', 'operator-key.pem': 'c' });
   const wire = { listen: '0.0.0.0:0', certificates, isPlaintextAllowed: true };
   const { start, newest } = await aLauncher(
@@ -165,7 +165,7 @@ test('all processes get the certificates, and a later coordinator listens on the
   assertVariables(newest('trainer-0'), { THAW_CERTS: certificates });
 });
 
-test('a trainer that has ended while it waited is replaced', async (context) => {
+test('a prestarted trainer that exited while waiting is replaced', async (context) => {
   const { start, newest, children } = await aLauncher(context);
   const run = await start();
   newest('trainer-0').end(1);
@@ -173,7 +173,7 @@ test('a trainer that has ended while it waited is replaced', async (context) => 
   assert.equal(run.startTrainer('trainer-0').exit, null);
 });
 
-test('the job has failed where a coordinator refuses to take it over', async (context) => {
+test('the job fails if a replacement coordinator refuses to take it over', async (context) => {
   const { start } = await aLauncher(context, {}, async (coordinator) =>
     coordinator.env.THAW_JOB_FILE
       ? getReady(coordinator)
@@ -192,27 +192,27 @@ const failures: readonly (readonly [string, (coordinator: FakeRunProcess) => voi
     { code: 'DataInvalid', message: 'no samples' },
   ],
   [
-    'ends without a word',
+    'exits without a message',
     ({ end }) => end(3),
     { code: 'CoordinatorLost', message: /^the coordinator exited with code 3 before it was ready/ },
   ],
 ];
 
 for (const [what, fail, error] of failures) {
-  test(`no broker starts where the coordinator ${what}`, async (context) => {
+  test(`no broker starts if the coordinator ${what}`, async (context) => {
     const { start, newest } = await aLauncher(context, {}, async (coordinator) => fail(coordinator));
     await assert.rejects(start(), error);
     assert.equal(newest('nats-server'), undefined);
   });
 }
 
-test('no process starts once a stop is asked for', async (context) => {
+test('no process starts after a stop request', async (context) => {
   const { start, started } = await aLauncher(context, { stopping: { isRequested: true } });
   await assert.rejects(start(), { code: 'Cancelled', message: 'asked to stop before coordinator was started' });
   assert.deepEqual(started, []);
 });
 
-test('announces the download of a missing component, and reports a failure as SetupMissing', async (context) => {
+test('the download of a missing component is announced, and its failure is reported as SetupMissing', async (context) => {
   const { folder } = await programsOnPath(context, { python3: 'exit 1' });
   const said: string[] = [];
   const needing = ensureComponents(['ffmpeg'], { THAW_CACHE: folder }, (what) => said.push(what));
@@ -220,7 +220,7 @@ test('announces the download of a missing component, and reports a failure as Se
   assert.match(said.join('\n'), /^downloading ffmpeg \(68 MB\).*$/);
 });
 
-test('a coordinator that takes over finishes the run too, and no memory setting replaces that of the user', async (context) => {
+test("a replacement coordinator inherits --finish, and the user's MALLOC_ARENA_MAX is kept", async (context) => {
   const { start, newest } = await aLauncher(context, { finish: true, env: { MALLOC_ARENA_MAX: '4' } });
   await (await (await start()).startCoordinator()).ready;
   assert.deepEqual(overridesOf(newest('coordinator')), { fresh: 5, finish: true, takeOver: true });
@@ -228,7 +228,7 @@ test('a coordinator that takes over finishes the run too, and no memory setting 
   assertVariables(newest('trainer-0'), withLargePages({}));
 });
 
-test('the first trainers have equal shares of the memory for features', async (context) => {
+test('the initial trainers get equal shares of the feature cache memory', async (context) => {
   mockMachine(context, { processors: 2, memoryBytes: 1e9 });
   const { start, newest } = await aLauncher(context, { trainers: 2 });
   await start();

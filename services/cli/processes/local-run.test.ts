@@ -16,7 +16,7 @@ import { engineDirectory } from '../../setup/locations.mjs';
 const stages = [{ name: 'head', trainable: ['head/**'], epochs: 10_000 }];
 const lasting = { changes: { spec: { train: { schedule: { stages } } } } };
 
-it('gives the secrets of S3 to the coordinator and to nobody else', {
+it('only the coordinator process receives the S3 credentials', {
   skip: await skipWithoutEngine(),
 }, async (context) => {
   const folder = await temporaryFolder(context);
@@ -36,7 +36,7 @@ it('gives the secrets of S3 to the coordinator and to nobody else', {
   }
 });
 
-it('leaves no trainer waiting, and no file, where the coordinator refuses the job', {
+it('a job that the coordinator rejects leaves no trainer process and no output folder', {
   skip: await skipWithoutEngine(),
 }, async (context) => {
   const folder = await temporaryFolder(context);
@@ -46,7 +46,7 @@ it('leaves no trainer waiting, and no file, where the coordinator refuses the jo
   assert.deepEqual([await thaw.family(), existsSync(path.join(folder, 'out'))], [[], false]);
 });
 
-it('shows each trainer a GPU of its own', { skip: await skipWithoutEngine() }, async (context) => {
+it('each trainer process sees only its own GPU', { skip: await skipWithoutEngine() }, async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { changes: { spec: { trainers: { replicas: 2, gpus: 1 } } } });
   const thaw = await startThaw(['run', 'job.yaml'], {
@@ -85,7 +85,7 @@ async function cacheWithCuda(folder: string): Promise<string> {
   return cache;
 }
 
-it('serves metrics where Prometheus is told to ask: the coordinator at the given port, trainers at those after it', {
+it('the coordinator serves Prometheus metrics on the given port, and trainers on the following ports', {
   skip: await skipWithoutEngine(),
 }, async (context) => {
   const folder = await temporaryFolder(context);

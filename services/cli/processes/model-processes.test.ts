@@ -11,7 +11,7 @@ for (const [processors, allowed, usable] of [
   [8, 0.5, 1],
   [3, 6, 3],
 ] as const) {
-  it(`of ${processors} CPU cores ${usable} are usable where the cgroup allows ${allowed ?? 'all'}`, (context) => {
+  it(`the usable CPU core count is ${usable} of ${processors} if the cgroup allows ${allowed ?? 'all'}`, (context) => {
     mockMachine(context, { processors, allowed });
     assert.equal(usableCpuCores(), usable);
   });
@@ -32,13 +32,13 @@ for (const [processors, gibibytes, processes] of [
   [4, 64, 4],
   [32, 64, 8],
 ] as const) {
-  it(`${processes} serve a model on ${processors} CPU cores with ${gibibytes} GiB`, (context) => {
+  it(`the model process count is ${processes} on ${processors} CPU cores with ${gibibytes} GiB`, (context) => {
     mockMachine(context, { processors, memoryBytes: gibibytes * 2 ** 30 });
     assert.equal(modelProcesses(aModel(2 ** 15, 2 ** 10)), processes);
   });
 }
 
-it('only the first process of TensorFlow takes all CPU cores, from a billion multiplications on', (context) => {
+it('only the first TensorFlow process uses all CPU cores, for models of a billion multiplications or more', (context) => {
   mockMachine(context, { processors: 6 });
   const [large, smaller] = [aModel(1e6, 1000), aModel(1e6, 999)];
   assert.equal(threadsOf(0, 'tensorflow', large), 6);

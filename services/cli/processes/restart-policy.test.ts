@@ -42,48 +42,65 @@ const cases: readonly Case[] = [
   { what: 'killed for the fifth time', ending: { deaths: 4 }, verdict: restart(8000, 5) },
   { what: 'killed after five restarts', ending: { deaths: 5 }, verdict: end(5) },
   { what: 'that could not be started', ending: { exit: { code: null, signal: null } }, verdict: restart(0, 1) },
-  { what: 'that crashed without a word', ending: { exit: failed }, verdict: restart(0, 1) },
-  { what: 'killed before it was ready', ending: { readyMilliseconds: null, deaths: 5 }, verdict: end(5) },
+  { what: 'that crashed without an error message', ending: { exit: failed }, verdict: restart(0, 1) },
   {
-    what: 'killed before it has shown that it can live',
+    what: 'killed before it was ready, after five restarts',
+    ending: { readyMilliseconds: null, deaths: 5 },
+    verdict: end(5),
+  },
+  {
+    what: 'killed within 30 s of being ready, after five restarts',
     ending: { readyMilliseconds: 29_999, deaths: 5 },
     verdict: end(5),
   },
-  { what: 'that has shown it', ending: { readyMilliseconds: 30_000, deaths: 5 }, verdict: restart(0, 1) },
-  { what: 'killed, the only one', circumstances: { others: 0, wanted: 1 }, verdict: restart(0, 1) },
-  { what: 'killed while it gathers', circumstances: { isTraining: false }, verdict: restart(0, 1) },
-  { what: 'killed that is one too many', circumstances: { others: 2 }, verdict: none },
-  { what: 'killed when the job is over', circumstances: { isOver: true }, verdict: none },
-  { what: 'finished that is one too many', ending: { exit: finished }, circumstances: { others: 2 }, verdict: none },
-  { what: 'finished that is wanted again', ending: { exit: finished, deaths: 3 }, verdict: restart(1000, 3) },
   {
-    what: 'asked to leave that is one too many',
+    what: 'killed after being ready for 30 s, despite five restarts',
+    ending: { readyMilliseconds: 30_000, deaths: 5 },
+    verdict: restart(0, 1),
+  },
+  { what: 'killed as the only trainer', circumstances: { others: 0, wanted: 1 }, verdict: restart(0, 1) },
+  { what: 'killed while the job waits for trainers', circumstances: { isTraining: false }, verdict: restart(0, 1) },
+  { what: 'killed while there are enough other trainers', circumstances: { others: 2 }, verdict: none },
+  { what: 'killed when the job is over', circumstances: { isOver: true }, verdict: none },
+  {
+    what: 'that exited cleanly while there are enough other trainers',
+    ending: { exit: finished },
+    circumstances: { others: 2 },
+    verdict: none,
+  },
+  { what: 'that exited cleanly but is needed again', ending: { exit: finished, deaths: 3 }, verdict: restart(1000, 3) },
+  {
+    what: 'stopped by SIGTERM while there are enough other trainers',
     ending: { exit: isRequested },
     circumstances: { others: 2 },
     verdict: none,
   },
-  { what: 'asked to leave that is wanted', ending: { exit: isRequested }, verdict: restart(0, 1) },
-  { what: 'with a reason, where others train', ending: { gaveReason: true, exit: failed }, verdict: giveUp },
+  { what: 'stopped by SIGTERM while still needed', ending: { exit: isRequested }, verdict: restart(0, 1) },
   {
-    what: 'with a reason, where too few others train',
+    what: 'that reported an error while others are training',
+    ending: { gaveReason: true, exit: failed },
+    verdict: giveUp,
+  },
+  {
+    what: 'that reported an error, leaving too few trainers',
     ending: { gaveReason: true },
     circumstances: { others: 1, min: 2 },
     verdict: end(),
   },
   {
-    what: 'with a reason, where nobody trains yet',
+    what: 'that reported an error before training started',
     ending: { gaveReason: true },
     circumstances: { isTraining: false, others: 2 },
     verdict: end(),
   },
   {
-    what: 'with a reason, while the job is suspended',
+    what: 'that reported an error while the job is suspended',
     ending: { gaveReason: true, exit: failed },
     circumstances: { others: 0, wanted: 0 },
     verdict: none,
   },
   {
-    what: 'with a reason, when the job is over',
+    what: 'that reported an error after the job ended',
     ending: { gaveReason: true },
     circumstances: { isOver: true },
     verdict: none,
@@ -91,7 +108,7 @@ const cases: readonly Case[] = [
 ];
 
 for (const { what, verdict, ...given } of cases) {
-  it(`a trainer ${what}: ${verdict.kind}`, () => {
+  it(`the restart verdict is "${verdict.kind}" for a trainer ${what}`, () => {
     assert.deepEqual(
       restartDecision({ ...ending, ...given.ending }, { ...circumstances, ...given.circumstances }),
       verdict,
@@ -99,7 +116,7 @@ for (const { what, verdict, ...given } of cases) {
   });
 }
 
-it('a free name is the lowest that is not taken', () => {
+it('new trainers get the lowest unused names', () => {
   fc.assert(
     fc.property(fc.uniqueArray(fc.nat(12)), fc.nat(6), (indices, count) => {
       const used = new Set(indices.map((i) => `trainer-${i}`));
@@ -110,6 +127,6 @@ it('a free name is the lowest that is not taken', () => {
   );
 });
 
-it('a trainer has the number at the end of its name', () => {
+it("a trainer's index is the number at the end of its name", () => {
   assert.deepEqual(['trainer-0', 'trainer-12', 'my-host-3'].map(trainerIndex), [0, 12, 3]);
 });

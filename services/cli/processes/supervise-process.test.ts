@@ -39,7 +39,7 @@ function keeping(starts: readonly (Started | Error)[], given: Partial<Supervisor
 
 const away = (what: string): ThawError => new ThawError('BrokerLost', what);
 
-it('starts one that was killed again, and is done with one that ends when the job is over', async () => {
+it('the supervisor restarts a killed process, but not a process that exits after the job has ended', async () => {
   const second = aProcess(2);
   let over = false;
   const { first, kept, warnings, waits } = keeping([second], { isOver: () => over });
@@ -55,7 +55,7 @@ it('starts one that was killed again, and is done with one that ends when the jo
   assert.deepEqual([child, how, kept.isGone], [second.child, 'nats-server (pid 2) exited with code 0', true]);
 });
 
-it('retries failed starts with backoff', async () => {
+it('the supervisor retries failed starts with backoff', async () => {
   const second = aProcess(2);
   const { first, kept, warnings, waits } = keeping([away('the port is taken'), away('no answer'), second]);
   first.end(killed);
@@ -68,7 +68,7 @@ it('retries failed starts with backoff', async () => {
   assert.deepEqual(waits, [1000, 2000]);
 });
 
-it('reports why the last one did not come up, and how often it was tried, when it gives up', async () => {
+it('the supervisor reports the last start error and the restart count when it gives up', async () => {
   const { first, kept } = keeping(Array.from({ length: 5 }, () => away('the disk is full')));
   first.end(killed);
   const { how } = await kept.gone;
@@ -76,13 +76,13 @@ it('reports why the last one did not come up, and how often it was tried, when i
   assert.equal(how, `nats-server could not be restarted: the disk is full, ${tried}`);
 });
 
-it('does not restart a process that reported its own error', async () => {
+it('the supervisor does not restart a process that reported its own error', async () => {
   const { first, kept, warnings } = keeping([aProcess(2)], { gaveReason: () => true });
   first.end({ code: 1, signal: null });
   assert.deepEqual([(await kept.gone).how, warnings], ['nats-server (pid 1) exited with code 1', []]);
 });
 
-it('starts none again where the job has ended during the wait', async () => {
+it('the supervisor cancels a restart if the job ends during the backoff', async () => {
   let isOver = false;
   const wait = async (): Promise<void> => {
     isOver = true;
@@ -94,10 +94,10 @@ it('starts none again where the job has ended during the wait', async () => {
 
 for (const [what, ready, readyMilliseconds, expected] of [
   ['was ready for half a minute', Promise.resolve(), 30_000, []],
-  ['was ready for less', Promise.resolve(), 29_000, [1000]],
+  ['was ready for under 30 seconds', Promise.resolve(), 29_000, [1000]],
   ['never got ready', new Promise(() => undefined), 30_000, [1000]],
 ] as const) {
-  it(`${expected.length > 0 ? 'waits' : 'does not wait'} after the second death of one that ${what}`, async () => {
+  it(`the supervisor ${expected.length > 0 ? 'waits' : 'does not wait'} after the second crash if the process ${what}`, async () => {
     const [second, third] = [aProcess(2), aProcess(3)];
     let readings = 0;
     const { first, kept, waits } = keeping([{ ...second, ready }, third], {

@@ -6,7 +6,7 @@ import { assignGpus, availableGpu, availableGpus, gpuEnvironment } from './train
 
 const nobody = { PATH: '/nowhere' };
 
-it('assigns one GPU from nvidia-smi to each trainer', async (context) => {
+it('each trainer is assigned one GPU from nvidia-smi', async (context) => {
   const PATH = await scriptGpus(await temporaryFolder(context), [h100, h100]);
   const gpus = assignGpus(2, { PATH });
   const seen = [0, 1, 2].map((place) => gpuEnvironment(gpus, place).CUDA_VISIBLE_DEVICES);
@@ -25,14 +25,14 @@ for (const [named, trainers, dealt] of [
   ['0,-1,1', 2, /CUDA_VISIBLE_DEVICES=0,-1,1 selects 1 .*--trainers 1/],
   ['', 2, /CUDA_VISIBLE_DEVICES= selects no .*--gpus 0/],
 ] as const) {
-  it(`of CUDA_VISIBLE_DEVICES=${named} gives ${trainers} trainers ${dealt instanceof RegExp ? 'none' : dealt}`, () => {
+  it(`with CUDA_VISIBLE_DEVICES=${named} and a trainer count of ${trainers}, the assigned GPUs are ${dealt instanceof RegExp ? 'none' : dealt}`, () => {
     const env = { ...nobody, CUDA_VISIBLE_DEVICES: named };
     if (dealt instanceof RegExp) assert.throws(() => assignGpus(trainers, env), dealt);
     else assert.deepEqual(assignGpus(trainers, env), dealt);
   });
 }
 
-it('assigns no unsupported GPU, also if the user selects it, and gives the reason', async (context) => {
+it('an unsupported GPU is never assigned, even if the user selects it, and the error gives the reason', async (context) => {
   const maxwell = { ...h100, name: 'GTX 980', capability: '5.2' };
   const PATH = await scriptGpus(await temporaryFolder(context), [maxwell, h100]);
   assert.deepEqual(assignGpus(1, { PATH }), ['GPU-1']);
@@ -40,7 +40,7 @@ it('assigns no unsupported GPU, also if the user selects it, and gives the reaso
   assert.throws(() => assignGpus(1, { PATH, CUDA_VISIBLE_DEVICES: 'GPU-0' }), /GTX 980: .*5\.2.*--gpus 0/);
 });
 
-it('offers no GPU that the user has ruled out', async (context) => {
+it('a GPU that the user has disabled through the environment is not available', async (context) => {
   const PATH = await scriptGpus(await temporaryFolder(context), [h100]);
   assert.equal(availableGpu({ PATH })?.name, h100.name);
   for (const ruledOut of [{ THAW_TENSORFLOW_GPU: '0' }, { CUDA_VISIBLE_DEVICES: '-1' }]) {
@@ -49,7 +49,7 @@ it('offers no GPU that the user has ruled out', async (context) => {
   }
 });
 
-it('offers a job only distinct GPUs of one model', async (context) => {
+it('a job is offered only distinct GPUs of the same model', async (context) => {
   const PATH = await scriptGpus(await temporaryFolder(context), [h100, h100, { ...h100, name: 'NVIDIA H200' }]);
   assert.equal(availableGpus({ PATH }).length, 2);
   assert.equal(availableGpus({ PATH, CUDA_VISIBLE_DEVICES: 'GPU-0,GPU-0' }).length, 1);

@@ -86,7 +86,7 @@ async function until(condition: () => boolean): Promise<void> {
 
 const begun = { kind: 'jobStarted' };
 
-it('starts one that was killed again under its name, reports it, and tells the coordinator', async (context) => {
+it('a killed trainer is restarted under the same name, with a warning and a report to the coordinator', async (context) => {
   const run = keeping(context, 2);
   run.says('Training', 2, begun);
   const [first] = run.children;
@@ -97,7 +97,7 @@ it('starts one that was killed again under its name, reports it, and tells the c
   assert.deepEqual(run.warnings, ['trainer-0 was killed by SIGKILL; restarting it']);
 });
 
-it('waits longer each time, and then the run cannot continue', async (context) => {
+it('a crashing trainer is restarted with exponential backoff, and the run fails after five restarts', async (context) => {
   const run = keeping(context, 1, () => 'echo crashed >&2; exit 3');
   const waits: number[] = [];
   for (const restarts of [1, 2, 3, 4, 5]) {
@@ -116,7 +116,7 @@ it('waits longer each time, and then the run cannot continue', async (context) =
   assert.equal(run.children.length, 6, 'nobody is started for a run that cannot go on');
 });
 
-it('resets the crash count of a trainer that was ready for long enough', async (context) => {
+it("a trainer's crash count is reset once it has been ready for 30 seconds", async (context) => {
   const run = keeping(context, 1);
   for (const wait of [0, 1000]) {
     const { pid = 0 } = run.children.at(-1) ?? {};
@@ -133,7 +133,7 @@ it('resets the crash count of a trainer that was ready for long enough', async (
   assert.deepEqual(run.waits(), []);
 });
 
-it('does not take the readiness of the process before for that of the next', async (context) => {
+it("a late ready event from a trainer's previous process does not count for its replacement", async (context) => {
   const run = keeping(context, 1);
   const [first] = run.children;
   run.says('Training', 1, begun, joined(first?.pid ?? 0));
@@ -144,7 +144,7 @@ it('does not take the readiness of the process before for that of the next', asy
   assert.deepEqual(run.waits(), [1000]);
 });
 
-it('follows the number that is wanted, and leaves those alone who stay', async (context) => {
+it('the supervisor scales to the requested trainer count without restarting the remaining trainers', async (context) => {
   const run = keeping(context, 1);
   run.says('Training', 3);
   assert.deepEqual(run.living(), ['trainer-0'], 'that was the status of the run before');
@@ -159,7 +159,7 @@ it('follows the number that is wanted, and leaves those alone who stay', async (
   assert.deepEqual(run.warnings, []);
 });
 
-it('starts nobody who is not wanted any more when the wait is over', async (context) => {
+it('scaling down cancels the pending restart of a trainer that is no longer needed', async (context) => {
   const run = keeping(context, 2, (name, before) => (name === 'trainer-1' && before < 2 ? 'exit 1' : stays));
   run.says('Training', 2, begun);
   await until(() => run.waits().length === 1);
@@ -168,7 +168,7 @@ it('starts nobody who is not wanted any more when the wait is over', async (cont
   assert.deepEqual(run.living(), ['trainer-0']);
 });
 
-it('hears whether the job is over before it replaces one that was told to finish', async (context) => {
+it('a trainer that exits cleanly is not replaced if the job ends within the restart delay', async (context) => {
   const run = keeping(context, 1, () => 'read -r _');
   run.says('Training', 1, begun);
   run.children[0]?.writeLine('finish');
@@ -182,7 +182,7 @@ it('hears whether the job is over before it replaces one that was told to finish
 
 const outOfMemory = "echo 'error [OutOfMemory] 3 GiB are missing' >&2; exit 1";
 
-it('continues without a trainer that reported an error, until the requested count changes', async (context) => {
+it('a run continues without a trainer that reported an error, until the requested count changes', async (context) => {
   const run = keeping(context, 1, (name, before) => (name === 'trainer-1' && before === 0 ? outOfMemory : stays));
   run.says('Training', 2, begun);
   await until(() => run.warnings.length === 1);
@@ -194,7 +194,7 @@ it('continues without a trainer that reported an error, until the requested coun
   assert.deepEqual(run.lost, []);
 });
 
-it('retries failed trainers when the job waits for all trainers', async (context) => {
+it('a failed trainer is restarted when the job starts waiting for all trainers', async (context) => {
   const run = keeping(context, 2, (name, before) => (name === 'trainer-1' && before === 0 ? outOfMemory : stays));
   run.says('Training', 2, begun);
   await until(() => run.warnings.length === 1);
@@ -202,7 +202,7 @@ it('retries failed trainers when the job waits for all trainers', async (context
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
 });
 
-it('continues without one that was refused', async (context) => {
+it('a run continues without a trainer that the coordinator rejected', async (context) => {
   const run = keeping(context, 2);
   run.says('Training', 2, begun, {
     kind: 'trainerRefused',
@@ -217,14 +217,14 @@ it('continues without one that was refused', async (context) => {
   ]);
 });
 
-it('cannot continue where one gives up before training', async (context) => {
+it('a run fails if a trainer reports a fatal error before training starts', async (context) => {
   const run = keeping(context, 2, (name) => (name === 'trainer-1' ? outOfMemory : stays));
   run.says('Gathering', 2, begun);
   await until(() => run.lost.length === 1);
   assert.equal(run.lost[0]?.child.name, 'trainer-1');
 });
 
-it('replaces nobody, and reports nobody, when the run has been asked to end', async (context) => {
+it('no trainer is restarted or reported once the run has been asked to stop', async (context) => {
   const run = keeping(context, 2);
   run.says('Training', 2, begun);
   run.end();
@@ -239,7 +239,7 @@ function joined(pid: number): object {
   return { kind: 'trainerJoined', trainer: 'trainer-0', pid };
 }
 
-it('ends the process that the job continues without, and no other one', async (context) => {
+it('only the trainer process that the coordinator declared lost is killed and replaced', async (context) => {
   const run = keeping(context, 2);
   const [, second] = run.children;
   run.says('Training', 2, begun, { kind: 'trainerLost', trainer: 'trainer-1', pid: second?.pid });
@@ -248,7 +248,7 @@ it('ends the process that the job continues without, and no other one', async (c
   assert.equal(run.children.length, 3);
 });
 
-it('follows a resumed job, ignoring events about trainers on other machines', (context) => {
+it('the supervisor scales a resumed job, and ignores events about trainers on other machines', (context) => {
   const run = keeping(context, 1);
   const refused = { kind: 'trainerRefused', trainer: 'far-0', code: 'EngineClassMismatch', message: 'other bits' };
   run.says('Training', 2, { kind: 'jobResumed' }, refused);
@@ -256,7 +256,7 @@ it('follows a resumed job, ignoring events about trainers on other machines', (c
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
 });
 
-it('replaces one under the lowest name that is free, and reports it', async (context) => {
+it('a replacement trainer gets the lowest unused name, and the warning names it', async (context) => {
   const run = keeping(context, 2);
   run.says('Training', 1, begun);
   await run.kill('trainer-0');
@@ -265,7 +265,7 @@ it('replaces one under the lowest name that is free, and reports it', async (con
   assert.deepEqual(run.warnings, ['trainer-1 was killed by SIGKILL; starting trainer-0 in its place']);
 });
 
-it('keeps a needed restart scheduled until supervision ends', async (context) => {
+it('a needed trainer restart stays scheduled until supervision ends', async (context) => {
   const run = keeping(context, 1);
   await run.kill('trainer-0');
   await run.kill('trainer-0');
@@ -276,14 +276,14 @@ it('keeps a needed restart scheduled until supervision ends', async (context) =>
 });
 
 for (const state of ['Exporting', 'Succeeded', 'Failed', 'Cancelled']) {
-  it(`starts nobody for a job in the state ${state}`, (context) => {
+  it(`no trainer is started for a job in the state ${state}`, (context) => {
     const run = keeping(context, 0);
     run.says(state, 1, begun);
     assert.deepEqual(run.children, []);
   });
 }
 
-it('does not take a trainer for ready that has only joined', async (context) => {
+it('a trainer that has joined but is not ready does not reset its crash count', async (context) => {
   const run = keeping(context, 1);
   await run.kill('trainer-0');
   run.says('Training', 1, begun, joined(run.children[1]?.pid ?? 0));
@@ -292,7 +292,7 @@ it('does not take a trainer for ready that has only joined', async (context) => 
   assert.deepEqual(run.waits(), [1000]);
 });
 
-it('does not hold a refusal against a later process when the coordinator repeats its events', async (context) => {
+it('a replayed rejection event does not block the restart of a later trainer process', async (context) => {
   const run = keeping(context, 1);
   const refused = { kind: 'trainerRefused', trainer: 'trainer-1', code: 'EngineClassMismatch', message: 'other bits' };
   run.says('Training', 1, refused);
@@ -302,7 +302,7 @@ it('does not hold a refusal against a later process when the coordinator repeats
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
 });
 
-it('cancels the start with the highest number where fewer are wanted, and only that one', async (context) => {
+it('scaling down cancels only the pending restart with the highest trainer index', async (context) => {
   const run = keeping(context, 2);
   for (const name of ['trainer-0', 'trainer-0', 'trainer-1', 'trainer-1']) await run.kill(name);
   run.says('Training', 1, begun);
@@ -312,7 +312,7 @@ it('cancels the start with the highest number where fewer are wanted, and only t
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
 });
 
-it('cannot continue where one gives up before the coordinator has said anything', async (context) => {
+it("a run fails if a trainer reports a fatal error before the coordinator's first update", async (context) => {
   const run = keeping(context, 2, (name) => (name === 'trainer-1' ? outOfMemory : stays));
   await run.children[1]?.exited;
   assert.deepEqual(

@@ -38,13 +38,13 @@ test('the help lists every command in a group, except the internal workspace com
   );
 });
 
-test('the help names defaults, but not that of a switch which is off', () => {
+test('the help shows option defaults, except for flags that are off by default', () => {
   const [ls, gc] = program.commands.find((command) => command.name() === 'cache')?.commands ?? [];
   assert.match(ls?.helpInformation() ?? '', /--json +print JSON\n/);
   assert.match(gc?.helpInformation() ?? '', /\(default:\s+30d\)/);
 });
 
-test('a mistake in an inner command is thrown, and leads to its help as it can be typed', async () => {
+test("a subcommand's usage error is thrown, and points to its help under the invoked program name", async () => {
   await assert.rejects(program.parseAsync(['cache', 'ls', '--\x07'], { from: 'user' }), {
     code: 'commander.unknownOption',
   });

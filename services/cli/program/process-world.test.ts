@@ -7,7 +7,7 @@ import { processWorld } from './process-world.ts';
 
 const started = { cwd: () => '/here', execArgv: ['--import', 'tsx'], argv: ['node', 'main.ts', 'run'] };
 
-test('the world is that of the process and its environment', () => {
+test('the command context takes its streams, arguments and settings from the process and environment', () => {
   const { own } = fakeProcess(started);
   const env = { THAW_COMMAND: './thaw', THAW_CACHE: '/cache', AWS_REGION: 'north', HF_TOKEN: 'hub' };
   const { notifyStarted: underWay, exitWith, stdin, stdout, stderr, ...values } = processWorld(own, env).world;
@@ -24,7 +24,7 @@ test('by default the command is called thaw, and stdin is not opened', () => {
   assert.equal(processWorld(own, {}).world.command, 'thaw');
 });
 
-test('the first status other than 0 counts', () => {
+test('the first non-zero exit status takes precedence', () => {
   const { world, status } = processWorld(fakeProcess(started).own, {});
   const statuses = [0, 2, 1, 0].map((wanted) => {
     world.exitWith(wanted);
@@ -33,7 +33,7 @@ test('the first status other than 0 counts', () => {
   assert.deepEqual(statuses, [0, 2, 2, 2]);
 });
 
-test('notifies a waiting parent that the run has started, then disconnects', async () => {
+test('a detached run notifies its waiting parent process that it has started, then disconnects', async () => {
   for (const [connected, expected] of [
     [true, [['underWay'], ['disconnect']]],
     [false, []],
@@ -48,7 +48,7 @@ test('notifies a waiting parent that the run has started, then disconnects', asy
   }
 });
 
-test('a working folder that is gone ends the command', async () => {
+test('a deleted working directory ends the command with an error', async () => {
   const { own, happened } = fakeProcess({ ...started, cwd: () => assert.fail('ENOENT') });
   processWorld(own, {});
   const [printed, ...after] = await happened();

@@ -25,7 +25,7 @@ test('the exit status is 0 for success and help, and 2 for usage errors', async 
   }
 });
 
-test('an error is printed, and ends with 1, or with 130 where the user has stopped the command', async () => {
+test('an error is printed with exit status 1, or 130 if the user cancelled the command', async () => {
   for (const [code, status] of [
     ['JobInvalid', 1],
     ['Cancelled', 130],
@@ -35,7 +35,7 @@ test('an error is printed, and ends with 1, or with 130 where the user has stopp
   }
 });
 
-test("suggests the equivalent of another tool's command", async () => {
+test('a command name from another tool, such as train, gets a hint at the Thaw equivalent', async () => {
   for (const [meant, names] of Object.entries({
     run: ['train', 'fit', 'finetune', 'fine-tune', 'start'],
     evaluate: ['test', 'eval', 'val', 'score'],

@@ -10,7 +10,7 @@ import { watchProcess } from './watch-process.ts';
 
 const world = { env: {}, command: './thaw' };
 
-it('an error that nothing catches is printed, and ends the command', async () => {
+it('an uncaught exception is printed and ends the command with status 1', async () => {
   const { own, happened } = fakeProcess();
   watchProcess(own, world);
   own.emit('uncaughtException', new ThawError('SetupMissing', 'see `thaw doctor`'));
@@ -20,7 +20,7 @@ it('an error that nothing catches is printed, and ends the command', async () =>
   ]);
 });
 
-it('an output that cannot be written ends the command, unless its reader has seen enough', async () => {
+it('a write error on stdout or stderr ends the command, except for EPIPE', async () => {
   for (const output of ['stdout', 'stderr'] as const) {
     const { own, happened } = fakeProcess();
     watchProcess(own, world);
@@ -35,7 +35,7 @@ it('an output that cannot be written ends the command, unless its reader has see
   }
 });
 
-it('where a program asks for it, the end of stdin interrupts the command, which does not wait for it', async () => {
+it('with THAW_ENDS_WITH_STDIN=1, closing stdin sends SIGINT, and stdin does not keep the process alive', async () => {
   for (const [THAW_ENDS_WITH_STDIN, expected] of [
     ['1', [['unref'], ['kill', 7, 'SIGINT']]],
     ['0', []],
@@ -69,12 +69,12 @@ async function unread(
   return { status, said };
 }
 
-it('ends quietly with its own status when nobody reads any more', async () => {
+it('the CLI exits quietly with its normal status if its output pipe is closed', async () => {
   assert.deepEqual(await unread('stdout', ['schema']), { status: 0, said: '' });
   assert.deepEqual(await unread('stderr', ['validate', '/nowhere/job.yaml']), { status: 1, said: '' });
 });
 
-it('fails when the output cannot be written', {
+it('the CLI fails with StorageFailed if stdout is a full device', {
   skip: existsSync('/dev/full') ? false : 'there is no /dev/full',
 }, async () => {
   const command = `exec "$@" > /dev/full`;

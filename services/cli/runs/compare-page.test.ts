@@ -12,7 +12,7 @@ const page = (runs: readonly ComparedRun[], bestJob: string | null = null): stri
   comparePage({ title: 'two', lead: 'Both.', metric: 'accuracy', runs, bestJob });
 const textOf = (html: string): string => html.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
 
-test('the first run is the best one, with its settings and its job file', () => {
+test('the comparison page presents the first run as the best, with its settings and job file', () => {
   const html = page([run(1, 0.9), run(2, 0.5), run(3, null)], 'best.yaml');
   const [, best = ''] = /<section[^>]*id="best".*?<\/h2>(.*?)<\/section>/s.exec(html) ?? [];
   assert.equal(textOf(best).trim(), 'run run 1 accuracy 90.0 % rate 1 job file best.yaml');
@@ -21,12 +21,12 @@ test('the first run is the best one, with its settings and its job file', () => 
   assert.match(textOf(html), /run 3 – 2 1:10 3 trained/);
 });
 
-test('without differences there is no chart of settings, and without runs nothing is best', () => {
+test('the comparison page has no settings chart for identical settings, and no best run without runs', () => {
   assert.doesNotMatch(page([run(1, 0.9, {}), run(2, 0.5, {})]), /id="settings"/);
   assert.match(page([]), /No run .*No epoch/s);
 });
 
-test('runs without a metric are sorted as the worst, whichever way is better', () => {
+test('runs without a metric sort as the worst, whether higher or lower is better', () => {
   const sortedAs = (metric: string): string | undefined => {
     const html = comparePage({ title: '', lead: '', metric, runs: [run(3, null)], bestJob: null });
     return /data-[a-z]+="(-?1\.79\d*e\+308)"/.exec(html)?.[1];
@@ -41,7 +41,7 @@ function dotsOf(values: readonly unknown[]): { readonly x: number; readonly name
   return dots.map(([, x, name = '']) => ({ x: Number(x), name })).toSorted((a, b) => a.x - b.x);
 }
 
-test('few values use a categorical axis in natural order', () => {
+test('a setting with few values is plotted on a categorical axis in natural order', () => {
   const order = (...values: readonly unknown[]) =>
     dotsOf(values)
       .map(({ name }) => name)
@@ -50,7 +50,7 @@ test('few values use a categorical axis in natural order', () => {
   assert.equal(order('block10', 'block9', 'all'), '3,2,1');
 });
 
-test('more than eight numbers use a continuous axis, logarithmic for a wide range', () => {
+test('a setting with over eight numeric values gets a continuous axis, logarithmic for a wide range', () => {
   const placeOfSecond = (values: readonly number[]): number => {
     const [first = 0, second = 0, ...others] = dotsOf(values).map(({ x }) => x);
     return Math.round((100 * (second - first)) / ((others.at(-1) ?? 0) - first));
@@ -61,7 +61,7 @@ test('more than eight numbers use a continuous axis, logarithmic for a wide rang
   assert.equal(placeOfSecond([0, 10, 20, 30, 40, 50, 60, 70, 100]), 10, '0 has no logarithm');
 });
 
-test('if all runs are tested, mean and standard deviation replace the best run', () => {
+test('if all runs are tested, the comparison page shows mean and standard deviation instead of a best run', () => {
   const runs = [{ ...run(1, 0.9), test: { loss: 0.5, accuracy: 0.75 } }, run(2, 0.5)];
   const tested = { metrics: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }] };
   const text = textOf(comparePage({ title: '', lead: '', metric: 'accuracy', runs, bestJob: null, tested }));
@@ -70,23 +70,23 @@ test('if all runs are tested, mean and standard deviation replace the best run',
   assert.doesNotMatch(text, /Best run|Out-of-fold/);
 });
 
-test('a run without a metric has no dot and no curve, and a page without curves no chart of them', () => {
+test('a run without a metric is not plotted, and a page without curves has no curve chart', () => {
   const text = textOf(page([run(1, 0.9), run(2, 0.5), run(3, null)]));
   assert.match(text, /accuracy of 2 runs by rate\..*by epoch, for 2 runs\./);
   assert.doesNotMatch(page([run(3, null)]), /id="curves-chart-title"/);
 });
 
-test('non-numeric values always use a categorical axis', () => {
+test('a setting with non-numeric values always gets a categorical axis', () => {
   assert.equal(dotsOf([...'abcdefghi']).length, 9);
   assert.equal(dotsOf([1, 2, 3, 4, 5, 6, 7, 8, 'auto']).length, 9);
 });
 
-test('twelve settings get a chart at most', () => {
+test('the comparison page charts at most twelve settings', () => {
   const settings = Object.fromEntries([...'abcdefghijklm'].map((name) => [name, 1]));
   assert.equal(page([run(1, 0.9, settings)]).match(/<figcaption>/g)?.length, 12);
 });
 
-test('tests sort by loss, and pooled metrics appear next to the mean', () => {
+test('the comparison page sorts test results by loss, and shows pooled metrics next to the mean', () => {
   const runs = [{ ...run(1, 0.9), test: { loss: 0.625, accuracy: 0.75 } }];
   const together = { loss: 1, accuracy: 0.7, count: 40, worstMistakes: [] };
   const tested = { metrics: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }], together };
@@ -95,14 +95,14 @@ test('tests sort by loss, and pooled metrics appear next to the mean', () => {
   assert.match(textOf(html), /pooled folds accuracy 80\.0 % ± 5\.0 % 70\.0 % Out-of-fold predictions 40 samples/);
 });
 
-test('a pooled metric is matched by name and shown by title', () => {
+test('the comparison page looks up a pooled metric by its key, and shows its display name', () => {
   const together = { loss: 1, accuracy: 0.7, macroF1: 0.65, count: 40, worstMistakes: [] };
   const tested = { metrics: [{ name: 'macroF1', mean: 0.6, deviation: 0.05 }], together };
   const html = comparePage({ title: '', lead: '', metric: 'accuracy', runs: [run(1, 0.9)], bestJob: null, tested });
   assert.match(textOf(html), /pooled folds macro-F1 0\.60+ ± 0\.050+ 0\.650+ Out-of-fold/);
 });
 
-test('dots use the metric at the first common comparison, if there is one', () => {
+test("scatter plots use each run's metric at the first common comparison, or else at the best epoch", () => {
   const early = page([{ ...run(1, 0.9), early: 0.25 }, run(2, 0.5)]);
   assert.match(early, /<title>run 1: rate 1, 25\.0 %<.*first comparison/s);
   assert.match(page([run(1, 0.9), run(2, 0.5)]), /<title>run 1: rate 1, 90\.0 %<.*best epoch/s);

@@ -37,26 +37,26 @@ async function listed(context: TestContext, changes: Partial<SweepRecord>, mark:
 }
 
 for (const [what, changes, mark, expected] of [
-  ['that was killed has no test', { trials }, 'Running', ['Stopped', 2, undefined, {}]],
+  ['a killed sweep without test metrics', { trials }, 'Running', ['Stopped', 2, undefined, {}]],
   [
-    'has test and settings of its best trial',
+    'a sweep with the test metrics and settings of its best trial',
     { trials, winner: 2 },
     'Succeeded',
     ['Succeeded', 2, 0.5, { [rateField]: 0.002 }],
   ],
   [
-    'that has tested all trials has their mean',
+    'the mean test metric for a sweep that tested all trials',
     { trials: tested, winner: 2 },
     'Succeeded',
     ['Succeeded', 2, 0.375, {}],
   ],
 ] as const) {
-  test(`in the list of runs a sweep ${what}`, async (context) => {
+  test(`the run list shows ${what}`, async (context) => {
     assert.deepEqual(await listed(context, changes, mark), [['rates', ...expected]]);
   });
 }
 
-test('the page of a sweep reports how it is evaluated, and leads to the best job once there is one', async (context) => {
+test("a sweep's page states its ranking metric, and links to the best job once there is a winner", async (context) => {
   const folder = await temporaryFolder(context);
   const { out, record } = await storeSweep(folder, { trials, winner: 2 });
   const { title, lead, bestJob, tested: figures } = await sweepComparison(out, record, folder);
@@ -66,7 +66,7 @@ test('the page of a sweep reports how it is evaluated, and leads to the best job
   assert.deepEqual([open.lead.endsWith('(lower is better).'), open.bestJob, open.metric], [true, null, 'loss']);
 });
 
-test('sweeps and runs are listed by their age, and a run that cannot be read is named once', async (context) => {
+test('sweeps and runs are listed newest first, and an unreadable run is reported once', async (context) => {
   const folder = path.dirname((await storeSweep(await temporaryFolder(context))).out);
   for (const [name, version] of Object.entries({ a: 1, b: 1, c: 9 })) {
     const files = resultFiles(path.join(folder, name));

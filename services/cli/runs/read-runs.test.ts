@@ -31,7 +31,7 @@ async function folderWith(context: TestContext, runs: Readonly<Record<string, st
   return folder;
 }
 
-test('runs differ in fields that one of them lacks, or has with another value', () => {
+test('the differences between runs include fields that are missing or have different values', () => {
   const runs = [
     { a: 1, b: [1], c: 1 },
     { a: 2, b: [1] },
@@ -42,7 +42,7 @@ test('runs differ in fields that one of them lacks, or has with another value', 
   ]);
 });
 
-test('the best epoch of each run counts, and the best run comes first', async (context) => {
+test('compared runs are ranked by the metric of their best epoch', async (context) => {
   const folder = await folderWith(context, { a: eventsOf([0.5, 0.8, 0.7]), b: eventsOf([0.9]), c: '' });
   const at = (name: string) => path.join(folder, name);
   const report = { seconds: { total: 99 } } as never;
@@ -60,7 +60,7 @@ test('the best epoch of each run counts, and the best run comes first', async (c
   assert.deepEqual(compared[1]?.curve[0], { x: 1, y: 0.5 });
 });
 
-test('a smaller loss is better, and a run without one comes last', async (context) => {
+test('runs compared by loss rank lowest first, and a run without a loss comes last', async (context) => {
   const folder = await folderWith(context, { a: eventsOf([0.5, 0.8], 'loss'), b: eventsOf([0.4], 'loss'), c: '' });
   const runs = ['c', 'a', 'b'].map((name) => stored(path.join(folder, name), { metric: 'loss' }));
   assert.deepEqual(
@@ -73,7 +73,7 @@ test('a smaller loss is better, and a run without one comes last', async (contex
   );
 });
 
-test('trials say in a word how they ended, and only the best one has a report', async (context) => {
+test('compared trials have a short outcome label, and only the best trial links to a report', async (context) => {
   const out = await temporaryFolder(context);
   const standing = (value: number, epochs = 1) => ({ epochs, value, loss: 1 });
   const trial = (number: number, state: string, standings: readonly object[], failure?: string) => ({
@@ -108,7 +108,7 @@ test('trials say in a word how they ended, and only the best one has a report', 
   assert.deepEqual([compared[0]?.seconds, compared[0]?.settings], [2, { rate: 2 }]);
 });
 
-test('a run has the fields of its job by dotted names, which go into lists of objects and no others', async (context) => {
+test("a run's job is flattened to dotted field names, descending only into arrays that contain objects", async (context) => {
   const folder = await temporaryFolder(context);
   await writeJobMarker(folder, { uid: '01A', name: 'cats', jobDigest: 'sha256:0', pid: null, state: 'Running' });
   const resolved = {
@@ -137,7 +137,7 @@ test('a run has the fields of its job by dotted names, which go into lists of ob
   });
 });
 
-test('a curve has its epochs in order, each with the metric that it got last', async (context) => {
+test('a validation curve is sorted by epoch, and uses the last value of a repeated epoch', async (context) => {
   const events = [[2, 0.1], [0, 0.2], [2, 0.3]].map(([epoch, accuracy], i) =>
     JSON.stringify({ kind: 'epochEvaluated', sequence: i + 1, at: second(i), epoch, validation: { accuracy } }),
   ); // biome-ignore format: a table
@@ -149,7 +149,7 @@ test('a curve has its epochs in order, each with the metric that it got last', a
   ]);
 });
 
-test('runs of different names are called by them, and keep their own settings in the order of their metrics', async (context) => {
+test('compared runs with distinct job names use those names, and keep their own settings when sorted', async (context) => {
   const folder = await folderWith(context, { a: eventsOf([0.5]), b: eventsOf([0.9]) });
   const runs = ['a', 'b'].map((name, seed) =>
     stored(path.join(folder, name), { name: `job ${name}`, fields: { seed } }),
@@ -163,7 +163,7 @@ test('runs of different names are called by them, and keep their own settings in
   );
 });
 
-test('rejects a folder without a run', async (context) => {
+test('reading a run fails for a folder without a run', async (context) => {
   const folder = await temporaryFolder(context);
   await assert.rejects(readRun(folder), { message: new RegExp(`^${folder} .*no run`) });
 });

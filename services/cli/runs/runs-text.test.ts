@@ -16,7 +16,7 @@ const run: ListedRun = {
 };
 const shown = (folder: string): string => folder;
 
-it('shows no value where a run has none', () => {
+it('the run list omits null settings, and shows a dash for missing test metrics', () => {
   const stopped = { ...run, folder: 'out/films-2', state: 'Cancelled', test: null, settings: { 'train.seed': null } };
   assert.deepEqual(runsLines([run, stopped], { columns: 80, shown }), [
     'out/films    Succeeded  2026-01-05 12:00  test accuracy 85.8 %',
@@ -25,13 +25,13 @@ it('shows no value where a run has none', () => {
   ]);
 });
 
-it('says of a sweep what its best trial had, also where that is null', () => {
+it("the run list shows the settings of a sweep's best trial, including null values", () => {
   const sweep = { ...run, trials: 4, settings: { 'train.classWeights': null } };
   assert.equal(runsLines([sweep], { columns: 80, shown })[1], '  the best of 4 trials: classWeights null');
 });
 
 for (const columns of [40, 80, 120]) {
-  it(`fits ${columns} columns, however long folders and settings are`, () => {
+  it(`the run list fits ${columns} columns, however long folders and settings are`, () => {
     const many = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`model.head[${i}].units`, i]));
     const long = { ...run, folder: `out/${'映画'.repeat(40)}-2`, settings: many };
     const lines = runsLines([run, long], { columns, shown });
@@ -45,7 +45,7 @@ for (const columns of [40, 80, 120]) {
   });
 }
 
-it('shows the loss of a test that has no other metric, and of a sweep without a best trial how many it has', () => {
+it('the run list falls back to the test loss, and shows the trial count of a sweep without a best trial', () => {
   const sweep = { ...run, trials: 4, settings: {}, test: { loss: 0.5, count: 9 } as never };
   assert.deepEqual(runsLines([sweep], { columns: 80, shown }), [
     'out/films  Succeeded  2026-01-05 12:00  test loss 0.5000',
@@ -53,7 +53,7 @@ it('shows the loss of a test that has no other metric, and of a sweep without a 
   ]);
 });
 
-it('truncates folders only as needed and wraps the settings', () => {
+it('the run list truncates folder names only as needed and wraps the settings', () => {
   const settings = Object.fromEntries([...'abcde'].map((letter) => [letter, letter.repeat(25)]));
   const { a, b, c, d } = settings;
   assert.deepEqual(runsLines([{ ...run, folder: 'out/films-of-the-year', settings }], { columns: 64, shown }), [

@@ -3,9 +3,9 @@ import { spawn } from 'node:child_process';
 import { test } from 'node:test';
 import { scriptedPrograms } from './scripted-processes.ts';
 
-test('programs really start again after a test that has scripted them twice', async (context) => {
+test('the real spawn is restored after a test that mocked it twice', async (context) => {
   const real = spawn;
-  await context.test('twice', (inner) => {
+  await context.test('mocking twice replaces spawn', (inner) => {
     for (let i = 0; i < 2; i++) scriptedPrograms(inner, () => undefined);
     assert.notEqual(spawn, real);
   });

@@ -72,7 +72,7 @@ const some = {
   'data/large.bin': Buffer.alloc(large, 7),
 };
 
-it('receives files atomically and skips existing ones', async (context) => {
+it('an upload transfers new and changed files, and skips unchanged files', async (context) => {
   const pod = await served(context);
   const here = await temporaryFolder(context);
   const files = await filesIn(here, some);
@@ -87,7 +87,7 @@ it('receives files atomically and skips existing ones', async (context) => {
   assert.deepEqual(await upload(pod, next), { files: 1, bytes: 3, others: 0 });
 });
 
-it('resumes a large file after a lost connection', async (context) => {
+it('the upload of a large file resumes after a lost connection', async (context) => {
   const here = await temporaryFolder(context);
   const files = await filesIn(here, { 'data/large.bin': some['data/large.bin'] });
   const first = await served(context);
@@ -104,7 +104,7 @@ it('resumes a large file after a lost connection', async (context) => {
   assert.deepEqual(await filesBelow(first.root), ['data/large.bin']);
 });
 
-it('refuses bytes that are not those that were announced, and paths that lead elsewhere', async (context) => {
+it('an upload rejects a checksum mismatch and a path outside the workspace', async (context) => {
   const here = await temporaryFolder(context);
   const [file] = await filesIn(here, { 'data/1.png': Buffer.from('one') });
   const pod = await served(context);
@@ -119,7 +119,7 @@ it('refuses bytes that are not those that were announced, and paths that lead el
   assert.deepEqual(await readdir(other.root), []);
 });
 
-it('reports leftover images in a folder and removes them on request', async (context) => {
+it('an upload reports stale images in the remote folder and removes them on request', async (context) => {
   const pod = await served(context);
   await filesIn(pod.root, {
     'data/yes/old.png': Buffer.from('old'),
@@ -139,7 +139,7 @@ it('reports leftover images in a folder and removes them on request', async (con
   assert.deepEqual((await filesBelow(pod.root)).filter((name) => !name.startsWith('cache/')).sort(), left);
 });
 
-it('does not take a file for unchanged because it looks like it', async (context) => {
+it('an upload detects a changed file that has the same size and modification time', async (context) => {
   const pod = await served(context);
   const files = await filesIn(await temporaryFolder(context), { 'data/1.png': Buffer.from('one') });
   await filesIn(pod.root, { 'data/1.png': Buffer.from('two') });
@@ -148,7 +148,7 @@ it('does not take a file for unchanged because it looks like it', async (context
   assert.equal((await upload(pod, files)).files, 1);
 });
 
-it('keeps nothing of a large file that is not the one that was announced', async (context) => {
+it('an upload discards a large file with a wrong checksum, and rejects a malformed checksum', async (context) => {
   const [file] = await filesIn(await temporaryFolder(context), { 'data/large.bin': some['data/large.bin'] });
   const pod = await served(context);
   await assert.rejects(upload(pod, [{ ...(file as FileToSend), sha256: 'ab'.repeat(32) }]), { code: 'BlobCorrupt' });
@@ -157,7 +157,7 @@ it('keeps nothing of a large file that is not the one that was announced', async
   await assert.rejects(unnamed, { code: 'ProtocolViolation', message: /expected SHA-256 in hex$/ });
 });
 
-it('reports that a file has become shorter since it was offered', async (context) => {
+it('an upload reports a file that was truncated after it was listed', async (context) => {
   const [file] = await filesIn(await temporaryFolder(context), { 'data/1.png': Buffer.from('one') });
   const pod = await served(context);
   await assert.rejects(upload(pod, [{ ...(file as FileToSend), bytes: 4 }]), { message: /1\.png .*truncated/ });
@@ -165,7 +165,7 @@ it('reports that a file has become shorter since it was offered', async (context
   await pod.ended;
 });
 
-it('reports that a request is of a later version, and what came in place of a message', async (context) => {
+it('the workspace protocol reports an unknown request and a non-JSON message', async (context) => {
   const { channel } = await served(context);
   await channel.send({ do: 'compress' });
   await assert.rejects(channel.receive(), { code: 'VersionUnknown' });
@@ -173,7 +173,7 @@ it('reports that a request is of a later version, and what came in place of a me
   await assert.rejects(greeting.receive(), { message: /"Welcome"; expected JSON$/ });
 });
 
-it('restarts a large file whose partial copy is too long', async (context) => {
+it('the upload of a large file restarts if its partial copy is too long', async (context) => {
   const pod = await served(context);
   const bytes = Buffer.alloc(2 ** 20 + 1, 7);
   const files = await filesIn(await temporaryFolder(context), { 'data/in/large.bin': bytes });
@@ -182,7 +182,7 @@ it('restarts a large file whose partial copy is too long', async (context) => {
   assert.ok(bytes.equals(await readFile(path.join(pod.root, 'data/in/large.bin'))));
 });
 
-it('notes an upload from its beginning until it is whole, and takes its last file only after all others', async (context) => {
+it('an upload is marked as in progress until complete, and stores its last file only after the others', async (context) => {
   const contents = { 'data/1.png': Buffer.from('one'), 'data/2.png': Buffer.from('two') };
   const [first, last] = (await filesIn(await temporaryFolder(context), contents)) as [FileToSend, FileToSend];
   const pod = await served(context);
@@ -193,7 +193,7 @@ it('notes an upload from its beginning until it is whole, and takes its last fil
   assert.equal(await isNoted(), false);
 });
 
-it('rejects a path in a sibling folder that shares the prefix of the workspace', async (context) => {
+it("an upload rejects a path in a sibling folder that shares the workspace's prefix", async (context) => {
   const folder = await temporaryFolder(context);
   const [file] = await filesIn(folder, { '1.png': Buffer.from('one') });
   const pod = await served(context, path.join(folder, 'root'));
@@ -202,7 +202,7 @@ it('rejects a path in a sibling folder that shares the prefix of the workspace',
   });
 });
 
-it('removes samples of each kind that was sent, and none where the source is no folder of classes', async (context) => {
+it('an upload removes stale samples only of the uploaded modalities, and only in class folders', async (context) => {
   const pod = await served(context);
   await writeFiles(pod.root, { 'data/old.png': '', 'data/old.txt': '', 'data/old.mp4': '' });
   const contents = { 'data/1.png': Buffer.from('one'), 'data/2.txt': Buffer.from('two') };
@@ -215,7 +215,7 @@ it('removes samples of each kind that was sent, and none where the source is no 
   assert.deepEqual(await oldAfter(true), ['old.mp4']);
 });
 
-it('reports progress on both sides', async (context) => {
+it('an upload reports progress to both sender and receiver', async (context) => {
   const contents = { a: Buffer.from('one'), b: Buffer.from('other') };
   const files = await filesIn(await temporaryFolder(context), contents);
   const [root, there, back] = [await temporaryFolder(context), new PassThrough(), new PassThrough()];

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { filesBelow } from './files-below.ts';
 
-test('links are skipped, and hidden files at every depth unless they are asked for', async (context) => {
+test('the file listing skips symlinks, and hidden files at any depth unless requested', async (context) => {
   const folder = await folderWith(context, { '.a/b': '', 'c/.d': '', 'c/e': '' });
   for (const [name, target] of Object.entries({ folder: 'c', file: 'c/e' }))
     await symlink(target, path.join(folder, name));

@@ -36,7 +36,7 @@ async function pathsOf(
   return found.map(({ isFolder, files: all }) => ({ isFolder, paths: all.map((file) => file.path) }));
 }
 
-it('uploads only the images of a folder of classes', async (context) => {
+it('the upload of a folder of classes includes only its images', async (context) => {
   const model = { source: 'file:models/net.h5' };
   const files = [
     'models/net.h5',
@@ -51,7 +51,7 @@ it('uploads only the images of a folder of classes', async (context) => {
   ]);
 });
 
-it('uploads the files that a CSV file or a model.json references', async (context) => {
+it('the upload includes the files that a CSV file or a model.json references', async (context) => {
   const list = 'path,label\npictures/1.png,a\npictures/2.png,b\n';
   const modelJson = JSON.stringify({
     modelTopology: {},
@@ -66,7 +66,7 @@ it('uploads the files that a CSV file or a model.json references', async (contex
   ]);
 });
 
-it('uploads an annotation export, including symlinked images', async (context) => {
+it('the upload of an annotation export includes symlinked images', async (context) => {
   const folder = await folderWith(context, {
     'photographs/a.jpg': await photograph({ width: 10, height: 8 }),
     'jobs/yolo/labels/a.txt': '0 0.5 0.5 0.4 0.5\n',
@@ -104,7 +104,7 @@ interface Sent {
 }
 
 const sources: Readonly<Record<string, Sent>> = {
-  'the names of classes that lie above a set of YOLO': {
+  'the data.yaml in the parent folder of a YOLO split': {
     ...{ task: 'objectDetection', source: 'set/train' },
     files: {
       'set/data.yaml': 'names: [cat]\n',
@@ -115,7 +115,7 @@ const sources: Readonly<Record<string, Sent>> = {
     },
     sent: ['set/data.yaml', 'set/train/images/a.jpg', 'set/train/labels/a.txt'],
   },
-  'the pictures that COCO has beside the folder of its lists': {
+  'the referenced images next to a COCO annotations folder': {
     ...{ task: 'objectDetection', source: 'coco/annotations' },
     files: {
       'coco/annotations/instances_all.json': coco,
@@ -124,12 +124,12 @@ const sources: Readonly<Record<string, Sent>> = {
     },
     sent: ['coco/annotations/instances_all.json', 'coco/images/b.jpg'],
   },
-  'texts of classes in a folder for each set': {
+  'the text files in per-split class folders': {
     ...{ task: 'textClassification', source: 'mails' },
     files: Object.fromEntries(mails.map((name) => [`mails/${name}`, name])),
     sent: mails.map((name) => `mails/${name}`),
   },
-  'a list that holds its texts once': {
+  'a CSV file with inline texts exactly once': {
     ...{ task: 'textClassification', source: 'mails.csv' },
     files: { 'mails.csv': 'text,label\ncome soon,ham\nbuy now,spam\n' },
     sent: ['mails.csv'],
@@ -137,7 +137,7 @@ const sources: Readonly<Record<string, Sent>> = {
 };
 
 for (const [what, { task, source: location, files: written, sent }] of Object.entries(sources)) {
-  it(`takes ${what}`, async (context) => {
+  it(`the upload includes ${what}`, async (context) => {
     const folder = await folderWith(context, written);
     const source = fileSources(parsed({ data: { source: `file:${location}` } })).find(({ kind }) => kind === 'data');
     assert.ok(source);
@@ -147,7 +147,7 @@ for (const [what, { task, source: location, files: written, sent }] of Object.en
   });
 }
 
-it('follows a symlink, so that external data has the same path locally and on the cluster', async (context) => {
+it('the upload follows a symlink, so external data has the same path locally and on the cluster', async (context) => {
   const folder = await temporaryFolder(context);
   await mkdir(path.join(folder, 'mnt', 'a'), { recursive: true });
   await writeFile(path.join(folder, 'mnt', 'a', '1.png'), '1');
@@ -163,7 +163,7 @@ it('follows a symlink, so that external data has the same path locally and on th
 });
 
 for (const source of ['file:/mnt/pictures', 'file:../pictures', 'file:a/../../pictures', 'file:..']) {
-  it(`refuses ${source}, which the cluster cannot have under that path`, () => {
+  it(`the source ${source} is rejected because it is outside the job folder`, () => {
     assert.throws(() => fileSources(parsed({ data: { source } })), {
       code: 'JobInvalid',
       message: /^job\.yaml:\d+:\d+: spec\.data\.source: file:.* outside .*`ln -s /,
@@ -171,12 +171,12 @@ for (const source of ['file:/mnt/pictures', 'file:../pictures', 'file:a/../../pi
   });
 }
 
-it('skips sources that are already in the workspace', () => {
+it("sources under the workspace's jobs folder are recognized as already on the cluster", () => {
   const sources = fileSources(parsed({ model: { source: 'file:jobs/team/digits' }, data: { source: 'file:data' } }));
   assert.deepEqual(sources.map(isInClusterFolder), [true, false]);
 });
 
-it('refuses a source that is not there, and a sample that lies outside of the folder of the job', async (context) => {
+it('the upload rejects a missing source, and a sample outside the job folder', async (context) => {
   const spec = { model: { source: 'file:net.h5' }, data: { source: 'file:list.csv' } };
   await assert.rejects(pathsOf(context, spec, []), {
     code: 'SourceNotFound',
@@ -192,17 +192,17 @@ const adapters = ['a/adapter_config.json', 'a/adapter_model.safetensors'];
 const onnx = Buffer.from('08083a0562030a01794202100d', 'hex');
 
 for (const [what, kind, location, written, sent] of [
-  ['a network of transformers without other weights', 'model', 'a', { 'a/config.json': '', 'a/model.safetensors': '', 'a/b.bin': '' }, ['a/config.json', 'a/model.safetensors']],
-  ['a file of ONNX with its preprocessing', 'model', 'a.onnx', { 'a.onnx': onnx, 'preprocessor_config.json': '' }, ['a.onnx', 'preprocessor_config.json']],
-  ['an archive of Keras', 'model', 'a.keras', { 'a.keras': '' }, ['a.keras']],
-  ['a file of Keras with the long ending, in capitals', 'model', 'A.HDF5', { 'A.HDF5': '' }, ['A.HDF5']],
-  ['a file of weights', 'model', 'a.safetensors', { 'a.safetensors': '' }, ['a.safetensors']],
-  ['adapters without their notes', 'adapters', 'a', Object.fromEntries([...adapters, 'a/README.md'].map((name) => [name, ''])), adapters],
-  ['nothing of a folder whose sets are named one by one', 'place', 'a', { 'a/cat/1.png': '' }, []],
-  ['a list whose sets are named one by one', 'place', 'a.csv', { 'a.csv': 'path,label\n1.png,cat\n', '1.png': '' }, ['a.csv', '1.png']],
-  ['the tars that braces name', 'data', '{0..1}.tar', { '0.tar': aTar('0'), '1.tar': aTar('1'), '2.tar': aTar('2') }, ['0.tar', '1.tar']],
+  ['a transformers model without its unused weight files', 'model', 'a', { 'a/config.json': '', 'a/model.safetensors': '', 'a/b.bin': '' }, ['a/config.json', 'a/model.safetensors']],
+  ['an ONNX file with its preprocessor config', 'model', 'a.onnx', { 'a.onnx': onnx, 'preprocessor_config.json': '' }, ['a.onnx', 'preprocessor_config.json']],
+  ['a .keras archive', 'model', 'a.keras', { 'a.keras': '' }, ['a.keras']],
+  ['a Keras file with the uppercase extension .HDF5', 'model', 'A.HDF5', { 'A.HDF5': '' }, ['A.HDF5']],
+  ['a safetensors file', 'model', 'a.safetensors', { 'a.safetensors': '' }, ['a.safetensors']],
+  ['adapter files without their README', 'adapters', 'a', Object.fromEntries([...adapters, 'a/README.md'].map((name) => [name, ''])), adapters],
+  ['no files for the root folder of separately specified splits', 'place', 'a', { 'a/cat/1.png': '' }, []],
+  ['a CSV file and its images if the splits are specified separately', 'place', 'a.csv', { 'a.csv': 'path,label\n1.png,cat\n', '1.png': '' }, ['a.csv', '1.png']],
+  ['the tar shards that match a brace pattern', 'data', '{0..1}.tar', { '0.tar': aTar('0'), '1.tar': aTar('1'), '2.tar': aTar('2') }, ['0.tar', '1.tar']],
 ] as const) {
-  it(`takes ${what}`, async (context) => {
+  it(`the upload includes ${what}`, async (context) => {
     const folder = await folderWith(context, written);
     const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), of: imageModality };
     const { isFolder, files } = await sourceFiles({ field: ['spec'], kind, location }, places);

@@ -7,7 +7,7 @@ import { readSettings } from './operator-settings.ts';
 const denied = kubectlError('Error from server (NotFound): configmaps "thaw-operator" not found', 'exit code 1');
 const settingsIn = (namespace: string) => ({ metadata: { namespace }, data: { image: `${namespace}/thaw:7` } });
 
-it('takes the image of the only operator, wherever it is, and asks for one where there are several', async () => {
+it('the image of a single operator in any namespace is used, and several operators require --image', async () => {
   const image = async (...namespaces: readonly string[]): Promise<string> => {
     const { kubectl } = fakeKubectl({
       'get configmap thaw-operator': denied,
@@ -20,7 +20,7 @@ it('takes the image of the only operator, wherever it is, and asks for one where
   await assert.rejects(image('ops', 'lab'), { code: 'SetupMissing', message: /--image IMAGE$/ });
 });
 
-it('reads the CPU architecture from the installation, not from this machine', async () => {
+it("the CPU architecture comes from the operator's settings, not from the local machine", async () => {
   const architecture = async (data: object | null): Promise<string | null> => {
     const { kubectl } = fakeKubectl({
       'get configmap thaw-operator': data ? { data } : denied,
@@ -34,7 +34,7 @@ it('reads the CPU architecture from the installation, not from this machine', as
   assert.equal(await architecture(null), null);
 });
 
-it("prefers a namespace's own operator to that of the cluster, and finds out who chooses the users of pods", async () => {
+it("a namespace's own operator is preferred to the cluster-wide operator, and OpenShift is detected", async () => {
   const get = 'get configmap thaw-operator --output=json';
   const ofCluster = { [`${get} --namespace=thaw-system`]: settingsIn('thaw-system') };
   for (const [answers, expected] of [
@@ -46,7 +46,7 @@ it("prefers a namespace's own operator to that of the cluster, and finds out who
   }
 });
 
-it("prefers the user's image to the operator's, for trainers only where the operator names none for them", async () => {
+it("--image overrides the operator's image, but not an explicitly configured trainer image", async () => {
   for (const [trainerImage, expected] of [
     ['', 'mine'],
     ['trainer:7', 'trainer:7'],
@@ -71,7 +71,7 @@ async function usersAfter(said: string, data: object = {}): Promise<string> {
 
 const unreachable = 'Unable to connect to the server: net/http: TLS handshake timeout';
 
-it('assumes no OpenShift if the API request is forbidden, but not if it fails', async () => {
+it('OpenShift detection treats a forbidden request as plain Kubernetes, and rethrows other errors', async () => {
   assert.equal(await usersAfter('Error from server (Forbidden): forbidden: User "ann" cannot get path'), 'thaw');
   for (const [said, code] of [
     [unreachable, 'ClusterFailed'],
@@ -82,7 +82,7 @@ it('assumes no OpenShift if the API request is forbidden, but not if it fails', 
   }
 });
 
-it('asks the cluster who chooses the users of pods only where the settings leave that open', async () => {
+it('OpenShift detection runs only if the podUsers setting is empty', async () => {
   assert.equal(await usersAfter(unreachable, { podUsers: 'cluster' }), 'cluster');
   assert.equal(await usersAfter('', { podUsers: '' }), 'cluster');
 });

@@ -25,7 +25,7 @@ async function aCluster(context: TestContext, answers: KubectlResponses = {}) {
   return { root, world, kubectl, use, isPodDeleted };
 }
 
-test('reads workspace files one after another, and none outside it', async (context) => {
+test('a workspace serves consecutive file reads, and rejects missing files and paths outside it', async (context) => {
   const { root, use } = await aCluster(context);
   await writeFiles(root, { 'a.txt': 'zwölf\nzeilen', 'b.txt': 'two' });
   assert.deepEqual(await use(async ({ read }) => [await read('a.txt'), await read('b.txt')]), ['zwölf\nzeilen', 'two']);
@@ -40,7 +40,7 @@ test('reads workspace files one after another, and none outside it', async (cont
   }
 });
 
-test('downloads an output folder without secrets, with blobs on request and the report last', async (context) => {
+test('an output download omits secrets, includes blobs on request, and transfers the report last', async (context) => {
   const { root, use } = await aCluster(context);
   const own = ['.thaw/token', '.thaw/claim', '.thaw/coordinator.json', '.thaw/broker/passwords.json'];
   const sent = ['.thaw/tokens.txt', 'tensorboard/a', 'report.json'];
@@ -61,7 +61,7 @@ test('downloads an output folder without secrets, with blobs on request and the 
   assert.deepEqual(await offered(true), ['.thaw/blobs/state', ...sent]);
 });
 
-test('lists output folders newest first, with a metric for successful runs', async (context) => {
+test('a workspace lists output folders newest first, with a metric for successful runs', async (context) => {
   const { root, use } = await aCluster(context);
   await writeFiles(root, { 'jobs/notes.txt': '' });
   for (const [name, state, second] of [
@@ -90,13 +90,13 @@ const waitingPod = (reason: string) => ({
 const refusals: readonly (readonly [string, KubectlResponses, string, RegExp])[] = [
   ['an image of another version', { exec: { version: 2 } }, 'VersionUnknown', /version 2, .* 1;/],
   [
-    'an image without the command',
+    'an image without the workspace command',
     { exec: new ThawError('ClusterFailed', "kubectl: unknown command 'workspace'") },
     'VersionUnknown',
     /image is older/,
   ],
   [
-    'a user who may not enter the pod',
+    'a user without permission to exec into the pod',
     { exec: new ThawError('AccessDenied', 'forbidden') },
     'AccessDenied',
     /^forbidden$/,
@@ -114,13 +114,13 @@ const refusals: readonly (readonly [string, KubectlResponses, string, RegExp])[]
     /Pull: why$/,
   ],
   [
-    'a faulty container',
+    'a container configuration error',
     { 'get pod thaw-workspace': waitingPod('CreateContainerConfigError') },
     'ClusterFailed',
     /Error: why$/,
   ],
   [
-    'a pod that will never start',
+    'an invalid image name',
     { 'get pod thaw-workspace': waitingPod('InvalidImageName') },
     'ClusterFailed',
     /failed to start; InvalidImageName: why$/,
@@ -128,7 +128,7 @@ const refusals: readonly (readonly [string, KubectlResponses, string, RegExp])[]
 ];
 
 for (const [what, answers, code, message] of refusals) {
-  test(`the workspace is not opened with ${what}, and its pod is deleted`, async (context) => {
+  test(`opening the workspace fails for ${what}, and its pod is deleted`, async (context) => {
     const { use, isPodDeleted } = await aCluster(context, answers);
     await assert.rejects(
       use(async () => assert.fail('it was opened')),
@@ -138,14 +138,14 @@ for (const [what, answers, code, message] of refusals) {
   });
 }
 
-test('a pod that may still start is waited for, with the reason', async (context) => {
+test('opening the workspace waits for a pod in ImagePullBackOff, and prints the reason', async (context) => {
   const pods = [waitingPod('ImagePullBackOff'), workspaceResponses['get pod thaw-workspace']];
   const { use, world } = await aCluster(context, { 'get pod thaw-workspace': pods });
   assert.equal(await use(async ({ namespace }) => namespace), 'team');
   assert.equal(world.stderrText(), 'ImagePullBackOff: why\n');
 });
 
-test('reading never creates a claim', async (context) => {
+test('reading from a workspace never creates a PersistentVolumeClaim', async (context) => {
   const { use } = await aCluster(context, { 'get persistentvolumeclaims': '' });
   await assert.rejects(
     use(async () => null),
@@ -153,14 +153,14 @@ test('reading never creates a claim', async (context) => {
   );
 });
 
-test('Ctrl-C ends the work, and the pod with it', async (context) => {
+test('Ctrl-C cancels a workspace operation and deletes the workspace pod', async (context) => {
   const { use, isPodDeleted } = await aCluster(context);
   const endless = use(() => new Promise(() => process.emit('SIGINT', 'SIGINT')));
   await assert.rejects(endless, { code: 'Cancelled', message: /^SIGINT; .*resume/ });
   assert.ok(isPodDeleted());
 });
 
-test('a pod that does not start is looked at twice a second, and given up after ten minutes', async (context) => {
+test('a starting workspace pod is polled twice a second, with a timeout of ten minutes', async (context) => {
   const { use, world } = await aCluster(context, { 'get pod thaw-workspace': waitingPod('ContainerCreating') });
   const pauses = withoutPauses(context);
   context.mock.method(performance, 'now', () => pauses.length * 300_000);
@@ -178,10 +178,10 @@ const ofOperator = { imagePullSecrets: ['key'], architecture: 'arm64' };
 
 for (const [what, isThere, image, expected] of [
   ["the operator's image", true, undefined, { ...ofOperator, image: 'thaw:7' }],
-  ['a given image, which needs nothing of an operator', true, 'mine', { architecture: null, image: 'mine' }],
-  ['a given image, on a claim that is made as the operator would', false, 'mine', { ...ofOperator, image: 'mine' }],
+  ["a custom image without the operator's settings", true, 'mine', { architecture: null, image: 'mine' }],
+  ["a custom image and a new PVC of the operator's size", false, 'mine', { ...ofOperator, image: 'mine' }],
 ] as const) {
-  test(`a pod has ${what}, and is left and deleted after the work`, async (context) => {
+  test(`the workspace pod uses ${what}, and is deleted afterwards`, async (context) => {
     const claim = { metadata: { namespace: 'team' } };
     const { world, kubectl } = await aCluster(context, {
       'get persistentvolumeclaims': isThere ? claim : '\n',
@@ -204,7 +204,7 @@ for (const [what, isThere, image, expected] of [
   });
 }
 
-test('a folder that holds no result is not deleted', async (context) => {
+test('deleting a workspace folder that holds no job output is refused', async (context) => {
   const { root, use } = await aCluster(context);
   await writeFiles(root, { 'pets/1.png': 'one' });
   await assert.rejects(

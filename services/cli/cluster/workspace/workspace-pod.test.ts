@@ -7,18 +7,18 @@ import { podOf } from './workspace-pod.ts';
 const podFor = (architecture: string | null): V1Pod =>
   podOf('pod', { namespace: 'team', claim: 'results', image: 'thaw', users: 'thaw', architecture });
 
-it('the pod is scheduled next to other users of its workspace and is labeled as one', () => {
+it('the workspace pod has the label and affinity that colocate the pods of a workspace', () => {
   const { metadata, spec } = podFor('amd64');
   assert.equal(metadata?.labels?.['thaw.dev/workspace'], 'results');
   assert.deepEqual(spec?.affinity, workspaceAffinity('results'));
 });
 
-it('the pod keeps to nodes that can run its image, where it is known which those are', () => {
+it("the workspace pod selects nodes by the image's CPU architecture, if it is known", () => {
   assert.deepEqual(podFor('arm64').spec?.nodeSelector, { 'kubernetes.io/arch': 'arm64' });
   assert.equal(podFor(null).spec?.nodeSelector, undefined);
 });
 
-it('the pod mounts the claim where its program looks for it, and lives for a day at most', () => {
+it('the workspace pod mounts the PVC at /workspace and has a deadline of one day', () => {
   const { metadata, spec } = podFor(null);
   assert.equal(metadata?.labels?.['thaw.dev/role'], 'workspace');
   assert.deepEqual([spec?.restartPolicy, spec?.activeDeadlineSeconds], ['Never', 86_400]);
@@ -29,7 +29,7 @@ it('the pod mounts the claim where its program looks for it, and lives for a day
   assert.deepEqual(volume?.persistentVolumeClaim, { claimName: 'results' });
 });
 
-it('the pod is as restricted as those of jobs, and pulls its image with their secrets', () => {
+it('the workspace pod has the same security context and image pull secrets as job pods', () => {
   const localPath = {
     namespace: 'team',
     claim: 'results',

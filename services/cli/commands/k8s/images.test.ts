@@ -38,7 +38,7 @@ async function images(context: TestContext, ...args: string[]) {
 
 const pushing = ['push', 'registry.test:5000/team', '--with', 'podman', '--overlay', 'ours'];
 
-it('pushes both images under their tag, and writes an overlay that names them by their digests', async (context) => {
+it('k8s images push pushes both images with the given tag, and writes an overlay pinned to their digests', async (context) => {
   const world = await images(context, ...pushing, '--tag', 'v1.2');
   const read = (name: string) => readFile(path.join(world.cwd, name), 'utf8');
   const names = ['thaw', 'thaw-trainer'];
@@ -51,7 +51,7 @@ it('pushes both images under their tag, and writes an overlay that names them by
   assert.equal(path.resolve(world.cwd, 'ours', resources[0]), path.join(repositoryRoot, 'deploy/k8s/base'));
 });
 
-it('reports the same as JSON, of the tag dev where none is given', async (context) => {
+it('k8s images push --json prints the images and the overlay, with dev as the default tag', async (context) => {
   const world = await images(context, ...pushing, '--json');
   assert.deepEqual(JSON.parse(world.stdoutText()), {
     images: ['thaw', 'thaw-trainer'].map((name) => `registry.test:5000/team/${name}@sha256:${name}:dev`),
@@ -59,7 +59,7 @@ it('reports the same as JSON, of the tag dev where none is given', async (contex
   });
 });
 
-it('also pushes the tag dev under the version, unless another build made that image', async (context) => {
+it('k8s images push also pushes the version tag for dev, unless the two tags name different builds', async (context) => {
   const world = await images(context, ...pushing);
   const pushed = await readFile(path.join(world.cwd, 'pushed'), 'utf8');
   assert.deepEqual(pushed.match(/(?<=team\/).+/g), ['thaw:dev', `thaw:${versionTag}`, 'thaw-trainer:dev']);
@@ -69,13 +69,13 @@ for (const [what, args, message] of [
   ['a registry with a scheme', pushing.with(1, 'https://registry.test'), /expected HOST, HOST:PORT or HOST\/PATH/],
   ['a registry that ends in a slash', pushing.with(1, 'registry.test/'), /expected HOST, HOST:PORT or HOST\/PATH/],
   ['a tag that begins with a dot', [...pushing, '--tag', '.a'], /"\.a"; .*letters, digits/],
-  ['a tag of 129 letters', [...pushing, '--tag', 'a'.repeat(129)], /at most 128/],
-  ['to build with a program that is not there', ['build', '--with', 'buildah'], /builder: buildah/],
+  ['a tag of 129 characters', [...pushing, '--tag', 'a'.repeat(129)], /at most 128/],
+  ['a builder that is not installed', ['build', '--with', 'buildah'], /builder: buildah/],
 ] as const) {
-  it(`refuses ${what}`, (context) => assert.rejects(images(context, ...args), { message }));
+  it(`k8s images rejects ${what}`, (context) => assert.rejects(images(context, ...args), { message }));
 }
 
-it('builds both images on the base and under the tag that are given, and names them', async (context) => {
+it('k8s images build builds both images with the given --base and --tag, and prints their names', async (context) => {
   // This podman has every image, so that no parts are laid out.
   const { folder, calls } = await shellPrograms(context, { podman: '', 'nats-server': 'echo v2.15.1' });
   const env = { PATH: folder, THAW_CACHE: folder, THAW_WITHOUT_TENSORFLOW: '1' };
@@ -105,7 +105,9 @@ for (const [flags, installed, expected] of [
   [[], '0', 'CPU'],
   [[], '1', 'CUDA'],
 ] as const) {
-  it(`builds a ${expected} image with [${flags}] and THAW_TENSORFLOW_GPU=${installed}`, { skip }, async (context) => {
+  it(`k8s images build makes a ${expected} image with [${flags}] and THAW_TENSORFLOW_GPU=${installed}`, {
+    skip,
+  }, async (context) => {
     const { folder, calls } = await shellPrograms(context, { podman: '', 'nats-server': 'echo v2.15.1' });
     const env = { PATH: folder, THAW_CACHE: folder, THAW_TENSORFLOW_GPU: installed };
     await writeFiles('/', { [cachedFfmpeg(env)]: '' });
@@ -128,7 +130,7 @@ async function writeSparseEngine(env: NodeJS.ProcessEnv): Promise<void> {
   }
 }
 
-it('refuses --gpu on a machine without TensorFlow', async (context) => {
+it('k8s images build rejects --gpu on a machine without TensorFlow', async (context) => {
   const cwd = await temporaryFolder(context);
   const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env: { PATH: cwd, THAW_WITHOUT_TENSORFLOW: '1' } };
   await assert.rejects(imagesCommand(world).parseAsync(['build', '--gpu'], { from: 'user' }), {

@@ -117,7 +117,7 @@ const definition = [
   'ClusterRole thaw-jobs-edit',
 ];
 
-it('installs an overlay, and leaves a namespace that is there as it is', async (context) => {
+it('k8s install applies an overlay, and leaves an existing namespace unchanged', async (context) => {
   const { run, handed, world } = await withCluster(context);
   await run('install', '--overlay', 'ours');
   assert.equal(
@@ -131,14 +131,14 @@ it('installs an overlay, and leaves a namespace that is there as it is', async (
   });
 });
 
-it('warns of another operator that serves all namespaces as well', async (context) => {
+it('k8s install warns if another operator also serves all namespaces', async (context) => {
   const ofTeam = operator({ namespace: 'team', env: [{ name: 'THAW_ONLY_NAMESPACE' }] });
   const others = { 'get deployments': list(operator(), operator({ namespace: 'ops' }), ofTeam) };
   const { world } = await answered(context, others, 'install');
   assert.match(world.stderrText(), /^warning: .* in ops .*all namespaces; .*`thaw k8s uninstall -n ops`.*\n$/);
 });
 
-it('makes a namespace where there is none, also for an overlay without one', async (context) => {
+it('k8s install creates a missing namespace, even if the overlay does not define it', async (context) => {
   const { run, handed } = await withCluster(context, { 'get namespace': '' });
   await run('install', '--overlay', 'ours');
   assert.equal(handed('apply')[0], 'Namespace thaw-system');
@@ -148,7 +148,7 @@ it('makes a namespace where there is none, also for an overlay without one', asy
   assert.deepEqual(team.handed('apply'), ['Namespace team', 'Deployment thaw-operator']);
 });
 
-it('waits for the new pods of an upgrade, and reports only their problems', async (context) => {
+it('k8s install waits for the new pods of an upgrade, and reports only their problems', async (context) => {
   const pod = (reason: string) => ({
     metadata: { name: 'p' },
     status: { containerStatuses: [{ state: { waiting: { reason, message: 'no such image' } } }] },
@@ -173,7 +173,7 @@ it('waits for the new pods of an upgrade, and reports only their problems', asyn
   );
 });
 
-it('refuses images that nobody has pushed, with the commands that push them, before anything is changed', async (context) => {
+it('k8s install rejects unpushed images before applying anything, and shows how to push them', async (context) => {
   const { run, handed } = await withCluster(context, {
     kustomize: yaml(...ofCluster, operator({ image: 'thaw' })),
   });
@@ -184,12 +184,12 @@ it('refuses images that nobody has pushed, with the commands that push them, bef
   assert.deepEqual(handed('apply'), []);
 });
 
-it("leaves another operator's rights alone when one is installed elsewhere", async (context) => {
+it("k8s install -n gives the ClusterRoleBinding its own name, preserving another operator's binding", async (context) => {
   const { applied } = await answered(context, { kustomize: yaml(binding('ops'), operator()) }, 'install', '-n', 'ops');
   assert.deepEqual(applied, ['ClusterRoleBinding thaw-operator-ops', 'Deployment thaw-operator']);
 });
 
-it('refers a team to the administrator if the CRD is missing', async (context) => {
+it('k8s install without the required permissions refers to the administrator if the CRD is missing', async (context) => {
   const changes = { kustomize: yaml(operator()), 'api-resources': '', apply: forbidden };
   await assert.rejects(answered(context, changes, 'install'), {
     code: 'AccessDenied',
@@ -197,13 +197,13 @@ it('refers a team to the administrator if the CRD is missing', async (context) =
   });
 });
 
-it('removes the operator, and keeps namespaces, jobs and the CRD', async (context) => {
+it('k8s uninstall removes the operator, and keeps namespaces, jobs and the CRD', async (context) => {
   const { removed, world } = await answered(context, {}, 'uninstall');
   assert.deepEqual(removed, goes);
   golden('uninstall with a remaining job', world.stdoutText());
 });
 
-it("keeps another operator's binding of the same name", async (context) => {
+it("k8s uninstall keeps another operator's binding of the same name", async (context) => {
   const changes = {
     kustomize: yaml(...ofCluster, binding('ops'), operator({ namespace: 'ops' })),
     'get --filename=-': list(binding('thaw-system'), operator({ namespace: 'ops' })),
@@ -212,7 +212,7 @@ it("keeps another operator's binding of the same name", async (context) => {
   assert.deepEqual(removed, ['Deployment thaw-operator', 'Lease thaw-operator']);
 });
 
-it('deletes its jobs with --jobs, and the CRD only if it is the last operator', async (context) => {
+it("k8s uninstall --jobs deletes the operator's jobs, and the CRD only with the last operator", async (context) => {
   const gone = async (others: readonly object[]) => {
     const { run, handed, calls } = await withCluster(context, {
       'get deployments': list(operator(), ...others),
@@ -234,7 +234,7 @@ it('deletes its jobs with --jobs, and the CRD only if it is the last operator', 
   });
 });
 
-it("a namespaced operator deletes only its own namespace's jobs with --jobs", async (context) => {
+it("k8s uninstall --jobs of a namespaced operator deletes only that namespace's jobs", async (context) => {
   const ofTeam = operator({ namespace: 'team', env: [{ name: 'THAW_ONLY_NAMESPACE' }] });
   const changes = { kustomize: yaml(ofTeam), 'get --filename=-': list(ofTeam) };
   const { deletions } = await answered(context, changes, 'uninstall', '--jobs');
@@ -244,7 +244,7 @@ it("a namespaced operator deletes only its own namespace's jobs with --jobs", as
   );
 });
 
-it('removes the CRD by itself once it is unused', async (context) => {
+it('k8s uninstall of a CRD-only overlay requires that no operator or job still uses the CRD', async (context) => {
   const only = { kustomize: yaml(...ofCluster) };
   const used = await withCluster(context, only);
   await assert.rejects(used.run('uninstall', '--overlay', 'ours'), { message: /operator in thaw-system / });
@@ -261,10 +261,10 @@ const placesOf = (input: string): string[] =>
 const ofList = operator({ env: [{ name: 'THAW_ONLY_NAMESPACE', value: 'a,b' }] });
 
 for (const [what, installed, args, given, taken] of [
-  ['a list takes the rights in all namespaces away', operator(), ['--for', 'a,b'], ['RoleBinding a', 'RoleBinding b'], ['ClusterRoleBinding everywhere']],
-  ['an update keeps the list', ofList, [], ['RoleBinding a', 'RoleBinding b'], []],
-  ['a namespace that leaves the list loses its binding', ofList, ['--for', 'b'], ['RoleBinding b'], ['RoleBinding a']],
-  ['a star gives the list up', ofList, ['--for', '*'], ['ClusterRoleBinding everywhere'], ['RoleBinding a', 'RoleBinding b']],
+  ['k8s install --for replaces the ClusterRoleBinding with per-namespace RoleBindings', operator(), ['--for', 'a,b'], ['RoleBinding a', 'RoleBinding b'], ['ClusterRoleBinding everywhere']],
+  ['k8s install without --for keeps the installed namespace list', ofList, [], ['RoleBinding a', 'RoleBinding b'], []],
+  ['a namespace removed from --for loses its RoleBinding', ofList, ['--for', 'b'], ['RoleBinding b'], ['RoleBinding a']],
+  ['k8s install --for * restores the ClusterRoleBinding', ofList, ['--for', '*'], ['ClusterRoleBinding everywhere'], ['RoleBinding a', 'RoleBinding b']],
 ] as const) {
   it(what, async (context) => {
     const { inputs } = await answered(context, { 'get --filename=-': list(installed) }, 'install', ...args);
@@ -272,18 +272,18 @@ for (const [what, installed, args, given, taken] of [
   });
 } // biome-ignore format: a case a line
 
-it('a list with something else than names is refused before anything is applied', async (context) => {
+it('k8s install rejects an invalid --for namespace list before applying anything', async (context) => {
   const cluster = await withCluster(context);
   await assert.rejects(cluster.run('install', '--overlay', 'ours', '--for', 'a b'), /--for: found "a b"; /);
   assert.ok(cluster.calls.every(({ args }) => !args.includes('apply')));
 });
 
-it('makes no namespace for a user who may not look at any', async (context) => {
+it('k8s install creates no namespace if the user is not allowed to read namespaces', async (context) => {
   const { applied } = await answered(context, { 'get namespace': forbidden }, 'install');
   assert.deepEqual(applied, [...definition, ...own]);
 });
 
-it('names the namespaces of its list, and those of them that another operator serves too', async (context) => {
+it('k8s install --for prints the namespaces, and warns about those that another operator also serves', async (context) => {
   const listing = (namespace: string, value: string) =>
     operator({ namespace, env: [{ name: 'THAW_ONLY_NAMESPACE', value }] });
   const others = { 'get deployments': list(listing('ops', 'b,c'), listing('far', 'd')) };
@@ -296,52 +296,48 @@ const settings = named('ConfigMap', 'thaw-operator', { data: { trainerImage: 'th
 
 for (const [what, changes, args, message] of [
   [
-    "a placeholder for the trainers' image",
+    'a placeholder trainer image',
     { kustomize: yaml(operator(), settings) },
     [],
     /"thaw-trainer:latest" is a placeholder/,
   ],
+  ['--for with a namespaced overlay', { kustomize: yaml(ofList) }, ['--for', 'a'], /^--for: found an overlay without/],
   [
-    'a list for an operator of one namespace',
-    { kustomize: yaml(ofList) },
-    ['--for', 'a'],
-    /^--for: found an overlay without/,
-  ],
-  [
-    "to blame a team's rights for another failure",
+    'an apply error unrelated to permissions, and shows that error',
     { kustomize: yaml(operator()), 'api-resources': '', apply: complaint('error: etcd is down') },
     [],
     /etcd is down/,
   ],
   [
-    "a team's overlay where only an administrator can begin, and names the context",
+    "a missing CRD, and includes --context in the administrator's command",
     { kustomize: yaml(operator()), 'api-resources': '', apply: forbidden },
     ['--context', 'lab'],
     /deploy\/k8s\/cluster --context lab` once$/,
   ],
   [
-    'to guess where a namespace cannot be read',
+    'a server error while reading the namespace',
     { 'get namespace': complaint('error: etcd is down') },
     [],
     /etcd is down/,
   ],
 ] as const) {
-  it(`refuses ${what}`, (context) => assert.rejects(answered(context, changes, 'install', ...args), { message }));
+  it(`k8s install fails on ${what}`, (context) =>
+    assert.rejects(answered(context, changes, 'install', ...args), { message }));
 }
 
-it('installs only the CRD, and explains how to install an operator', async (context) => {
+it('k8s install of a CRD-only overlay explains how to install an operator', async (context) => {
   const { world, applied } = await answered(context, { kustomize: yaml(...ofCluster) }, 'install');
   assert.deepEqual(applied, definition);
   golden('install only the CRD', world.stdoutText());
 });
 
-it('warns of no other operator where one serves only its own namespace', async (context) => {
+it('k8s install of a single-namespace operator does not warn about other operators', async (context) => {
   const ofTeam = operator({ namespace: 'team', env: [{ name: 'THAW_ONLY_NAMESPACE' }] });
   const { world } = await answered(context, { kustomize: yaml(ofTeam) }, 'install');
   assert.deepEqual([world.stdoutText().includes(', for team\n'), world.stderrText()], [true, '']);
 });
 
-it('installs an operator for a list where there was none, with all its other objects', async (context) => {
+it("a first k8s install with --for applies a RoleBinding and the operator's other objects", async (context) => {
   const changes = {
     kustomize: yaml(named('ServiceAccount', 'a'), binding('thaw-system'), operator()),
     'get --filename=-': '',
@@ -362,14 +358,14 @@ const isGone = /^removed the operator; /;
 
 for (const [what, changes, args, removed, said] of [
   ['sweeps before their jobs', kinds, ['--jobs'], ['finetunesweeps.thaw.dev,finetunejobs.thaw.dev', objects], isGone],
-  ['no jobs of a cluster that knows none', noKinds, ['--jobs'], [objects], isGone],
-  ['an operator without counting jobs that the cluster does not know', noKinds, [], [objects], isGone],
-  ["a team's operator without counting the jobs of others", { kustomize: yaml(operator()) }, [], [objects], isGone],
-  ['nothing where no operator is', { 'get --filename=-': '\n' }, [], [], /no operator/],
-  ['a definition without jobs', { ...definitionAlone, 'get finetunejobs.thaw.dev': list() }, [], [objects], /^removed .*CRD/],
-  ['the roles of a definition that is gone', { ...definitionAlone, ...noKinds }, [], [objects], /^removed .*CRD/],
+  ['no jobs if the cluster has no job CRD', noKinds, ['--jobs'], [objects], isGone],
+  ['an operator without counting jobs if the CRD is missing', noKinds, [], [objects], isGone],
+  ["a namespaced operator without counting other namespaces' jobs", { kustomize: yaml(operator()) }, [], [objects], isGone],
+  ['nothing if no operator is installed', { 'get --filename=-': '\n' }, [], [], /no operator/],
+  ['a CRD that has no jobs', { ...definitionAlone, 'get finetunejobs.thaw.dev': list() }, [], [objects], /^removed .*CRD/],
+  ['the leftover ClusterRoles of a deleted CRD', { ...definitionAlone, ...noKinds }, [], [objects], /^removed .*CRD/],
 ] as const) {
-  it(`uninstalls ${what}`, async (context) => {
+  it(`k8s uninstall removes ${what}`, async (context) => {
     const { world, deletions } = await answered(context, changes, 'uninstall', ...args);
     assert.deepEqual(deletions.map(([, first]) => first), removed);
     assert.match(world.stdoutText(), said);
@@ -377,13 +373,13 @@ for (const [what, changes, args, removed, said] of [
 } // biome-ignore format: a case a line
 
 for (const command of ['install', 'uninstall']) {
-  it(`speaks to no other cluster than that of --context to ${command}`, async (context) => {
+  it(`k8s ${command} passes --context to every kubectl call`, async (context) => {
     const { calls } = await answered(context, {}, command, '--context', 'lab');
     assert.deepEqual(new Set(calls.map(({ args }) => args[0])), new Set(['--context=lab']));
   });
 }
 
-it("removes the Lease and key from the operator's namespace, and its bindings from the managed ones", async (context) => {
+it("k8s uninstall removes the operator's Lease and key, and its RoleBindings in managed namespaces", async (context) => {
   const account = { kind: 'ServiceAccount', metadata: { name: 'a', namespace: 'thaw-system' } };
   const changes = {
     kustomize: yaml(account, binding('thaw-system'), operator()),
@@ -408,13 +404,13 @@ it("removes the Lease and key from the operator's namespace, and its bindings fr
   );
 });
 
-it('leaves a binding that an operator elsewhere has too', async (context) => {
+it('k8s uninstall keeps a binding shared with an operator in another namespace', async (context) => {
   const subjects = ['thaw-system', 'ops'].map((namespace) => ({ namespace }));
   const changes = { 'get --filename=-': list({ ...binding(''), subjects }, operator()) };
   assert.deepEqual((await answered(context, changes, 'uninstall')).removed, goes.slice(1));
 });
 
-it("removes a team's operator without reading other namespaces", async (context) => {
+it('k8s uninstall removes a namespaced operator without access to other namespaces', async (context) => {
   const changes = { kustomize: yaml(operator()), 'get --filename=-': operator(), 'get deployments': forbidden };
   assert.deepEqual((await answered(context, changes, 'uninstall')).removed, goes.slice(1));
 });

@@ -28,7 +28,7 @@ it('a restricted operator gets its namespace list and a RoleBinding in each name
   ]);
 });
 
-it('an installed list is kept, unless the overlay has one of its own', () => {
+it('the installed namespace list is kept, unless the overlay defines its own', () => {
   const installed = [anOperator(only('a,b'))];
   assert.deepEqual(
     [namespacesManagedBy(installed, [anOperator()]), namespacesManagedBy(installed, [anOperator(only('c'))])],

@@ -5,7 +5,7 @@ import { folderWith, temporaryFolder, writeFiles } from '../../../../test/suppor
 import { capturedWorld } from '../../testing/captured-world.ts';
 import { k8sCommand } from './k8s.ts';
 
-it('prints a short job in the long form, as kubectl reads it', async (context) => {
+it('k8s manifest expands a shorthand job file into a full FineTuneJob resource', async (context) => {
   const cwd = await folderWith(context, {
     'no.yaml': 'task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ndata: photos\n',
   });
@@ -18,7 +18,7 @@ it('prints a short job in the long form, as kubectl reads it', async (context) =
   );
 });
 
-it('expands YAML aliases, and rejects a source that no workspace can store', async (context) => {
+it('k8s manifest expands YAML aliases, and rejects a source outside the job folder', async (context) => {
   const cwd = await temporaryFolder(context);
   const stages = '[{name: a, trainable: &head [head/**], epochs: 1}, {name: b, trainable: *head, epochs: 1}]';
   const job = `task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ntrain: {schedule: {stages: ${stages}}}\n`;

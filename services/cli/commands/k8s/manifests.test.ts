@@ -19,7 +19,7 @@ const anObject = (kind: string, name: string, namespace?: string) => ({
   metadata: { name, ...(namespace && { namespace }) },
 });
 
-it('separates cluster objects, operator objects and namespaces, without duplicates', async () => {
+it('manifests are split into cluster objects, operator objects and namespaces, without duplicates', async () => {
   const [namespace, role] = [anObject('Namespace', 'ops'), anObject('ClusterRole', 'thaw-operator')];
   const ofOperator = [
     anObject('ServiceAccount', 'thaw-operator', 'ops'),
@@ -38,7 +38,7 @@ it('separates cluster objects, operator objects and namespaces, without duplicat
   assert.deepEqual(calls, [`kustomize ${existsSync(registryFolder) ? registryFolder : base}`]);
 });
 
-it('moves an overlay and its binding subjects to a namespace, through a temporary folder', async (context) => {
+it('a namespace override moves an overlay and its binding subjects, and leaves no temporary files', async (context) => {
   const left = watchScratch(context);
   const seen: unknown[] = [];
   const run: Kubectl['run'] = async ([, folder = '']) => {
@@ -51,7 +51,7 @@ it('moves an overlay and its binding subjects to a namespace, through a temporar
   assert.deepEqual([seen, left()], [[await realpath(base), 'NamespaceTransformer', 'ops', 'allServiceAccounts'], []]);
 });
 
-it('makes no request for an empty list of objects', async () => {
+it('getting or removing an empty list of objects makes no kubectl call', async () => {
   const { kubectl, calls } = fakeKubectl({});
   await removeObjects(kubectl, []);
   assert.deepEqual([await getLiveObjects(kubectl, []), calls], [[], []]);

@@ -28,7 +28,7 @@ async function rollOut(context: TestContext, changes: readonly object[]): Promis
   return told;
 }
 
-it('waits until the new template is seen, and all pods are of it and available; it reports each reason once', async (context) => {
+it('a rollout waits until all pods are updated and available, and reports each change of reason', async (context) => {
   const conditions = [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'exceeded quota' }];
   const told = await rollOut(context, [
     { observedGeneration: 1, conditions },
@@ -43,7 +43,7 @@ for (const [availableReplicas, before] of [
   [0, ''],
   [1, '; .*previous version.*'],
 ] as const) {
-  it(`gives up after five minutes with ${availableReplicas} available`, async (context) => {
+  it(`a rollout times out after five minutes with ${availableReplicas} available replicas`, async (context) => {
     await assert.rejects(rollOut(context, Array(6).fill({ replicas: 2, availableReplicas })), {
       code: 'ClusterFailed',
       message: new RegExp(`^operator in ops .* 5 minutes; its pod is starting${before}$`),
@@ -51,6 +51,6 @@ for (const [availableReplicas, before] of [
   });
 }
 
-it('still waits when five minutes are just over', async (context) => {
+it('a rollout does not time out at exactly five minutes', async (context) => {
   assert.deepEqual(await rollOut(context, Array(5).fill({ availableReplicas: 0 })), ['its pod is starting']);
 });

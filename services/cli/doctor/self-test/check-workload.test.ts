@@ -15,19 +15,19 @@ const crashed = { error: 'crashed', logs: {} };
 let runs = 0;
 
 const cases: readonly (readonly [fault: string, onGpu: (settings: RunSettings) => Run, failing: string[]])[] = [
-  ['other noise in a zero gradient', () => aRun({ noise: -1e-7 }), []],
+  ['different rounding noise in a zero gradient', () => aRun({ noise: -1e-7 }), []],
   ['TF32 that cannot be turned off', () => aRun({ kernel: 10.01 }), [float32]],
   ['a wrong gradient of a small tensor', () => aRun({ bias: 0.011 }), [float32, tf32]],
   ['a wrong loss', () => aRun({ loss: 0.6 }), [float32, tf32]],
   ['a NaN', () => aRun({ bias: Number.NaN }), [float32, tf32]],
-  ['kernels that never move', () => aRun({ kernel: 0 }), [float32, tf32, repeated, two]],
+  ['weights that are never updated', () => aRun({ kernel: 0 }), [float32, tf32, repeated, two]],
   ['nondeterministic results', () => aRun({ weightsDigest: String(runs++) }), [repeated, two]],
-  ['results that depend on the trainers', ({ trainers }) => aRun({ weightsDigest: String(trainers) }), [two]],
+  ['results that depend on the number of trainers', ({ trainers }) => aRun({ weightsDigest: String(trainers) }), [two]],
   ['a crash in its first run', ({ products }) => (products ? crashed : aRun()), [float32]],
 ];
 
 for (const [fault, onGpu, failing] of cases) {
-  it(`fails ${failing.length} of the checks for a GPU with ${fault}`, async () => {
+  it(`the GPU self-test fails ${failing.length} of its checks for ${fault}`, async () => {
     const run = async (settings: RunSettings) => (settings.gpuIds.length > 0 ? onGpu(settings) : aRun());
     const checks = [];
     for await (const check of checkWorkload(['0', '1'], run)) checks.push(check);

@@ -11,12 +11,12 @@ for (const [machine, gpus, chosen] of [
   ['two different GPUs', [h100, t4], ['GPU-0', 'GPU-0']],
   ['a second GPU of the same model', [h100, t4, h100], ['GPU-0', 'GPU-2']],
 ] as const) {
-  it(`tests ${chosen.join(' and ')} on a machine with ${machine}`, async (context) => {
+  it(`the GPU self-test uses ${chosen.join(' and ')} on a machine with ${machine}`, async (context) => {
     assert.deepEqual(chooseGpus({ PATH: await scriptGpus(await temporaryFolder(context), gpus) }, null), chosen);
   });
 }
 
-it('refuses the self-test with the reason, and without advice for jobs', async (context) => {
+it('the GPU self-test gives the reason if no GPU is usable, without advice meant for jobs', async (context) => {
   const PATH = await scriptGpus(await temporaryFolder(context), [{ ...h100, driver: '535.1' }]);
   for (const [env, message] of [
     [{ PATH }, /^no GPU to test: nvidia-smi .*driver 535\.1 is too old[^;]*$/],
