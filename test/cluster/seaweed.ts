@@ -10,8 +10,8 @@ import { until } from './kubectl.ts';
 const host = '10.99.0.1';
 const keys = { accessKeyId: 'thaw', secretAccessKey: 'secret-of-the-test' };
 
-/** Serves a copy of the folder `source` as s3://videos/clips. The server keeps its data in `folder`. */
-export async function startSeaweed(folder: string, source: string) {
+/** Serves a copy of the folder `source` in s3://videos, below `prefix`. The server keeps its data in `folder`. */
+export async function startSeaweed(folder: string, source: string, prefix = 'clips/') {
   const [config, endpoint] = [path.join(folder, 's3.json'), `http://${host}:8333`];
   const credentials = [{ accessKey: keys.accessKeyId, secretKey: keys.secretAccessKey }];
   await writeFile(config, JSON.stringify({ identities: [{ name: 'thaw', credentials, actions: ['Admin'] }] }));
@@ -36,7 +36,7 @@ export async function startSeaweed(folder: string, source: string) {
   await until('the S3 server', 180, () => put('', null).catch(() => undefined));
   for (const entry of await readdir(source, { recursive: true, withFileTypes: true })) {
     const file = path.join(entry.parentPath, entry.name);
-    if (entry.isFile()) await put(`/clips/${path.relative(source, file)}`, await readFile(file));
+    if (entry.isFile()) await put(`/${prefix}${path.relative(source, file)}`, await readFile(file));
   }
   return {
     AWS_ENDPOINT_URL: endpoint,

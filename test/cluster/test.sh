@@ -15,9 +15,15 @@ fi
 first >/dev/null || trap '"$here/node/down"' EXIT
 "$here/node/up" >/dev/null
 "$here/load"
-helm=$cache/helm-$helm_version
-command -v helm >/dev/null || [ -x "$helm/bin/helm" ] ||
-  micromamba create --yes --quiet --prefix "$helm" --override-channels --channel conda-forge "kubernetes-helm=$helm_version" ||
-  { echo "found neither helm nor micromamba to get it; expected one of them on PATH" >&2; exit 1; }
+# provide PROGRAM PACKAGE VERSION puts a program from conda-forge on PATH, unless it is there already.
+provide() {
+  local prefix=$cache/$1-$3
+  command -v "$1" >/dev/null || [ -x "$prefix/bin/$1" ] ||
+    micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "$2=$3" ||
+    { echo "found neither $1 nor micromamba to get it; expected one of them on PATH" >&2; exit 1; }
+  PATH=$PATH:$prefix/bin
+}
+provide helm kubernetes-helm "$helm_version"
+provide weed seaweedfs "$seaweedfs_version"
 cd "$here/../.."
-PATH=$PATH:$helm/bin node --import tsx --test --test-concurrency=1 --test-reporter=spec "$here"/*.cluster.ts
+node --import tsx --test --test-concurrency=1 --test-reporter=spec "$here"/*.cluster.ts

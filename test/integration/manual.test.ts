@@ -13,6 +13,7 @@ import { largeScenes } from '../support/manual/large-scenes.ts';
 import { notRun } from '../support/manual/not-run.ts';
 import { type Page, readPages, typedLines } from '../support/manual/pages.ts';
 import { scenes } from '../support/manual/scenes.ts';
+import { videoScene } from '../support/manual/video-scene.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
 /** The words after each command, by its name with those above it, as the completion of bash has them. */
@@ -93,7 +94,9 @@ describe('the manual', () => {
   it('has only commands that a test scenario runs or that are listed as not run, with a reason', () => {
     const lines = pages.flatMap(typedLines);
     const known = [
-      ...[...scenes, ...largeScenes, clusterScene].flatMap(({ steps }) => steps.map(({ command }) => command)),
+      ...[...scenes, ...largeScenes, clusterScene, videoScene].flatMap(({ steps }) =>
+        steps.map(({ command }) => command),
+      ),
       ...Object.values(notRun).flat(),
     ];
     const unknown = lines

@@ -4,18 +4,16 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
-import type { GoodputResult } from '../../../bench/coordination/goodput.ts';
 import type { ProductsResult } from '../../../bench/engine/products.ts';
 import type { Start } from '../../../bench/engine/start.ts';
 import type { BenchmarkOptions } from '../../../bench/harness/benchmark.ts';
-import { meanOf, percentage } from '../../../bench/harness/statistics.ts';
+import { meanOf } from '../../../bench/harness/statistics.ts';
 import type { ForgettingResult } from '../../../bench/images/forgetting.ts';
-import type { TimeToResult } from '../../../bench/images/time-to-result.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
-import type { AccuracyResult } from '../../../bench/text/text-accuracy.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
 import { caseName, percent, rowsByGroup, seconds, twoDecimals } from './cells.ts';
 import { gpuJobTable, gpuStepTable } from './gpu-tables.ts';
+import { headlineRows } from './headline-rows.ts';
 import { largeVideoTable } from './large-video-table.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
 import { monitoringTable } from './monitoring-table.ts';
@@ -32,11 +30,7 @@ interface BenchmarkFile {
 
 const folder = path.join('bench', 'results');
 
-const range = (values: readonly number[]): string =>
-  `${percent(meanOf(values))} (${Math.round(100 * Math.min(...values))} to ${Math.round(100 * Math.max(...values))})`;
-
-const versusPeer = ({ thawSeconds, peerSeconds, ratio }: Start['step']): string =>
-  `${seconds(thawSeconds)}, ${seconds(peerSeconds)}, ${twoDecimals(ratio)}`;
+const meanAndLowest = (values: readonly number[]): string[] => [percent(meanOf(values)), percent(Math.min(...values))];
 
 function each<Result>(header: readonly string[], row: (result: Result) => Row) {
   return (results: readonly Result[]): string => tableOf(header, results.map(row));
@@ -61,17 +55,21 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   start: each<Start>(
     [
       'model',
-      'time to first step (Thaw, Python, ratio)',
-      "time to first step (Thaw's first run)",
-      'one prediction (Thaw, Python, ratio)',
-      'peak memory (trainer, coordinator)',
+      'first step',
+      'in Python',
+      'first step of the first run',
+      'one prediction',
+      'in Python',
+      "trainer's peak memory",
+      "coordinator's",
     ],
     ({ network, step, answer, peaks }) => [
       network,
-      versusPeer(step),
-      seconds(step.thawFirstSeconds),
-      versusPeer(answer),
-      `${peaks.trainer} MB, ${peaks.coordinator} MB`,
+      ...[step.thawSeconds, step.peerSeconds, step.thawFirstSeconds, answer.thawSeconds, answer.peerSeconds].map(
+        seconds,
+      ),
+      `${peaks.trainer} MB`,
+      `${peaks.coordinator} MB`,
     ],
   ),
   products: each<ProductsResult>(
@@ -100,26 +98,30 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
     ),
   forgetting: (results: readonly ForgettingResult[]) =>
     tableOf(
-      ['training method', 'new task accuracy', 'previous task accuracy afterwards'],
+      ['training method', 'new task accuracy', 'lowest', 'previous task accuracy afterwards', 'lowest'],
       rowsByGroup(
         results,
         ({ way }) => caseName(way),
-        (name, all) => [name, range(all.map((one) => one.newAccuracy)), range(all.map((one) => one.oldAfter))],
+        (name, all) => [
+          name,
+          ...meanAndLowest(all.map((one) => one.newAccuracy)),
+          ...meanAndLowest(all.map((one) => one.oldAfter)),
+        ],
       ),
     ),
   'allreduce-links': (results: readonly LinkResult[]) =>
     tableOf(
-      ['hosts', 'Gloo', 'Thaw (ratio)', 'with `int16` (ratio)', 'bytes on the busiest link, relative to a ring'],
+      ['hosts', 'Gloo', 'Thaw', 'ratio', 'ratio with `int16`', 'bytes on the busiest link, relative to a ring'],
       rowsByGroup(results, linkCase, (name, all) => {
         const [plain, short] = [32, 16].map((wanted) => all.find(({ bits }) => bits === wanted));
         const gloo = plain?.glooSeconds ?? Number.NaN;
-        const time = (one?: LinkResult) =>
-          one ? `${twoDecimals(one.seconds)} s (${twoDecimals(one.seconds / gloo)})` : '';
+        const ratio = (one?: LinkResult) => (one ? twoDecimals(one.seconds / gloo) : '');
         return [
           name,
           `${twoDecimals(gloo)} s`,
-          time(plain),
-          time(short),
+          `${twoDecimals(plain?.seconds ?? Number.NaN)} s`,
+          ratio(plain),
+          ratio(short),
           twoDecimals(plain?.bytesToRing ?? Number.NaN),
         ];
       }),
@@ -161,41 +163,15 @@ function sourcesText(files: readonly BenchmarkFile[]): string {
 
 /** Returns the README's table. */
 export async function headlineTable(root: string): Promise<string> {
-  const times: readonly TimeToResult[] = (await readResults(root, 'time-to-result.json')).results;
-  const time = times.find(({ network, size }) => network === 'mobilenetV2' && size === 224);
-  const [faults] = (await readResults(root, 'goodput.json')).results as readonly GoodputResult[];
-  const accuracies: readonly AccuracyResult[] = (await readResults(root, 'text-accuracy.json')).results;
-  const accuracy = accuracies.find(({ title, samples }) => title.endsWith('DistilBERT') && samples === 2000);
-  const links = ((await readResults(root, 'allreduce-links.json')).results as readonly LinkResult[]).filter(
-    ({ hosts, topology, bits }) => hosts === 4 && topology === 'mesh' && bits === 32,
-  );
-  const gloo = links[0]?.glooSeconds;
-  if (!time || !faults || !accuracy || !gloo)
-    throw new Error(`README.md needs a benchmark that is missing from ${folder}`);
+  const read = async (name: string) => (await readResults(root, `${name}.json`)).results;
   return tableOf(
-    ['Benchmark', 'Thaw', 'Baseline'],
-    [
-      [
-        `MobileNetV2, ${time.images} images at ${time.size} px, 15 epochs`,
-        seconds(time.thawSeconds),
-        `${seconds(time.peerSeconds)} (PyTorch DDP)`,
-      ],
-      [
-        'DistilBERT accuracy, 2,000 labels',
-        `${percentage(meanOf(accuracy.thaw))}%`,
-        `${percentage(meanOf(accuracy.transformers))}% (transformers)`,
-      ],
-      [
-        'Time spent training, one trainer killed every 20 s',
-        percent(faults.goodput),
-        `${percent(faults.goodputUndisturbed)} (no failures)`,
-      ],
-      [
-        `All-reduce of 8 MB on 4 simulated hosts, with ${links.map((one) => one.trainersPerHost).join(' or ')} trainers each`,
-        links.map((one) => seconds(one.seconds)).join(' or '),
-        `${seconds(gloo)} (Gloo, one process each)`,
-      ],
-    ],
+    ['Measurement', 'Thaw', 'Baseline'],
+    headlineRows({
+      largeVideo: await read('large-video'),
+      goodput: await read('goodput'),
+      quality: await read('quality'),
+      timeToResult: await read('time-to-result'),
+    }),
   );
 }
 

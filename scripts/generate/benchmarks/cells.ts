@@ -6,8 +6,12 @@ export const twoDecimals = (value: number): string => value.toFixed(2);
 export const seconds = (value: number): string => `${value < 20 ? Number(value.toPrecision(2)) : Math.round(value)} s`;
 export const percent = (value: number): string => `${Math.round(100 * value)}%`;
 export const grouped = (value: number): string => Math.round(value).toLocaleString('en-US');
-export const span = (values: readonly number[]): string =>
-  `${twoDecimals(Math.min(...values))} to ${twoDecimals(Math.max(...values))}`;
+
+export function found<Result>(results: readonly Result[], isWanted: (result: Result) => boolean): Result {
+  const result = results.find(isWanted);
+  if (result === undefined) throw new Error(`a result file lacks the case ${isWanted}`);
+  return result;
+}
 
 /** Returns one row for each group of results with the same name. */
 export function rowsByGroup<Result>(

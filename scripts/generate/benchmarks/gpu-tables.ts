@@ -12,12 +12,12 @@ const number = (value: number): string =>
     value < 100 ? { maximumSignificantDigits: value < 1 ? 2 : 3 } : { maximumFractionDigits: 0 },
   );
 const megabytes = (bytes: number): string => number(bytes / 1e6);
-const copies = (bytes: number, count: number): string => `${megabytes(bytes)} (${number(count)})`;
 
 const traffic: Columns = {
   'inputs, MB': ({ inputBytes }) => megabytes(inputBytes),
-  'to device, MB (copies)': ({ uploadBytes, uploads }) => copies(uploadBytes, uploads),
-  'to host, MB (copies)': ({ downloadBytes, downloads }) => copies(downloadBytes, downloads),
+  'to device, MB': ({ uploadBytes }) => megabytes(uploadBytes),
+  'to host, MB': ({ downloadBytes }) => megabytes(downloadBytes),
+  copies: ({ uploads, downloads }) => number(uploads + downloads),
 };
 const costs: Columns = {
   launches: ({ launches }) => number(launches),
@@ -32,21 +32,24 @@ const busyShare = 0.85;
 
 export function gpuJobTable(results: readonly WholeJobResult[]): string {
   const share = ({ seconds, busySeconds }: WholeJobResult['training']): string =>
-    `${((100 * busySeconds) / seconds).toFixed(0)}% of ${seconds.toFixed(0)} s`;
+    `${((100 * busySeconds) / seconds).toFixed(0)}%`;
   const busy = results.map(({ title, whole, training, hostBytes, secondsByActivity }) => [
     title,
+    `${whole.seconds.toFixed(0)} s`,
     share(whole),
     share(training),
     `${secondsByActivity.features.toFixed(0)} s`,
     Math.ceil((busyShare * whole.cpuSeconds) / whole.busySeconds),
-    `${(hostBytes.peak / 1e9).toFixed(1)} / ${(hostBytes.requested / 1e9).toFixed(1)}`,
+    ...[hostBytes.peak, hostBytes.requested].map((bytes) => `${(bytes / 1e9).toFixed(1)} GB`),
   ]);
   const titles = [
-    'GPU busy, whole command',
-    'first step to end of test',
+    'whole command',
+    'GPU busy',
+    'GPU busy from the first step to the end of the test',
     'features',
     'cores for 85%',
-    'host memory, peak / request, GB',
+    'peak host memory',
+    'memory request',
   ];
   return tableOf(['job', ...titles], busy);
 }
@@ -59,8 +62,9 @@ export function gpuStepTable(results: readonly GpuResult[]): string {
     .map((step) => [
       `${step.peer}, ResNet-50, batch 16`,
       '',
-      copies(step.uploadBytes, step.uploads),
-      copies(step.downloadBytes, step.downloads),
+      megabytes(step.uploadBytes),
+      megabytes(step.downloadBytes),
+      number(step.uploads + step.downloads),
       number(step.launches),
       number(step.flops / 1e9),
       ...['', '', ''],

@@ -10,32 +10,29 @@ const milliseconds = (seconds: number): string =>
   `${Number((1000 * seconds).toPrecision(3)).toLocaleString('en-US')} ms`;
 
 export function multiGpuTable(results: readonly MultiGpuResult[]): string {
-  const rows = results.map(({ title, gpus, slowdown, one, machine, hosts }) => {
-    const speedup = (several: MultiGpuResult['one'] | undefined): string => {
-      if (!several) return '';
-      const [step, epoch] = [one.stepSeconds / several.stepSeconds, one.epochSeconds / several.epochSeconds];
-      return `${step.toFixed(2)}${slowdown === 1 ? `; ${epoch.toFixed(2)}` : ''} (${several.localSteps})`;
-    };
-    const planned = [one, machine, hosts].flatMap((run) => (run ? [run.plannedSeconds / run.stepSeconds] : []));
-    return [
-      slowdown === 1 ? title : `${title}, ${slowdown} times slower`,
-      gpus,
-      milliseconds(one.stepSeconds),
-      speedup(machine),
-      speedup(hosts),
-      slowdown === 1 ? `${Math.min(...planned).toFixed(2)} to ${Math.max(...planned).toFixed(2)}` : '',
-    ];
-  });
-  const header = ['job', 'GPUs', 'step on one GPU', 'in one machine', 'on hosts with TLS', 'planned / measured step'];
-  return tableOf(header, rows);
+  const rows = results.flatMap(({ title, gpus, slowdown, one, machine, hosts }) =>
+    Object.entries({ 'one machine': machine, 'hosts with TLS': hosts }).flatMap(([placement, run]) => {
+      if (!run) return [];
+      const ratios = [one.epochSeconds / run.epochSeconds, run.plannedSeconds / run.stepSeconds];
+      const job = slowdown === 1 ? title : `${title}, ${slowdown} times slower`;
+      const step = (one.stepSeconds / run.stepSeconds).toFixed(2);
+      const others = ratios.map((ratio) => (slowdown === 1 ? ratio.toFixed(2) : ''));
+      return [[job, milliseconds(one.stepSeconds), gpus, placement, run.localSteps, step, ...others]];
+    }),
+  );
+  const speedups = ['step speedup', 'epoch speedup', 'planned / measured step'];
+  return tableOf(['job', 'step on one GPU', 'GPUs', 'placement', '`localSteps`', ...speedups], rows);
 }
 
 export function localStepsTable(results: readonly (LocalStepsResult | LargeDefaultsResult)[]): string {
-  const cell = (seeds: LocalStepsResult['local']): string => {
-    const accuracies = seeds.flatMap(({ accuracy }) => accuracy ?? []);
-    const loss = meanOf(seeds.map((seed) => seed.loss)).toFixed(3);
-    return accuracies.length > 0 ? `${(100 * meanOf(accuracies)).toFixed(1)}%, ${loss}` : loss;
-  };
+  /** The mean accuracies of several settings, and then their losses. */
+  const cells = (...settings: LocalStepsResult['local'][]): string[] => [
+    ...settings.map((seeds) => {
+      const accuracies = seeds.flatMap(({ accuracy }) => accuracy ?? []);
+      return accuracies.length > 0 ? `${(100 * meanOf(accuracies)).toFixed(1)}%` : '';
+    }),
+    ...settings.map((seeds) => meanOf(seeds.map((seed) => seed.loss)).toFixed(3)),
+  ];
   const rows = results
     .filter((result) => 'local' in result)
     .toSorted((a, b) => a.dataset.localeCompare(b.dataset) || a.shards - b.shards)
@@ -44,18 +41,31 @@ export function localStepsTable(results: readonly (LocalStepsResult | LargeDefau
       shards,
       steps,
       localSteps,
-      cell([frozen]),
-      cell(everyStep),
-      cell(local),
+      ...cells([frozen], everyStep, local),
     ]);
-  const outcome = (seeds: LargeDefaultsResult['base']): string =>
-    `${cell(seeds)} (${meanOf(seeds.map(({ epochs }) => epochs)).toFixed(0)} epochs)`;
   const largeRows = results
     .filter((result) => 'scaled' in result)
     .toSorted((a, b) => a.title.localeCompare(b.title))
-    .map(({ title, base, scaled }) => [title, scaled.length, scaled[0]?.shards ?? 0, outcome(scaled), outcome(base)]);
+    .map(({ title, base, scaled }) => [title, scaled.length, scaled[0]?.shards ?? 0, ...cells(base, scaled)]);
   return [
-    tableOf(['dataset, model', 'shards', 'steps', '`localSteps`', 'frozen', 'without', 'with local steps'], rows),
-    tableOf(['large dataset, job', 'seeds', 'shards', 'default settings', '8 shards, no local steps'], largeRows),
+    tableOf(
+      [
+        'dataset, model',
+        'shards',
+        'steps',
+        '`localSteps`',
+        ...['accuracy', 'loss'].flatMap((metric) => [`frozen ${metric}`, 'unfrozen', 'with local steps']),
+      ],
+      rows,
+    ),
+    tableOf(
+      [
+        'large dataset, job',
+        'seeds',
+        'shards',
+        ...['accuracy', 'loss'].flatMap((metric) => [`baseline ${metric}`, 'default settings']),
+      ],
+      largeRows,
+    ),
   ].join('\n');
 }

@@ -1,7 +1,7 @@
 // Formats the runs of the monitoring benchmark.
 
 import type { MonitoringResult } from '../../../bench/large-video/monitoring.ts';
-import { tableOf } from '../markdown-table.ts';
+import { type Row, tableOf } from '../markdown-table.ts';
 import { seconds } from './cells.ts';
 
 const names = ['elastic', 'bucket', 'decoding', 'gpu', 'time-left-gpu', 'time-left-cpu', 'alerts'];
@@ -9,24 +9,27 @@ const names = ['elastic', 'bucket', 'decoding', 'gpu', 'time-left-gpu', 'time-le
 export function monitoringTable(results: readonly MonitoringResult[]): string {
   const rows = results
     .toSorted((a, b) => names.indexOf(a.name) - names.indexOf(b.name))
-    .map((run) => [run.name, seconds(run.seconds), finding(run), run.passed ? 'met' : '**missed**']);
-  return tableOf(['case', 'whole job', 'result', 'target'], rows);
+    .map((run) => [run.name, ...finding(run), run.passed ? 'met' : '**missed**']);
+  return tableOf(['case', 'measurement', 'result', 'compared with', 'target'], rows);
 }
 
-function finding(run: MonitoringResult): string {
+function finding(run: MonitoringResult): Row {
   switch (run.kind) {
     case 'screen':
-      return `${run.faults.length} empty panels or falls in progress; states: ${run.states.join(', ')}`;
+      return ['Empty panels and falls in progress', run.faults.length, `${seconds(run.seconds)} watched`];
     case 'doubling':
-      return `bottleneck: ${run.bottleneck}; gain: ${seconds(run.advisedSeconds)} advised, ${seconds(run.measuredSeconds)} measured`;
-    case 'timeLeft': {
-      const worst = `${seconds(run.worst.shown)} shown with ${seconds(run.worst.truth)} left`;
-      return `${run.secondsChecked - run.secondsMissed} of ${run.secondsChecked} estimates within the tolerance; worst: ${worst}`;
-    }
-    case 'alerts': {
-      const fired = (alerts: readonly string[]): string => alerts.map((name) => `\`${name}\``).join(', ') || 'no alert';
-      const healthy = `${fired(run.whileHealthy)} in ${seconds(run.healthySeconds)} of extraction`;
-      return `${healthy}; ${fired(run.fromOutage)} after ${seconds(run.firedAfterSeconds)} of outage`;
-    }
+      return [
+        `Advised gain, with the bottleneck *${run.bottleneck}*`,
+        seconds(run.advisedSeconds),
+        `${seconds(run.measuredSeconds)} measured`,
+      ];
+    case 'timeLeft':
+      return [
+        'Estimates within the tolerance',
+        run.secondsChecked - run.secondsMissed,
+        `${run.secondsChecked} checked`,
+      ];
+    case 'alerts':
+      return ['Alerts during a healthy pass', run.whileHealthy.length, `${seconds(run.healthySeconds)} watched`];
   }
 }

@@ -1,39 +1,36 @@
 // Tables of the quality benchmark.
 
 import { metricTitle } from '@thaw/common/results/metric-text.ts';
+import { meanOf } from '../../../bench/harness/statistics.ts';
 import { datasets, type LargerDataset, largerDatasets, recipes } from '../../../bench/quality/datasets.ts';
 import { type QualityResult, videoBackbones } from '../../../bench/quality/quality.ts';
 import type { UnfreezingResult } from '../../../bench/quality/unfreezing.ts';
 import type { BriefEventsResult } from '../../../bench/video/brief-events.ts';
 import { tableOf } from '../markdown-table.ts';
 
-/** The mean of each metric over the seeds, in percent. */
-function scoreText({ runs }: QualityResult): string {
-  const mean = (name: string): number => runs.reduce((sum, run) => sum + Number(run[name]), 0) / runs.length;
-  return Object.keys(runs[0] ?? {})
-    .map((name) => (100 * mean(name)).toFixed(1))
-    .join(' / ');
+/** The mean of a metric over the seeds, in percent. */
+function scoreText(result: QualityResult | undefined, metric = 'accuracy'): string {
+  return result ? (100 * meanOf(result.runs.map((run) => Number(run[metric])))).toFixed(1) : '–';
 }
 
 export function qualityTable(results: readonly QualityResult[]): string {
   const rows = datasets
     .filter(({ recipe }) => recipe !== recipes.videos)
-    .map(({ name, title, repository, isHeldOut }) => {
+    .map(({ name, title, repository, isHeldOut, recipe: { metrics } }) => {
       const [thaw, recipe] = ['thaw', 'recipe'].map((wanted) =>
         results.find(({ dataset, method }) => dataset === name && method === wanted),
       );
-      const score = (result: QualityResult | undefined): string => (result ? scoreText(result) : 'not measured');
       return [
         `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
-        score(thaw),
+        scoreText(thaw, metrics[0]),
         String(thaw?.runs.length ?? 0),
-        score(recipe),
+        scoreText(recipe, metrics[0]),
         thaw ? `${thaw.cpuSeconds} s` : '–',
         // A classification recipe's time covers only its feature extraction.
         recipe?.cpuSeconds === undefined || recipe.model ? '–' : `${recipe.cpuSeconds} s`,
       ];
     });
-  return `${tableOf(['dataset', 'Thaw', 'seeds', 'recipe', 'CPU time', 'recipe CPU time'], rows)}\n\n${videoTable(results)}`;
+  return `${tableOf(['dataset', 'Thaw', 'seeds', 'recipe', 'CPU time', 'recipe CPU time'], rows)}\n${videoTable(results)}`;
 }
 
 function videoTable(results: readonly QualityResult[]): string {
@@ -48,7 +45,7 @@ function videoTable(results: readonly QualityResult[]): string {
       return [
         `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
         videoBackbones[thaw?.model ?? '']?.title ?? '–',
-        ...found.map((result) => (result ? scoreText(result) : 'not measured')),
+        ...found.map((result) => scoreText(result)),
         thaw ? `${thaw.cpuSeconds} s` : '–',
       ];
     });
@@ -71,18 +68,19 @@ export function briefEventsTable(results: readonly BriefEventsResult[]): string 
 const unfreezingMethods = {
   'linear-probe': 'linear probe',
   default: 'CPU default (`last-blocks`)',
-  'lp-ft': '`lp-ft`',
   pytorch: 'full fine-tuning in PyTorch',
 };
 
 export function unfreezingTable(results: readonly UnfreezingResult[]): string {
-  const rows = Object.entries<LargerDataset>(largerDatasets).map(([name, { title, repository, isHeldOut }]) => [
-    `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
-    ...Object.keys(unfreezingMethods).map((wanted) => {
-      const result = results.find(({ dataset, method }) => dataset === name && method === wanted);
-      if (!result) return 'not measured';
-      return `${(100 * result.test).toFixed(1)}${result.cpuSeconds === undefined ? '' : ` (${result.cpuSeconds} s)`}`;
-    }),
-  ]);
-  return tableOf(['dataset', ...Object.values(unfreezingMethods)], rows);
+  const rows = Object.entries<LargerDataset>(largerDatasets).map(([name, { title, repository, isHeldOut }]) => {
+    const runs = Object.keys(unfreezingMethods).map((wanted) =>
+      results.find(({ dataset, method }) => dataset === name && method === wanted),
+    );
+    return [
+      `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
+      ...runs.map((run) => (run ? (100 * run.test).toFixed(1) : '–')),
+      ...runs.slice(0, 2).map((run) => (run ? `${run.cpuSeconds} s` : '–')),
+    ];
+  });
+  return tableOf(['dataset', ...Object.values(unfreezingMethods), "probe's CPU time", "default's CPU time"], rows);
 }

@@ -23,21 +23,12 @@ import type { TextRun, TextStep } from '../../../bench/text/texts.ts';
 import type { ActionResult } from '../../../bench/video/action-detection.ts';
 import type { DecodingResult } from '../../../bench/video/decoding.ts';
 import type { Row } from '../markdown-table.ts';
-import { caseName, grouped, percent, rowsByGroup, seconds, span, twoDecimals } from './cells.ts';
+import { caseName, found, grouped, percent, seconds, twoDecimals } from './cells.ts';
 
 export interface Summary {
   readonly header: readonly string[];
   /** The rows from each result file, by its name. */
   readonly parts: Readonly<Record<string, (results: readonly never[]) => readonly Row[]>>;
-}
-
-const list = <Result>(results: readonly Result[], cell: (result: Result) => string | number): string =>
-  results.map(cell).join(', ');
-
-function found<Result>(results: readonly Result[], isWanted: (result: Result) => boolean): Result {
-  const result = results.find(isWanted);
-  if (result === undefined) throw new Error(`a result file lacks the case ${isWanted}`);
-  return result;
 }
 
 /** The mean of a measurement over the seeds, for Thaw and for TRL. */
@@ -61,13 +52,14 @@ const accuracy: Summary = {
       return [['Chat (test loss, lower is better), SmolLM2', thaw.toFixed(3), `${trl.toFixed(3)} (TRL)`]];
     },
     rcnn: (results: readonly RcnnResult[]) =>
-      results.map(({ example, cpuSeconds, scores }) => {
+      results.flatMap(({ example, cpuSeconds, scores }) => {
         const of = (start: string) => Object.entries(scores).filter(([method]) => method.startsWith(start));
-        return [
-          `\`examples/${example}.yaml\` (mAP)`,
-          list(of('Thaw'), ([, { map }]) => `${percentage(map)} after ${seconds(cpuSeconds)}`),
-          `${list(of('torchvision'), ([method, { map }]) => `${percentage(map)} ${/after \d+ s/.exec(method)}`)} (torchvision)`,
-        ];
+        const [, thaw] = found(of('Thaw'), () => true);
+        return of('torchvision').map(([method, { map }]) => [
+          `\`examples/${example}.yaml\` (mAP) after ${seconds(cpuSeconds)}, and the baseline ${/after \d+ s/.exec(method)}`,
+          percentage(thaw.map),
+          `${percentage(map)} (torchvision)`,
+        ]);
       }),
     'action-detection': (results: readonly ActionResult[]) => {
       const map = (start: string) =>
@@ -130,94 +122,103 @@ const speed: Summary = {
 const transports = { memory: 'shared memory', broker: 'the broker', int16: 'the broker with `int16`' } as const;
 
 const allreduce: Summary = {
-  header: ['measurement', 'result'],
+  header: ['measurement', 'Thaw', 'baseline'],
   parts: {
     'allreduce-cpu': (results: readonly CpuResult[]) =>
-      rowsByGroup(
-        results,
-        ({ isSecured }) => (isSecured ? 'with TLS' : 'without TLS'),
-        (name, all) => [
-          `CPU time per GB on ${list(all, ({ hosts }) => hosts)} hosts, ${name}`,
-          `${list(all, ({ thaw }) => `${twoDecimals(thaw.trainer + thaw.server)} s`)}; ` +
-            `${list(all, ({ ratio }) => twoDecimals(ratio))} times the floor`,
-        ],
-      ),
-    'allreduce-topologies': (results: readonly LinkResult[]) =>
-      rowsByGroup(
-        results,
-        ({ hosts }) => `CPU time per trainer and GB of gradient on ${hosts} hosts`,
-        (name, all) => [name, list(all, (one) => `${one.cpuSecondsPerGigabyte.toFixed(1)} s (${one.topology})`)],
-      ),
-    scaling: (results: readonly ScalingResult[]) => [
-      [
-        `Samples per second of a whole job on ${list(results, ({ hosts }) => hosts)} hosts`,
-        list(
-          results,
-          ({ samplesPerSecond, bound }) => `${twoDecimals(samplesPerSecond)} (bound ${twoDecimals(bound)})`,
-        ),
-      ],
-    ],
+      results.map(({ hosts, isSecured, thaw: { trainer, server }, ratio }) => [
+        `CPU time per GB on ${hosts} hosts, ${isSecured ? 'with' : 'without'} TLS`,
+        `${twoDecimals(trainer + server)} s`,
+        `${twoDecimals((trainer + server) / ratio)} s (floor)`,
+      ]),
+    'allreduce-topologies': (results: readonly LinkResult[]) => {
+      const cost = (wanted: string) =>
+        `${found(results, ({ hosts, topology }) => hosts === 4 && topology === wanted).cpuSecondsPerGigabyte.toFixed(1)} s`;
+      return ['broker', 'cluster'].map((other) => [
+        'CPU time per trainer and GB of gradient in the mesh of 4 hosts',
+        cost('mesh'),
+        `${cost(other)} (${other})`,
+      ]);
+    },
+    scaling: (results: readonly ScalingResult[]) =>
+      results
+        .filter(({ hosts }) => hosts > 1)
+        .map(({ hosts, samplesPerSecond, bound }) => [
+          `Samples per second of a whole job on ${hosts} hosts`,
+          twoDecimals(samplesPerSecond),
+          `${twoDecimals(bound)} (bound)`,
+        ]),
     allreduce: (results: readonly AllreduceResult[]) =>
-      rowsByGroup(
-        results,
-        ({ way }) => `Throughput on one machine through ${transports[way]}`,
-        (name, all) => [
-          name,
-          `${span(all.map(({ gigabytesPerSecond }) => gigabytesPerSecond))} GB/s; ` +
-            `${span(all.map(({ ratioToGloo }) => ratioToGloo))} times Gloo's`,
-        ],
-      ),
+      Object.entries(transports).map(([wanted, name]) => {
+        const own = results.filter(({ way }) => way === wanted);
+        return [
+          `Relative throughput on one machine through ${name}`,
+          twoDecimals(spreadOf(own.map(({ ratioToGloo }) => ratioToGloo)).median),
+          '1 (Gloo)',
+        ];
+      }),
   },
 };
 
 const scale: Summary = {
-  header: ['measurement', 'result'],
+  header: ['measurement', 'Thaw', 'baseline'],
   parts: {
     switch: (results: readonly SwitchResult[]) =>
-      rowsByGroup(
-        results,
-        ({ from, to }) => `Time lost when scaling from ${from} to ${to} trainers`,
-        (name, all) => [
-          name,
-          list(all, (one) => `${twoDecimals(one.medianSeconds)} s (${one.stateMegabytes} MB state)`),
-        ],
-      ),
+      results
+        .filter(({ stateMegabytes }) => stateMegabytes === 100)
+        .map(({ from, to, medianSeconds }) => [
+          `Time lost when scaling from ${from} to ${to} trainers with a state of 100 MB`,
+          `${twoDecimals(medianSeconds)} s`,
+          '',
+        ]),
     goodput: (results: readonly GoodputResult[]) =>
-      results.map(({ goodput, goodputUndisturbed, recoverySeconds }) => [
-        'Share of time spent on new steps, with one trainer killed every 20 s',
-        `${percent(goodput)} (${percent(goodputUndisturbed)} without failures); recovery takes ` +
-          `${twoDecimals(spreadOf(recoverySeconds).median)} s, at most ${twoDecimals(Math.max(...recoverySeconds))} s`,
+      results.flatMap(({ goodput, goodputUndisturbed, recoverySeconds }) => [
+        [
+          'Share of time spent on new steps, with one trainer killed every 20 s',
+          percent(goodput),
+          `${percent(goodputUndisturbed)} (no failures)`,
+        ],
+        ['Longest recovery from those failures', `${twoDecimals(Math.max(...recoverySeconds))} s`, ''],
       ]),
     outage: (results: readonly OutageResult[]) =>
       results.map(({ what, ratios }) => [
-        `Relative throughput while the coordinator is ${caseName(what)}`,
-        `${twoDecimals(spreadOf(ratios).median)} (${span(ratios)})`,
+        `Median relative throughput while the coordinator is ${caseName(what)}`,
+        twoDecimals(spreadOf(ratios).median),
+        '1 (no failures)',
       ]),
-    'control-plane': (results: readonly ControlPlaneResult[]) =>
-      results.map(({ devices, coordinatorCpuMillisecondsPerStep: cpu, announceMilliseconds, changeMilliseconds }) => [
-        `${devices} simulated trainers`,
-        `${cpu.toFixed(1)} ms of coordinator CPU time and ${grouped(announceMilliseconds.median)} ms for announcements ` +
-          `per step; ${twoDecimals(changeMilliseconds.median / 1000)} s to remove a trainer`,
-      ]),
-    'large-set': (results: readonly LargeSetResult[]) =>
-      results.map(({ what, seconds: taken, processes }) => [
-        `One million images: \`${what.replace(/,|$/, '`$&')}`,
-        `${seconds(taken)}, ${grouped(Math.max(...processes.map(({ peakMegabytes }) => peakMegabytes)))} MB`,
-      ]),
+    'control-plane': (results: readonly ControlPlaneResult[]) => {
+      const [few, many] = [8, 256].map((count) => found(results, ({ devices }) => devices === count));
+      const row = (title: string, cell: (result: ControlPlaneResult) => number) => [
+        `${title}, 256 simulated trainers`,
+        many ? `${grouped(cell(many))} ms` : '',
+        few ? `${grouped(cell(few))} ms (eight trainers)` : '',
+      ];
+      return [
+        row("Coordinator's CPU time per step", (one) => one.coordinatorCpuMillisecondsPerStep),
+        row('Announcements per step', (one) => one.announceMilliseconds.median),
+        row('Time to remove a trainer', (one) => one.changeMilliseconds.median),
+      ];
+    },
+    'large-set': (results: readonly LargeSetResult[]) => {
+      const peaks = results.flatMap(({ processes }) => processes.map(({ peakMegabytes }) => peakMegabytes));
+      return [
+        ...results.map((one) => [`One million images: \`${one.what.replace(/,|$/, '`$&')}`, seconds(one.seconds), '']),
+        ['One million images: peak memory of a process', `${grouped(Math.max(...peaks))} MB`, ''],
+      ];
+    },
     'joined-clips': (results: readonly JoinedClipsResult[]) =>
       results.map(({ what, clips, folderSeconds, tableSeconds }) => [
         `${grouped(clips)} clips in a Kinetics-style table: ${what}`,
-        `${seconds(tableSeconds)} (${seconds(folderSeconds)} in class folders)`,
+        seconds(tableSeconds),
+        `${seconds(folderSeconds)} (class folders)`,
       ]),
     serving: (results: readonly ServingResult[]) =>
-      rowsByGroup(
-        results,
-        ({ network }) => network,
-        (name, all) => [
-          `\`thaw serve\`, ${name}, ${list(all, ({ atOnce }) => atOnce)} concurrent requests`,
-          `${list(all, ({ perSecondRatio }) => twoDecimals(perSecondRatio))} times the throughput of FastAPI with onnxruntime`,
-        ],
-      ),
+      results
+        .filter(({ atOnce }) => atOnce !== 8)
+        .map(({ network, atOnce, perSecondRatio }) => [
+          `Relative throughput of \`thaw serve\`, ${network}, concurrency ${atOnce}`,
+          twoDecimals(perSecondRatio),
+          '1 (FastAPI with onnxruntime)',
+        ]),
   },
 };
 

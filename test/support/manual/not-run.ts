@@ -5,9 +5,6 @@ export const notRun: Readonly<Record<string, readonly string[]>> = {
   'needs a GPU': ['thaw doctor --gpu', 'thaw run job.yaml --gpus 1 --trainers 4'],
   'needs a cluster with GPUs; the cluster scene runs the same commands for the CPU': [
     'thaw k8s images build --gpu && thaw k8s images push registry.example.com/team',
-    'kubectl apply -f examples/digits-gpu.yaml',
-    'kubectl scale ftj/digits-gpu --replicas=4',
-    'thaw results digits-gpu',
   ],
   "needs kind, minikube or k3s, and their nodes' images": [
     'kind load docker-image localhost/thaw:dev localhost/thaw-trainer:dev',

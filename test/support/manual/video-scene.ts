@@ -1,0 +1,56 @@
+// The commands of docs/videos-on-gpus.md. The cluster scene runs those that install Thaw and open Grafana.
+
+import { mkdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { parseDocument } from 'yaml';
+import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { writeVideo } from '../fixtures/small-video.ts';
+import { writeFiles } from '../fixtures/temporary-folder.ts';
+import { fetchFor } from './large-scenes.ts';
+import type { Scene } from './play.ts';
+
+const example = 'examples/bucket-videos.yaml';
+const model = 'hf:timm/resnet18.a1_in1k';
+const colors = { red: 'lutyuv=v=220', blue: 'lutyuv=u=220' };
+
+/** Writes the bucket's content: clips/COLOR/N.mp4, and new/COLOR.mp4. */
+export async function writeBucketVideos(folder: string): Promise<void> {
+  for (const [color, filter] of Object.entries(colors)) {
+    const names = [`new/${color}.mp4`, ...Array.from({ length: 40 }, (_, i) => `clips/${color}/${i}.mp4`)];
+    for (const [i, name] of names.entries()) {
+      await mkdir(path.dirname(path.join(folder, name)), { recursive: true });
+      await writeVideo(folder, { name, seconds: 1, filter: `${filter}:y=val+${2 * i}` });
+    }
+  }
+}
+
+export const videoScene: Scene = {
+  name: 'the video guide ends with a model that predicts',
+  /** The example gets a small model and CPU trainers, four of which share the node. */
+  async write(terminal) {
+    await fetchFor(terminal, [model]);
+    const job = parseDocument(await readFile(path.join(repositoryRoot, example), 'utf8'));
+    job.setIn(['spec', 'model'], { source: model, input: { frames: 4, size: 64 } });
+    job.setIn(['spec', 'trainers'], { replicas: 2, resources: { requests: { cpu: '100m' } } });
+    await writeFiles(terminal.folder, { [example]: String(job) });
+    await terminal.run('env | grep -E "^AWS_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|ENDPOINT_URL)=" > s3.env');
+  },
+  steps: [
+    { command: 'kubectl create secret generic s3 --from-env-file=s3.env', says: /created/ },
+    { command: `thaw plan ${example} --link-speed 10Gbit`, says: /64 train/ },
+    // The test cluster cannot reach the Hub, so the model is uploaded.
+    { command: `kubectl apply -f ${example}`, first: `thaw upload ${example}`, says: /created/ },
+    {
+      command: 'kubectl get ftj/videos -o wide',
+      first: 'kubectl wait --for=condition=Running ftj/videos --timeout=10m',
+      says: /BOTTLENECK/,
+    },
+    {
+      command: 'kubectl scale ftj/videos --replicas=4',
+      shownBy: ["kubectl get ftj/videos -o 'jsonpath={.spec.trainers.replicas}'", /^4$/],
+    },
+    { command: 'kubectl wait --for=condition=Complete ftj/videos --timeout=24h' },
+    { command: 'thaw results videos', leaves: ['out/videos/report.html'] },
+    { command: 'thaw predict out/videos s3://videos/new', says: /blue\.mp4\s+blue.*red\.mp4\s+red/s },
+  ],
+};
