@@ -6,7 +6,7 @@ import { authoritySeedBytes, makeAuthority, makeCertificate } from './make-certi
 const validity = { from: new Date('2026-01-05T12:00:00Z'), days: 3 };
 const authorityOf = (fill: number) => makeAuthority(validity, Buffer.alloc(authoritySeedBytes, fill));
 
-it('a certificate serves client and server auth, and is valid from an hour ago for the given days', async () => {
+it('a new certificate is valid for client and server auth, with its start backdated by one hour', async () => {
   const { cert, key } = await makeCertificate(await authorityOf(0), { role: 'trainer', job: '01A' }, validity);
   const made = new X509Certificate(cert);
   assert.deepEqual(

@@ -48,12 +48,12 @@ test("a trial's pause annotation is accepted only in the exact format that the o
   assert.equal(pauseOf(aJob({ annotations: { 'thaw.dev/pause': atItsEnd } })), atItsEnd);
 });
 
-test('a job\'s output goes to its own PVC, which defaults to "thaw"', () => {
+test('a job\'s output is stored on the configured PVC, which defaults to "thaw"', () => {
   assert.equal(claimOf(aJob({})), 'thaw');
   assert.equal(resultUri(aJob({}, 'disk')), 'pvc://disk/jobs/team/flowers');
 });
 
-test('a job with repeat is recurring, and its runs are not', () => {
+test('a job with spec.repeat counts as recurring, but the runs that it creates do not', () => {
   const spec = { repeat: {} } as FineTuneJob['spec'];
   const jobs = [aJob({}), { ...aJob({}), spec }, { ...aJob({ labels: { 'thaw.dev/run-of': 'flowers' } }), spec }];
   assert.deepEqual(jobs.map(isRepeating), [false, true, false]);

@@ -8,7 +8,7 @@ function aJob(spec: object): ParsedJob {
   return { job, where: (field: readonly string[]) => field.join('.') } as unknown as ParsedJob;
 }
 
-test('only file: sources need an upload, each listed with its field and normalized path', () => {
+test("a job's file: sources are listed for upload with their field names and normalized paths", () => {
   const model = { source: 'file:./nets//a.keras', weights: { source: 'file:w.h5' }, adapters: { source: 'file:old/' } };
   const found = fileSources(aJob({ model, retention: { source: 'file:x/../old-data/' } }));
   assert.deepEqual(
@@ -23,7 +23,7 @@ test('only file: sources need an upload, each listed with its field and normaliz
   assert.deepEqual(fileSources(aJob({})), []);
 });
 
-test('with a folder per split, data.source is only a base path', () => {
+test('data.source is not treated as a dataset if each split has its own folder', () => {
   const folders = { train: 'file:a', validation: 'file:b', test: 's3://bucket/c' };
   const sources = uncheckedFileSources(aJob({ data: { source: 'file:all', split: { folders } } }));
   assert.deepEqual(
@@ -44,7 +44,7 @@ test("a path outside the job file's folder is rejected, with a symlink as the re
   assert.throws(() => fileSources(data('..')), /`ln -s \.\. data`.* file:data$/);
 });
 
-test("sources in the cluster's own folders need no upload", () => {
+test("sources under the cluster workspace's jobs/ and cache/ folders need no upload", () => {
   const isThere = (location: string) => isInClusterFolder({ field: [], kind: 'data', location });
   assert.deepEqual(['jobs/team/a/model', 'cache/x', 'jobs2/a', 'data/jobs'].map(isThere), [true, true, false, false]);
 });

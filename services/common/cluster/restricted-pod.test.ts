@@ -19,7 +19,7 @@ it('a long PVC name is truncated to a valid label value', () => {
   assert.deepEqual(workspaceLabel(`${'a'.repeat(61)}--b`), { 'thaw.dev/workspace': 'a'.repeat(61) });
 });
 
-it("a pod meets the restricted Pod Security Standard, as the image's user or one the cluster assigns", () => {
+it('the pod security context meets the restricted Pod Security Standard, with or without a fixed UID', () => {
   const securityContext = {
     runAsNonRoot: true,
     fsGroupChangePolicy: 'OnRootMismatch',

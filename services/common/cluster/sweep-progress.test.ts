@@ -20,7 +20,7 @@ const judged = [
   { epoch: 3, stage: 1, validation: null },
 ];
 
-test("a finished trial uses its last stage's best epoch, and a paused one its best overall", () => {
+test("a trial is scored by its last stage's best epoch when finished, and by its best epoch when paused", () => {
   const soFar = { judged, epochs: 4, metric: 'accuracy' };
   assert.deepEqual(progressOf({ ...soFar, isTrained: true }).standing, { epochs: 4, value: 0.8, loss: 0.3 });
   assert.deepEqual(progressOf({ ...soFar, isTrained: false }).standing, { epochs: 4, value: 0.9, loss: 0.1 });

@@ -36,7 +36,7 @@ test('a sample with several classes is counted once per class, in its own split'
   ]);
 });
 
-test('up to twelve classes are listed, truncated to 100 characters, and none for regression', () => {
+test('the class summary names at most twelve classes, each truncated to 100 characters', () => {
   const counts = (names: readonly string[]) => names.map((name) => ({ class: name, train: 1, validation: 2, test: 4 }));
   const named = (length: number) => classSizes(counts(Array(length).fill('a'))).named.length;
   assert.deepEqual([named(12), named(13)], [12, 3]);

@@ -20,7 +20,7 @@ test('packed strings are compared string by string, not only by their bytes', ()
   assert.equal(equals(['b/1.png', ...texts.slice(1)]), false);
 });
 
-test('a digest column can select rows and truncate their digests to a prefix', () => {
+test('a column of file hashes supports selecting entries and truncating each hash', () => {
   const digests = new DigestColumn(Buffer.from('00112233445566778899aabb', 'hex'), 8);
   assert.deepEqual([...digests], ['00112233', '44556677', '8899aabb']);
   assert.deepEqual([...digests.pick(Uint32Array.of(2, 0), 4)], ['8899', '0011']);
@@ -57,7 +57,7 @@ test('strings are sorted stably by their UTF-8 bytes', () => {
   assert.deepEqual([...list.order()], [5, 2, 0, 4, 3, 1]);
 });
 
-test('a list entry may be much longer than all earlier entries, and an index past the end is undefined', () => {
+test('a growable byte list accepts an entry much longer than all earlier entries', () => {
   const [pieces, long] = [new PieceList(), '猫'.repeat(2000)];
   for (const text of ['a', long]) pieces.push(Buffer.from(text));
   const packed = pieces.packed();

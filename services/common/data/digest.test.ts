@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fc } from '../../../test/support/fast-check.ts';
 import { canonicalJson, digestOf, digestOfJson, fileNameOf } from './digest.ts';
 
-test('a digest is the published SHA-256', () => {
+test('the digest of an empty string matches the published SHA-256 test vector', () => {
   assert.equal(digestOf(''), 'sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855');
   assert.equal(digestOf('abc'), digestOf(new TextEncoder().encode('abc')));
 });

@@ -14,7 +14,7 @@ test("a file's duration is probed once across processes", async (context) => {
   assert.deepEqual([await other.of('a', probeOf(1)), await other.of('b', probeOf(1))], [3723.45, 2]);
 });
 
-test('an unreadable or unidentified file is probed again', async (context) => {
+test("a video's duration is not cached if the file is unreadable or has no content ID", async (context) => {
   const cache = new DurationCache(await temporaryFolder(context));
   for (const content of ['a', undefined]) {
     assert.equal(await cache.of(content, probeOf('unreadable')), 'unreadable');

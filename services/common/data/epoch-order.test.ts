@@ -34,7 +34,7 @@ test('the sample order depends on the seed, epoch and shard', () => {
   assert.equal(epochOrder(base).join(), orders[0]);
 });
 
-test('epochs cycle through the augmented views, whose randomness depends on seed, view and sample', () => {
+test('each epoch uses the next augmented view, seeded by the job seed, view index and sample', () => {
   assert.deepEqual(
     [0, 1, 2, 3, 4].map((epoch) => viewOf(epoch, 3)),
     [0, 1, 2, 0, 1],

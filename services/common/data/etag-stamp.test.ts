@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { etagStamp } from './etag-stamp.ts';
 
-test('an MD5 ETag is used unchanged as the file stamp, and any other ETag is hashed', () => {
+test("an ETag becomes the file's version fingerprint: unchanged if it is an MD5, otherwise hashed", () => {
   const md5 = '0123456789abcdef0123456789abcdef';
   assert.equal(etagStamp(`"${md5}"`), md5);
   for (const other of [`"${md5}-2"`, `W/"${md5}"`, md5]) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assignParts, evaluationPartCount, evaluationParts, partsOwnedBy } from './evaluation-parts.ts';
 
-test('evaluation parts cover every sample once and start at block boundaries', () => {
+test('partitioning a split for evaluation covers every sample once, in batch-aligned parts', () => {
   for (const samples of [0, 1, 31, 32, 33, 300, 5000, 70_001]) {
     const parts = evaluationParts(samples, 32);
     assert.deepEqual(
@@ -28,13 +28,13 @@ test('evaluation parts are assigned to trainers in contiguous ranges', () => {
   ]);
 });
 
-test('a split has one evaluation part per block up to 64 parts, after which the last parts grow', () => {
+test('a split is partitioned for evaluation into one part per batch, up to 64 parts', () => {
   const sizes = (samples: number) => evaluationParts(samples, 2).map(({ length }) => length);
   assert.deepEqual(sizes(5), [2, 2, 1]);
   assert.deepEqual(sizes(130), [...Array(63).fill(2), 4]);
 });
 
-test("a GPU job's evaluation parts target 128 samples, with the same number of parts per shard", () => {
+test('a GPU job divides evaluation into parts of about 128 samples, equally many per shard', () => {
   const count = (samples: number, shards: number, gpus = 1) =>
     evaluationPartCount(samples, 8, { trainers: { gpus }, data: { shards } });
   assert.deepEqual(

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { KeyedFile } from './keyed-file.ts';
 
-test('writers share a file in a new folder, and the latest value of a key wins', async (context) => {
+test('a key-value file shared by two writers returns the latest value of each key', async (context) => {
   const file = path.join(await temporaryFolder(context), 'new', 'entries');
   const [one, other] = [new KeyedFile(file), new KeyedFile(file)];
   one.set('a', 1);
@@ -26,7 +26,7 @@ test('a truncated line is ignored, even after another entry is appended', async 
   }
 });
 
-test('the entries of an unwritable file are stored in memory', async (context) => {
+test('a key-value file falls back to memory if it cannot be written', async (context) => {
   const entries = new KeyedFile(await temporaryFolder(context));
   entries.set('a', 1);
   assert.equal(entries.get('a'), 1);

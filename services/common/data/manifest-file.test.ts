@@ -62,7 +62,7 @@ test('a manifest of another version is refused', () => {
 
 const stretched = { ...listed, stamps: contents, timeRanges: [0, 1500, 1500, 4000], offsets: [512, 2 ** 33] };
 
-test('file stamps, time ranges and offsets round-trip together', () => {
+test('a manifest round-trips file fingerprints, time ranges and byte offsets together', () => {
   const { train, test: behind } = readManifest(
     writeManifest({ ...manifest, sets: { ...manifest.sets, train: stretched } }),
   ).sets;
@@ -71,14 +71,14 @@ test('file stamps, time ranges and offsets round-trip together', () => {
   assert.deepEqual([train.contents, asArrays(behind)], [undefined, asArrays(manifest.sets.test)]);
 });
 
-test('time ranges of one file share a file identity, and archive members do not', () => {
+test('clips of one video count as the same file, but members of one archive do not', () => {
   const { offsets, ...ofOneFile } = { ...stretched, paths: ['a.mp4', 'a.mp4'], stamps: ['00', '00'] };
   const different = (of: typeof identityOf, columns: SampleColumns) => new Set([of(columns, 0), of(columns, 1)]).size;
   assert.deepEqual([different(identityOf, ofOneFile), different(fileIdentityOf, ofOneFile)], [2, 1]);
   assert.equal(different(fileIdentityOf, { ...ofOneFile, offsets }), 2);
 });
 
-test('a sample is identified by its content, or by its file stamp and name', () => {
+test('a sample is identified by its content hash, or else by its file fingerprint and name', () => {
   assert.deepEqual([identityOf({ ...listed, contents }, 1), identityOf(listed, 1)], [contents[1], undefined]);
   assert.equal(identityOf(stretched, 1), digestOf(`${contents[1]} bé`).slice('sha256:'.length, -32));
   assert.deepEqual([fileNameOf(listed, 0), fileNameOf(stretched, 0)], ['x/a.png', 'x/a.png:512']);
@@ -93,13 +93,13 @@ test('a time range round-trips through milliseconds, even with an open end', () 
   );
 });
 
-test('paths equal to the IDs are stored once, and a missing split is reported', () => {
+test('a manifest stores sample paths only once if they equal the sample IDs', () => {
   const { retention: _retention, ...sets } = readManifest(writeManifest(manifest)).sets;
   assert.equal(sets.validation.paths, sets.validation.ids);
   assert.throws(() => columnsOf({ sets }, 'retention'), /no split "retention"/);
 });
 
-test("a sample's file is identified by its content or by a unique stamp", () => {
+test("a sample's source file is identified by its content hash, or else by a unique fingerprint", () => {
   const { offsets: _offsets, timeRanges, ...looked } = { ...stretched, stamps: ['00', '00'] };
   assert.equal(fileIdentityOf({ ...listed, contents, timeRanges }, 1), contents[1]);
   assert.equal(fileIdentityOf(looked, 1), identityOf(looked, 1));
@@ -110,7 +110,7 @@ test("a sample's file is identified by its content or by a unique stamp", () => 
   );
 });
 
-test('a manifest is rewritten byte for byte, including its skeleton and stamp digest', () => {
+test('reading and rewriting a manifest gives identical bytes, including its optional fields', () => {
   const more = { skeleton: { names: ['nose'], mirrored: [0], sigmas: [0.5], links: [] }, stampsDigest: 'sha256:looks' };
   const train = { ...stretched, contents: contents.toReversed() };
   const written = writeManifest({ ...manifest, ...more, sets: { ...manifest.sets, train } });

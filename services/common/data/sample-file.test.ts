@@ -32,7 +32,7 @@ test('a sample stored as a byte range of a file is read at its offset, with its 
   assert.equal(String(await readSampleFile({ file, bytes: 13, content: undefined })), 'one two three');
 });
 
-test('a file is reported as changed if its size differs from the manifest or it ends within the byte range', async () => {
+test('a sample file whose size no longer matches the manifest is reported as changed', async () => {
   const changed = { code: 'DataInvalid', message: /found 13 bytes; expected the 12 that it had/ };
   await assert.rejects(readSampleFile({ file, bytes: 12, content: undefined }), changed);
   await assert.rejects(sampleStamp({ file, bytes: 12, content: undefined }), changed);
@@ -79,7 +79,7 @@ async function piecesOf(sample: SampleFile, between = async (): Promise<void> =>
   return pieces;
 }
 
-test("a chunked read stops at the sample's end, and fails if the file's size differs or shrinks", async () => {
+test("a chunked read returns exactly the sample's bytes, or fails if the file size changed", async () => {
   assert.deepEqual(await piecesOf({ file, bytes: 3, content: undefined, offset: 4 }), ['tw', 'o']);
   await assert.rejects(piecesOf({ file, bytes: 12, content: undefined }), /found 13 bytes; expected the 12/);
   const shrinking = { file: path.join(folder, 'b.txt'), bytes: 6, content: undefined };
@@ -120,7 +120,7 @@ test("a sample's file path is resolved from its manifest row, relative to the da
   assert.equal(fileLocation({ ...sample, offset: undefined }), '/data/b.tar');
 });
 
-test('a file stamp contains the inode, size, mtime and ctime', async () => {
+test("a file's change fingerprint contains the inode, size, mtime and ctime", async () => {
   await utimes(file, 1000, 2000);
   const { ino, ctimeMs } = await stat(file);
   const piece = { file, bytes: 5, content: undefined, offset: 8 };
@@ -128,7 +128,7 @@ test('a file stamp contains the inode, size, mtime and ctime', async () => {
   await assert.rejects(sampleStamp({ ...piece, bytes: 6 }), /found 5 bytes; expected the 6/);
 });
 
-test('a byte range resumes from an offset relative to its start', async () => {
+test("a resumed read of a sample inside a larger file counts its offset from the sample's start", async () => {
   const pieces: string[] = [];
   const sample = { file, bytes: 6, content: undefined, offset: 4 };
   for await (const piece of readSamplePieces(sample, { offset: 1, pieceBytes: 3 })) pieces.push(String(piece));

@@ -46,7 +46,7 @@ test('samples without classes are assigned round robin, in order of their ID has
   }
 });
 
-test('clips of one long video stay adjacent, and shards are filled sequentially', () => {
+test('sharding keeps the clips of one long video adjacent', () => {
   const ids = ['a1', 'b1', 'a2', 'c1', 'b2', 'a3', 'd1'];
   const paths = ids.map((id) => `${id[0]}.mp4`);
   const train = { ...none, ids, paths, regions: new PieceList().packed(), timeRanges: [] };

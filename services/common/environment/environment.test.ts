@@ -23,7 +23,7 @@ test('an address needs a port up to 65535, and may name a host or an IPv6 addres
   }
 });
 
-test('a server returns its assigned port', async (t) => {
+test('listening on port 0 returns the port that the OS assigned', async (t) => {
   const server = createServer();
   t.after(() => server.close());
   const port = await listenOn(server, '127.0.0.1:0', 'metrics');
@@ -66,7 +66,7 @@ test('a loopback server accepts only local Host headers', () => {
   assert.match(foreignHost(undefined) ?? '', /^found the host \(none\);/);
 });
 
-test('MLflow tracking needs a URI, and other processes do not get its variables', () => {
+test('MLflow settings are read from the environment only if MLFLOW_TRACKING_URI is set', () => {
   const env = {
     MLFLOW_TRACKING_URI: ' http://tracking ',
     MLFLOW_EXPERIMENT_NAME: 'name',

@@ -20,17 +20,17 @@ it('only transient errors are retryable', () => {
   ]);
 });
 
-it('a lost or superseded coordinator and a missing blob count as a disconnected trainer', () => {
+it('CoordinatorLost, TermSuperseded and BlobNotFound are classified as trainer disconnections', () => {
   assert.deepEqual(disconnectedCodes.toSorted(), ['BlobNotFound', 'CoordinatorLost', 'TermSuperseded']);
 });
 
-it('SettingInvalid points to the setting, and SetupMissing to the installation', () => {
+it('the SettingInvalid and SetupMissing errors each suggest their own remedy', () => {
   assert.equal(errorCodeOf('SettingInvalid'), 'SettingInvalid');
   assert.match(errorCatalogue.SettingInvalid.remedy, /setting.*port/);
   assert.match(errorCatalogue.SetupMissing.remedy, /thaw doctor/);
 });
 
-it('NothingLeft explains both of its causes', () => {
+it('the help for the NothingLeft error names both causes: retention.maxDrop and --finish', () => {
   const { summary, remedy } = errorCatalogue.NothingLeft;
   for (const text of [summary, remedy]) assert.match(text, /retention\.maxDrop.*--finish/);
 });

@@ -11,7 +11,7 @@ it('a huge error message is truncated to its start and end', () => {
   assert.ok(message.length < 5000);
 });
 
-it('an error line of 4000 characters is unchanged, and a longer line reports the omitted count', () => {
+it('an error line over 4000 characters is shortened, with a count of the omitted characters', () => {
   const [begin, end] = ['a'.repeat(2000), 'z'.repeat(2000)];
   assert.equal(
     messageOf(`${begin}${end}\n${begin}1234567${end}`),

@@ -78,7 +78,7 @@ test('a permanent error is rethrown immediately', async () => {
   assert.equal(attempts, 1);
 });
 
-test('a ThawError passes through, and other errors get the operation, path and reason', () => {
+test('a storage error is wrapped with its operation, path and reason, unless it is already a ThawError', () => {
   const known = new ThawError('OutOfMemory', 'full');
   assert.equal(storageFailed(known, '/a', 'writing'), known);
   const failed = storageFailed(Object.assign(new Error('odd'), { code: 'EODD' }), '/a/b', 'writing the report');

@@ -20,7 +20,7 @@ it('evaluation sums do not depend on the assignment of parts to trainers or the 
   );
 });
 
-it('sample counts are summed over parts and splits, and the sum over splits drops retained samples', () => {
+it('sample counts and loss sums add up across evaluation parts and across splits', () => {
   const kept = { worst: { samples: [{ sample: 0, rank: 1, about: {} }] } };
   const one = { count: 10, badSamples: 1, sums: { loss: 5 }, counts: { hits: { cells: [1], counts: [2] } }, kept };
   const other = {
@@ -51,7 +51,7 @@ describe("validation of a trainer's evaluation report", () => {
     it(name, () => assert.match(String(partsProblem({ ...good, parts }, { member: 0, partOwners: [0, 1] })), said));
   }
 
-  it('rejects a duplicate part in place of a missing part', () => {
+  it('rejects a report that repeats one evaluation part and omits another', () => {
     const said = partsProblem({ ...good, parts: [part, part] }, { member: 0, partOwners: [0, 0] });
     assert.match(said ?? '', / 2 parts \(1 .*expected 2$/);
   });

@@ -4,7 +4,7 @@ import { lossMaskStats } from '../job/loss-mask-stats.ts';
 import { packAnnotations } from '../labels/annotations.ts';
 import { packMetrics, unpackMetrics } from './step-metrics.ts';
 
-test("a shard's metrics are packed before its statistics, and are zero for an empty shard", () => {
+test("a shard's step metrics and statistics round-trip through one fixed-point vector", () => {
   const statistics = BigInt64Array.of(5n, -6n);
   const joined = packMetrics({ correct: 2.5 }, statistics);
   assert.deepEqual([...joined], [BigInt(2.5 * 2 ** 24), 5n, -6n]);
@@ -12,7 +12,7 @@ test("a shard's metrics are packed before its statistics, and are zero for an em
   assert.deepEqual(unpackMetrics(packMetrics(null, statistics)).metrics, { correct: 0 });
 });
 
-test('loss mask statistics take the typical target count from training, and the maximum from all splits', () => {
+test('chat target-token counts give a typical value from the training split and a maximum over all splits', () => {
   const reply = (...classes: readonly number[]) => {
     const size = { width: classes.length, height: 1 };
     return packAnnotations({

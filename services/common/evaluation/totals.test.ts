@@ -40,7 +40,7 @@ it('evaluation totals do not depend on the order of samples or parts', () => {
   );
 });
 
-it('a tally retains its eight top-ranked samples, and invalid retained samples are rejected', () => {
+it('an evaluation accumulator keeps only the eight highest-ranked example samples', () => {
   const tally = newTally();
   for (let sample = 0; sample < 12; sample++) tally.keep('worst', { sample, rank: sample % 3, about: {} });
   const { samples: kept = [] } = tally.totals().kept.worst ?? {};
@@ -60,7 +60,7 @@ it('adding totals fails beyond the safe integer range', () => {
   assert.throws(() => addTotals([half, half]), /9007199254740992 of loss .*integer/);
 });
 
-it('a tally rounds each amount to fixed point, and omits zero counts', () => {
+it('an evaluation accumulator rounds each value to fixed point before summing', () => {
   const tally = newTally();
   for (const units of [0.75, 0.75, 2.25]) tally.add('loss', units * 2 ** -24);
   tally.count('hits', 10, 3);
@@ -73,7 +73,7 @@ it('a tally rounds each amount to fixed point, and omits zero counts', () => {
   });
 });
 
-it('totals serialize identically, whichever part reports a name first', () => {
+it('evaluation totals serialize identically regardless of the order in which parts are added', () => {
   const parts = ['b', 'a'].map((name) => ({ sums: { [name]: 1 }, counts: {}, kept: {} }));
   assert.equal(JSON.stringify(addTotals(parts)), JSON.stringify(addTotals(parts.toReversed())));
 });

@@ -32,7 +32,7 @@ test('concurrent writers together stay within the feature cache budget', async (
   assert.ok((storedLevels(root)[0]?.bytes as number) <= 5000);
 });
 
-test('a reservation evicts only as many packs as it needs, from the least recently used cache level', async (context) => {
+test('reserving feature cache space evicts only as many files as needed, least recently used first', async (context) => {
   const { folder } = await aFolder(context, 7000);
   for (const level of [a, b, c]) for (const n of [1, 2]) await folder.write(level, aPack(level, n));
   await folder.list(a);
@@ -48,7 +48,7 @@ test('a cache budget of zero evicts nothing', async (context) => {
   assert.deepEqual([await open(0).reserve([], 1), (await folder.list(a)).length], [0, 1]);
 });
 
-test('an incomplete upload leaves no file', async (context) => {
+test('an incomplete upload of cached features leaves no file', async (context) => {
   const { root, folder } = await aFolder(context, 1e6);
   const { name, bytes } = aPack(a, 1);
   assert.match((await folder.writePieces(a, name, [bytes.subarray(1)])) ?? '', /1055 bytes; expected 1056/);
@@ -63,7 +63,7 @@ test('a disk error fails only the current write, and later writes succeed', asyn
   assert.equal(await folder.write(a, aPack(a, 1)), null);
 });
 
-test('a reservation removes old temporary files and packs of 0.3.0, but not a file that is being written', async (context) => {
+test('reserving feature cache space deletes stale temporary and 0.3.0 files, but not files being written', async (context) => {
   const { root, folder } = await aFolder(context, 1e6);
   const pack = aPack(a, 1);
   await folder.write(a, pack);
@@ -94,7 +94,7 @@ for (const [what, budget, [used, free, needed], expected] of [
   });
 }
 
-test('a budget that can grow keeps recently used features, and evicts stale features', async (context) => {
+test('a growable feature cache budget evicts only features that have not been used recently', async (context) => {
   const { root, folder } = await aFolder(context, 1e6);
   for (const level of [a, b]) await folder.write(level, aPack(level, 1));
   utimesSync(path.join(root, b.key, 'level.json'), 0, 0);

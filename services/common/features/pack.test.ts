@@ -24,27 +24,27 @@ function decode(file: Uint8Array, asLevel = level) {
   );
 }
 
-test('a feature pack round-trips, and its file name encodes its size', () => {
+test('a feature cache file round-trips, with its size encoded in its name', () => {
   assert.deepEqual(decode(bytes), { origin, rowSeconds: 0.5, samples: [...rows.keys()], rows: [...rows.values()] });
   assert.deepEqual([isPackName(name), bytesOfPack(name)], [true, bytes.length]);
 });
 
-test('a flipped bit in a feature pack is detected everywhere except in the timing field', () => {
+test('a flipped bit in a feature cache file is detected everywhere except in the timing field', () => {
   const undetected = [...bytes.keys()].filter((at) =>
     decode(bytes.with(at, (bytes[at] as number) ^ 1))?.rows.every(Boolean),
   );
   assert.deepEqual(undetected, [64, 65, 66, 67]);
 });
 
-test('a feature pack of another cache level is rejected', () => {
+test('a feature cache file written for another cache key is rejected', () => {
   assert.equal(decode(bytes, { ...level, key: 'b'.repeat(64) }), null);
 });
 
-test('trainers that store the same chunk write the same file, whatever their speed', () => {
+test("a feature cache file's name does not depend on how fast the trainer computed the features", () => {
   assert.equal(encodePack(level, { origin, rowSeconds: 9 }, rows).name, name);
 });
 
-test('file names of version 0.3.0, temporary files and paths are not valid pack names', () => {
+test('temporary files, paths and 0.3.0 file names are not recognized as feature cache files', () => {
   const names = ['123-0123456789abcdef.pack', `${'a'.repeat(64)}.pack`, `${name}.1f.part`, `../${name}`];
   assert.deepEqual(names.filter(isPackName), []);
 });

@@ -77,7 +77,7 @@ test('pretrained layers get a safe learning rate and a warmup, unless the job se
   assert.deepEqual(last({ facts, defaults: 1 }), [1e-3, 0]);
 });
 
-test('last-blocks trains the last third of a classifier in one short stage, given enough samples', () => {
+test('with enough samples, the last-blocks preset unfreezes the last third of the backbone in one stage', () => {
   const summary = (changes: Changes) => {
     const facts = { blocks: 18, ...changes.facts };
     const { stages } = resolved({ samples: 2000, train: preset('last-blocks'), ...changes, facts });
@@ -103,7 +103,7 @@ test('a resumed last-blocks job resolves to the same settings as the original ru
   assert.deepEqual(resolved({ ...changes, overrides: { microBatch: job.train.microBatch } }), job);
 });
 
-test("a resumed job keeps its recorded layer decay only if it differs from the preset's by rounding", () => {
+test("a resumed job keeps its saved layer-wise LR decay only if it matches the preset's up to rounding", () => {
   const decayWith = (...layerDecays: number[]) =>
     resolved({ train: preset('fastai'), overrides: { layerDecays } }).stages[1]?.layerDecay as number;
   const decay = decayWith();

@@ -33,7 +33,7 @@ for (const [samples, shards, head, block] of [
   [200_000, 32, [32, 4e-4, undefined], [8, 2e-5, 64]],
   [2_000_000, 64, [32, 5.7e-4, undefined], [8, 2e-5, 64]],
 ] as const) {
-  test(`${samples} samples get ${shards} shards, with their micro-batches, learning rates and local steps`, () => {
+  test(`a dataset of ${samples} samples defaults to ${shards} shards, with matching training settings`, () => {
     const { data, stages } = resolved(samples, [lastBlocks]);
     assert.equal(data.shards, shards);
     assert.deepEqual(
@@ -60,12 +60,12 @@ for (const setting of [
   'model.head=[{flatten: {}}]',
   'task=languageModeling',
 ]) {
-  test(`a large job with ${setting} resolves as with defaults: 3`, () => {
+  test(`a job that sets ${setting} gets no large-dataset defaults, as in older releases`, () => {
     assert.deepEqual(resolved(200_000, [setting]), resolved(200_000, [setting, 'defaults=3']));
   });
 }
 
-test('adapters keep their learning rate, and those of a language model take no local steps', () => {
+test('large-dataset defaults do not scale the learning rate of adapters', () => {
   for (const [task, localSteps] of [
     ['videoClassification', 64],
     ['languageModeling', undefined],
@@ -80,7 +80,7 @@ test('a high learning rate is scaled down by the square root of the shard count 
   assert.deepEqual([19_999, 20_000, 320_000].map(rateOf), [1e-3, 6e-4, 3e-4]);
 });
 
-test('train.localSteps overrides only the default local steps, and defaults: 3 does not normalize rounds', () => {
+test('setting train.localSteps overrides the default local steps but keeps the default shard count', () => {
   const roundsOf = (...set: string[]) => {
     const { data, stages } = resolved(200_000, [lastBlocks, ...set]);
     return [data.shards, stages[1]?.localSteps, stages[1]?.normalizesRounds];

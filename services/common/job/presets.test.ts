@@ -16,14 +16,14 @@ function stagesOf(preset: string, epochs?: number): readonly ResolvedStage[] {
 
 const fastai = { spec: { train: { schedule: { preset: 'fastai', stages: undefined } } } };
 
-test('presets expand to the recorded stages', async () => {
+test('every preset expands to the stages in the golden file', async () => {
   const expanded = Object.fromEntries(presets.map((preset) => [preset, stagesOf(preset)]));
   const text = `${JSON.stringify(expanded, null, 2)}\n`;
   if (process.env.UPDATE_GOLDEN) await writeFile(golden, text);
   assert.equal(text, await readFile(golden, 'utf8'));
 });
 
-test('the first stage of last-blocks equals the stage of a job without a schedule', () => {
+test('the last-blocks preset starts with the same stage as the default schedule', () => {
   const [usual] = resolvedTinyJob({ spec: { train: { schedule: undefined } } }).stages;
   const [first, ...others] = stagesOf('last-blocks');
   assert.deepEqual(first, usual);
@@ -50,7 +50,7 @@ test('ulmfit unfreezes one more block per stage until every block trains', () =>
   for (const { curve, layerDecay } of stages) assert.deepEqual([curve, layerDecay], ['slantedTriangular', 1 / 2.6]);
 });
 
-test('fastai trains the head for an epoch, then all layers at half the learning rate, decayed 100x by depth', () => {
+test('the fastai preset trains the head for one epoch, then all layers with discriminative learning rates', () => {
   for (const blocks of [1, 3, 17]) {
     const [frozen, all] = resolvedTinyJob(fastai, { facts: { blocks } }).stages;
     assert.deepEqual(frozen?.length, { kind: 'epochs', epochs: 1 });
@@ -59,7 +59,7 @@ test('fastai trains the head for an epoch, then all layers at half the learning 
   }
 });
 
-test('auto trains the head, then adds a ranked block per stage, from the best checkpoint at a tenth of the rate', () => {
+test('the auto preset trains the head, then unfreezes one more block per stage by gradient-norm rank', () => {
   const [head, ...ranked] = stagesOf('auto');
   assert.deepEqual(
     ranked.map(({ select }) => select),
@@ -85,7 +85,7 @@ test('every preset trains the head in every stage', () => {
   }
 });
 
-test('with adapters, a preset trains them instead of blocks, at the full learning rate', () => {
+test('with adapters configured, presets train the adapters instead of backbone blocks', () => {
   const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: true, hasAdapters: true };
   const trained = (preset: Preset, hasHead = true) =>
     presetStages(preset, { ...options, hasHead }).map(({ trainable }) => trainable.join(' '));
@@ -99,7 +99,7 @@ test('with adapters, a preset trains them instead of blocks, at the full learnin
   }
 });
 
-test('presets for a language model train no head, and linear-probe trains its last two blocks', () => {
+test('presets for a language model train backbone blocks instead of a head', () => {
   const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: false };
   for (const preset of presets) {
     const stages = presetStages(preset, options);
@@ -145,7 +145,7 @@ test('a preset\'s adapter stage is named "adapters"', () => {
   assert.deepEqual([namesOf('linear-probe'), namesOf('lp-ft')], [['adapters'], ['head', 'adapters']]);
 });
 
-test("a language model trains at 0.3 of a stage's learning rate, and stops early only if the preset does", () => {
+test("presets scale a stage's learning rate by 0.3 for language models", () => {
   const lastOf = (preset: Preset) => {
     const stage = presetStages(preset, { epochs: undefined, learningRate: 10, blocks: 2, hasHead: false }).at(-1);
     return [stage?.learningRate, stage?.epochs, stage?.advanceOn];
@@ -154,7 +154,7 @@ test("a language model trains at 0.3 of a stage's learning rate, and stops early
   assert.deepEqual(lastOf('ulmfit'), [3, 1, undefined]);
 });
 
-test("every preset stage with early stopping uses the task's own plateau rule, if it has one", () => {
+test("a task's own early-stopping rule replaces the default rule in every preset stage", () => {
   const plateau = { metric: 'accuracy', patience: 9 } as const;
   for (const preset of ['linear-probe', 'last-blocks', 'lp-ft', 'full', 'auto'] as const) {
     const stages = presetStages(preset, { epochs: undefined, learningRate: 1, blocks: 3, hasHead: true, plateau });

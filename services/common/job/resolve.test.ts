@@ -50,7 +50,7 @@ test('unset fields get their defaults', () => {
   });
 });
 
-test('by default a job trains its head for up to 100 epochs, and a language model its last blocks for 3', () => {
+test("the default schedule trains a classifier's head for 100 epochs, or an LM's last two blocks for 3", () => {
   for (const [task, stage] of [
     ['imageClassification', { select: ['head/**'], length: { kind: 'epochs', epochs: 100 } }],
     ['languageModeling', { select: ['last(2)'], length: { kind: 'epochs', epochs: 3 } }],
@@ -100,7 +100,7 @@ test('the monitored metric sets the min/max mode and the default metric for sele
   assert.equal(watching({ metric: 'accuracy' }, { metric: 'loss' }).output.metric, 'loss');
 });
 
-test('--trainers overrides replicas and widens min and max, without changing the job digest', () => {
+test("--trainers overrides the replica count and limits without changing the job's hash", () => {
   const changes = { spec: { trainers: { replicas: 3, min: 2, max: 4 } } };
   const trainersWith = (trainers: number) => resolvedTinyJob(changes, { overrides: { trainers } }).trainers;
   for (const [wanted, replicas, min, max] of [
@@ -116,7 +116,7 @@ test('--trainers overrides replicas and widens min and max, without changing the
     assert.equal(jobDigest(resolvedTinyJob(changes, { overrides: { trainers } }), digests), base);
 });
 
-test('without trainers.max, a job can be scaled beyond its shards, but does not autoscale beyond them', () => {
+test('without trainers.max, the shard count limits autoscaling but not manual scaling', () => {
   const limitsOf = (max: number | undefined, trainers: number) => {
     const job = resolvedTinyJob({ spec: { trainers: { max } } }, { overrides: { trainers } });
     assert.equal(jobDigest(job, digests), jobDigest(resolvedTinyJob(), digests));
@@ -167,7 +167,7 @@ test('augmentation defaults to eight views, unless the job or the resumed run se
   assert.deepEqual([viewsOf(flips, { views: 1 }), viewsOf({ ...flips, views: 3 }, { views: 1 })], [1, 3]);
 });
 
-test("backbone dropout uses the source's rates or one rate, and a rate of 0 is omitted", () => {
+test("backbone dropout resolves to the pretrained model's rates or to the single configured rate", () => {
   const dropout = (choice: object, own?: object) =>
     resolvedTinyJob({ spec: { model: { dropout: choice } } }, { facts: { dropout: own } }).model.dropout;
   const own = { embedded: 0.1, attention: 0, branches: 0.3 };
@@ -181,7 +181,7 @@ test("backbone dropout uses the source's rates or one rate, and a rate of 0 is o
   });
 });
 
-test('multi-crop testing requires resize: crop, and a single test view is omitted', () => {
+test('multi-crop testing requires resize: crop', () => {
   const viewsOf = (crops: number, resize: string) =>
     resolvedTinyJob({ spec: { data: { testViews: { crops } }, model: { input: { resize } } } }).data.testViews;
   assert.deepEqual([viewsOf(3, 'crop'), viewsOf(1, 'squash')], [{ clips: 1, crops: 3 }, undefined]);
@@ -191,7 +191,7 @@ test('multi-crop testing requires resize: crop, and a single test view is omitte
   });
 });
 
-test('the default micro-batch depends on the task, and a stage without trainable trains adapters and head', () => {
+test('the default micro-batch size and trainable layers of an adapter job depend on the task', () => {
   for (const [task, microBatch, select] of [
     ['textClassification', 16, ['adapters', 'head/**']],
     ['tokenClassification', 4, ['adapters', 'head/**']],
@@ -253,7 +253,7 @@ test('a chat job may take ten epochs while its dataset size is unknown', () => {
   assert.deepEqual(resolveStages(spec, { blocks: 6 })[0]?.length, { kind: 'epochs', epochs: 10 });
 });
 
-test("the model's default features and head apply at its default cut", () => {
+test("a model's default head and feature pooling apply only if the job keeps the default backbone output", () => {
   const facts = { usualFeatures: { grid: 2, precision: 'float16' }, usualHead: [{ flatten: {} }] } as const;
   const stored = (features: object) => ({ kind: 'storedFeatures', ...features });
   for (const [model, layers] of [
@@ -281,7 +281,7 @@ test('cache settings are resolved with sizes in bytes', () => {
   assert.deepEqual(cacheOf(others), others);
 });
 
-test('a recurring job has stable splits', () => {
+test("in a recurring job, a sample's split does not depend on the other samples", () => {
   const split = { train: 0.7, validation: 0.2, test: 0.1, group: 'patient' };
   const job = resolvedTinyJob({ spec: { data: { split }, repeat: { schedule: '@daily' } } });
   assert.deepEqual(job.data.split, { kind: 'hash', ...split, isStable: true });
@@ -313,7 +313,7 @@ test('a resumed run keeps its micro-batch, unless the job sets one', () => {
   );
 });
 
-test("the job's formats and cut override the model's defaults", () => {
+test("a job's export formats and backbone output layer override the model's defaults", () => {
   const chosen = (spec: Fields) => {
     const { output, model } = resolvedTinyJob({ spec }, { facts: { formats: ['safetensors'], defaultCut: 'last' } });
     return [output.formats, model.cut];
@@ -322,7 +322,7 @@ test("the job's formats and cut override the model's defaults", () => {
   assert.deepEqual(chosen({ output: { formats: ['onnx'] }, model: { cut: 'mine' } }), [['onnx'], 'mine']);
 });
 
-test('head layers keep their kind and settings, and non-spatial features are not pooled', () => {
+test('configured head layers keep their kind and settings in the resolved job', () => {
   const layers = {
     convolution: { filters: 8, size: 5, activation: 'elu' },
     batchNormalization: { momentum: 0.5, epsilon: 0.25 },

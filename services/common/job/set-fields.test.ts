@@ -4,7 +4,7 @@ import { setField, withFields } from './set-fields.ts';
 
 const set = (value: unknown, ...texts: string[]) => withFields(value, texts.map(setField));
 
-test('an override creates missing parent objects, and the last one wins', () => {
+test('a --set override creates missing parent objects', () => {
   const job = { spec: { train: { seed: 1, l2: 0 }, data: { source: 'a' } } };
   assert.deepEqual(set(job, 'train.seed=2', 'spec.train.seed=3', 'trainers.max=4'), {
     spec: { train: { seed: 3, l2: 0 }, data: { source: 'a' }, trainers: { max: 4 } },
@@ -12,7 +12,7 @@ test('an override creates missing parent objects, and the last one wins', () => 
   assert.equal(job.spec.train.seed, 1);
 });
 
-test('an override replaces non-object parents, and its name is trimmed', () => {
+test('a --set override replaces a parent value that is not an object', () => {
   for (const train of [null, [5], 'text']) {
     assert.deepEqual(set({ spec: { train } }, ' train.seed = 2'), { spec: { train: { seed: 2 } } });
   }
@@ -32,14 +32,14 @@ test('an override can set an existing list item, but cannot add an item', () => 
   assert.throws(() => set(job, 'c[0]=5'), /found no list/);
 });
 
-test('a string for model or data sets its source', () => {
+test('--set model=STRING changes model.source and keeps the other model fields', () => {
   const job = { spec: { model: { source: 'a', cut: 'b' } } };
   assert.deepEqual(set(job, 'model=hf:c/d', 'data={source: e}'), {
     spec: { model: { source: 'hf:c/d', cut: 'b' }, data: { source: 'e' } },
   });
 });
 
-test('--epochs sets the epochs of the only stage or of the preset, which defaults to linear-probe', () => {
+test('--epochs sets the epoch count of a preset or of a single-stage schedule', () => {
   const withSchedule = (schedule: object | undefined) => ({ spec: { train: { schedule } } });
   assert.deepEqual(set(withSchedule(undefined), 'epochs=5'), withSchedule({ preset: 'linear-probe', epochs: 5 }));
   assert.deepEqual(set(withSchedule({ preset: 'full' }), 'epochs=5'), withSchedule({ preset: 'full', epochs: 5 }));
@@ -47,7 +47,7 @@ test('--epochs sets the epochs of the only stage or of the preset, which default
   assert.deepEqual(set(withSchedule({ stages }), 'epochs=5'), withSchedule({ stages: [{ name: 'a', epochs: 5 }] }));
 });
 
-test('--epochs caps each of several stages, and is rejected for a stage measured in steps', () => {
+test('--epochs caps every stage of a multi-stage schedule that is measured in epochs', () => {
   const withStages = (...stages: object[]) => ({ spec: { train: { schedule: { stages } } } });
   const capped = set(withStages({ epochs: 8 }, { epochs: 2 }, { epochs: 6 }), 'epochs=5');
   assert.deepEqual(capped, withStages({ epochs: 5 }, { epochs: 2 }, { epochs: 5 }));

@@ -144,7 +144,7 @@ for (const { what, value, factsOf, left } of cases) {
   });
 }
 
-it("a job's settings digest covers that splits are explicit, but not their paths", () => {
+it("a job's settings hash depends on whether splits are explicit, but not on their paths", () => {
   const explicit = (train: string): ResolvedJob => ({
     ...job,
     data: { ...job.data, split: { kind: 'explicit', train, validation: 'file:v', test: 'file:t' } },

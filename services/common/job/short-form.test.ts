@@ -36,7 +36,7 @@ test('a short-form job expands to the long form, and is named after its file', (
   assert.deepEqual(parseJobFile(`metadata: {name: pets}\n${short}`, 'other.yml').given, whole);
 });
 
-test('values that cannot be expanded are unchanged, so errors refer to them as written', () => {
+test('expanding a short-form job leaves malformed values unchanged', () => {
   const top = { apiVersion: 'thaw.dev/v1alpha1', kind: 'FineTuneJob', metadata: { name: 'pets' } };
   for (const given of [
     { hello: 1 },
@@ -53,7 +53,7 @@ test('values that cannot be expanded are unchanged, so errors refer to them as w
   for (const given of [null, 'text', [1]]) assert.equal(completedJob(given, 'pets.yaml').value, given);
 });
 
-test('only the fields of spec move to the top level in the short form', () => {
+test('a short-form job has the spec fields at its top level, while metadata keeps its path', () => {
   const [bare, long] = [completedJob({ task: 'chat' }, 'a'), completedJob({ spec: { task: 'chat' } }, 'a')];
   assert.deepEqual(bare.pathInFile(['spec', 'task']), ['task']);
   assert.deepEqual(bare.pathInFile(['metadata', 'name']), ['metadata', 'name']);
@@ -98,7 +98,7 @@ test('--set overrides a field of the file', () => {
   assert.equal(spec.output.uri, 'file:a=b');
 });
 
-test("--set expands sources like a job file, and keeps the model's other fields", () => {
+test('--set model=… and data=… accept the same source shorthand as a job file', () => {
   const text = 'task: imageClassification\nmodel: {source: hf:a/b, input: {size: 64}}\ndata: photos\n';
   const { spec } = parseJobFile(text, 'pets.yaml', ['model=hf:timm/resnet18.a1_in1k', 'data=other']).job;
   assert.deepEqual(spec.model, { ...spec.model, source: 'hf:timm/resnet18.a1_in1k', input: { size: 64 } });

@@ -63,7 +63,7 @@ test('the loss and metrics must belong to the task, and loss is always a valid m
   assert.match(watched, /^train\.schedule\.stages\.0\.advanceOn\.metric: found accuracy/);
 });
 
-test('test views apply to video classification, and crops also to image classification', () => {
+test('multi-clip testing is limited to video classifiers, and multi-crop to video and image classifiers', () => {
   const found = (task: string, testViews: Fields) =>
     problemsOf(task, { ...plain, task: 'videoClassification', data: { testViews } });
   for (const task of ['videoClassification', 'videoTagging']) assert.deepEqual(found(task, { clips: 5, crops: 3 }), []);
@@ -74,7 +74,7 @@ test('test views apply to video classification, and crops also to image classifi
   }
 });
 
-test('a dense prediction head must keep its grid, and only multi-label tasks have label columns', () => {
+test('a flattening head or a label column setting is rejected for tasks that cannot use it', () => {
   const changes = { ...plain, model: { input: undefined, head: [{ dropout: { rate: 0.1 } }, { flatten: {} }] } };
   const { spec } = parseJobFile(aTinyJob({ spec: changes }), 'job.yaml').job;
   const found = (task: typeof spec.task, more: object = {}) =>
@@ -89,7 +89,7 @@ test('a dense prediction head must keep its grid, and only multi-label tasks hav
   assert.deepEqual(found('regression', { data: separated }), ['data.columns.separator: found separator']);
 });
 
-test('text classification allows mixing only at the cache boundary, and token classification not at all', () => {
+test('mixup is allowed only on cached features for text classification, and never for token classification', () => {
   const ofMixing = (task: string, train: Fields) => problemsOf(task, { train }).filter((one) => /mix/.test(one));
   for (const kind of ['mixup', 'cutmix']) {
     assert.match(

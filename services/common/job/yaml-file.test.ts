@@ -8,7 +8,7 @@ test('YAML keys are read as strings, exactly as written', () => {
   assert.deepEqual(read('01: a\n1: b\nnull: c\ntrue: d\n').value, { '01': 'a', '1': 'b', null: 'c', true: 'd' });
 });
 
-test('a field path is located at its value, its key, or its deepest existing parent', () => {
+test('a field path maps to its line and column, or to those of its nearest existing parent', () => {
   const { locate: place } = read('spec:\n  list:\n    - a: 1\n    - a: 2\n');
   assert.equal(place(['spec', 'list', 1, 'a'], false), 'job.yaml:4:10');
   assert.equal(place(['spec', 'list', 1, 'a'], true), 'job.yaml:4:7');

@@ -39,21 +39,21 @@ test('a one-megapixel mask of a single class is run-length encoded in under 20 b
   assert.ok(packAnnotations({ kind: 'mask', width: 9, height: 9, mask }).length < 20);
 });
 
-test('unlabeled pixels are not a class, and are not remapped', () => {
+test('remapping class indices leaves unlabeled mask pixels unchanged', () => {
   const mask = { kind: 'mask', width: 3, height: 1, classes: Uint8Array.of(1, ignoreIndex, 2) } as const;
   const regions = remapped({ kind: 'mask', width: 3, height: 1, mask }, (label) => label + 10);
   assert.deepEqual([...classesIn(packAnnotations(regions))], [11, 12]);
   assert.deepEqual(regions.kind === 'mask' && [...regions.mask.classes], [11, ignoreIndex, 12]);
 });
 
-test('remapped tags are sorted, and a QA answer has no classes', () => {
+test('remapping class indices re-sorts multi-label tags and leaves QA answers unchanged', () => {
   const tags = remapped(tagSet([0, 200]), (label) => 300 - label);
   assert.deepEqual([...classesIn(packAnnotations(tags))], [100, 300]);
   const answer: Annotations = { kind: 'answer', width: 8, height: 1, first: 2, last: 3, right: ['Ada'] };
   assert.deepEqual([remapped(answer, () => 9), classesIn(packAnnotations(answer)).size], [answer, 0]);
 });
 
-test('remapped boxes keep their coordinates', () => {
+test('remapping class indices keeps box coordinates', () => {
   const expected = boxes.boxes.map((box, i) => ({ ...box, label: [301, 1][i] }));
   assert.deepEqual(
     remapped(boxes, (label) => label + 1),
@@ -67,7 +67,7 @@ test('unpacking a truncated run-length mask fails instead of filling the missing
   assert.throws(() => unpackAnnotations(torn), /cover 2 .* 3 pixels/);
 });
 
-test('a remapped mask is packed like a mask that was drawn with the new classes', () => {
+test('a mask with remapped classes encodes to the same bytes as a mask created with those classes', () => {
   const packed = (...labels: number[]): Uint8Array => {
     const classes = Uint8Array.from(labels.flatMap((label) => Array<number>(100).fill(label)));
     const size = { width: 100, height: labels.length };

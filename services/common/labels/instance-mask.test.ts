@@ -22,7 +22,7 @@ const seeded = { seed: 3, numRuns: 200 };
 const traced = (covered: readonly boolean[]): InstanceMask =>
   maskWithinBox([0, 0, width, height], height, (x, y) => covered[x * height + y] as boolean);
 
-test('a mask contains the pixels it was built from, individually and as runs', () => {
+test('pixel lookup and run iteration both return exactly the pixels that a mask was built from', () => {
   const holds = (covered: boolean[]): void => {
     const instanceMask = traced(covered);
     const visited = covered.map(() => false);
@@ -101,7 +101,7 @@ test('objects round-trip with their instance masks or keypoints', () => {
   }
 });
 
-test('a box includes partly covered pixels, and a point on the top edge is inside', () => {
+test('a mask built from a box includes partly covered pixels', () => {
   const instanceMask = maskWithinBox([1.5, 0.5, 2.5, 2], height, () => true);
   assert.deepEqual([instanceMask.borders, maskBounds(instanceMask)], [[5, 7, 10, 12], [1, 0, 3, 2]]); // biome-ignore format: a table
   assert.ok(isInMask(instanceMask, 1, 0));

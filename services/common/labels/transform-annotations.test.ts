@@ -33,7 +33,7 @@ test('one flip swaps paired keypoints, and two flips (a rotation) do not', () =>
   ]);
 });
 
-test('a keypoint outside the input becomes unlabeled, and the area scales with the image', () => {
+test('a keypoint that scaling moves outside the model input becomes unlabeled', () => {
   assert.deepEqual(movedPose({ xx: 2, yy: 2 }, 8), {
     area: 24,
     points: [
@@ -92,7 +92,7 @@ test('a flip keeps the keypoint order without a skeleton', () => {
   assert.deepEqual(moved?.pose?.points[1], [5, 2, 1]);
 });
 
-test('an instance mask is rotated and scaled with its box, which maps back to the original', () => {
+test('an instance mask is rotated and scaled together with its box', () => {
   const instanceMask = maskWithinBox(box.edges, 6, (x, y) => x === 1 || y === 3);
   const placement = { width: 12, height: 14, map: { xx: 0, xy: -2, yx: 2, yy: 0, left: 12, top: 1 } };
   const edges = [4, 3, 10, 11] as const;

@@ -55,7 +55,7 @@ for (const [what, kind, config, shape, expected] of moved) {
   test(what, () => assertNear(computed(kind, config, [counted(...shape)]).dataSync(), expected));
 }
 
-test('consecutive windows are normalized separately and concatenated into one sample', () => {
+test('JoinWindows normalizes consecutive video windows separately and concatenates them', () => {
   const windows = tf.tensor([1, 3, 9, 5, 7, 2, 0, 8], [4, 2]);
   const joined = computed('JoinWindows', { windows: 2 }, [windows]);
   assert.deepEqual(joined.shape, [2, 1, 2, 2]);
@@ -84,7 +84,7 @@ test('a convolution has the same output with and without gradient recording', ()
   }
 });
 
-test("a kernel's time axis is collapsed only if it is constant", () => {
+test('a 3D convolution kernel is collapsed to 2D only if it is constant over time', () => {
   const kernel = (shape: number[], ...values: number[]) => ({ shape, data: Float32Array.from(values) });
   assert.deepEqual(collapseTimeAxis(kernel([3, 1, 1, 1, 2], 1, 2, 1, 2, 1, 2)), kernel([1, 1, 1, 2], 1, 2));
   for (const other of [kernel([3, 1, 1, 1, 2], 1, 2, 1, 2, 1, 3), kernel([2, 1, 1, 2], 1, 2, 1, 2)]) {
@@ -136,7 +136,7 @@ test('attention over patches applies 3D RoPE per head, and dropout in training',
   );
 });
 
-test('trailing queries attend to themselves and their sliding window', () => {
+test('causal attention with fewer queries than keys aligns the queries with the last positions', () => {
   const [queries, keys] = [tf.zeros([1, 2, 1]), tf.zeros([1, 5, 1])];
   const seen = (more: Settings) =>
     computed('Attention', { heads: 1, causal: true, ...more }, [queries, keys, counted(1, 5, 1)]).dataSync();
@@ -195,7 +195,7 @@ for (const [what, kind, config, places, isTaped, convolutions] of [
   });
 }
 
-test('a grouped convolution with narrow groups runs in equal bundles of up to 64 channels', () => {
+test('a grouped convolution merges small groups into equal convolutions of up to 64 channels', () => {
   for (const [groups, inputs, bundles] of [
     [8, 16, [64, 64]],
     [6, 16, [48, 48]],

@@ -185,7 +185,7 @@ test('all Keras augmentation and noise layers that are inactive in inference are
   }
 });
 
-test('text and primitive layers export exactly the options that they use', () => {
+test('text layers and primitive ops export only the config options that they use', () => {
   const own: Readonly<Record<string, Config>> = {
     Embedding: { input_dim: 9, output_dim: 4 },
     Positions: { input_dim: 9, offset: 2 },
@@ -220,7 +220,7 @@ test("the sequence length may equal the model's maximum", () => {
   }
 });
 
-test('layer kinds declare whether they are custom, axis-dependent, random or join samples', () => {
+test('each layer trait, such as custom or random, is declared by exactly the expected layer kinds', () => {
   const kindsWith = (trait: keyof LayerKind) =>
     new Set(Object.keys(layerKinds).filter((kind) => layerKinds[kind]?.[trait]));
   const ofAxes = ['Take', 'Table', 'Arithmetic', 'Reduction', 'MatrixProduct'];

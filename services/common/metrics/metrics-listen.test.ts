@@ -9,7 +9,7 @@ for (const [given, listen, ofThirdTrainer] of [
   ['gpu-box.local:0', 'gpu-box.local:0', 'gpu-box.local:0'],
   [':9400', ':9400', ':9403'],
 ] as const) {
-  it(`metrics are served on ${listen} with "${given}", and by trainer-2 on ${ofThirdTrainer}`, () => {
+  it(`THAW_METRICS_LISTEN="${given}" resolves to ${listen}, and to ${ofThirdTrainer} for trainer-2`, () => {
     assert.equal(metricsListen({ THAW_METRICS_LISTEN: given }), listen);
     assert.equal(metricsListenOf(listen, 2), ofThirdTrainer);
   });

@@ -7,18 +7,18 @@ const layer = (kind: string, outputShape: readonly number[]): Layer => {
   return { path: kind, kind, config: {}, inputs: [], weights: [], outputShape };
 };
 
-test('the compute block size is smaller for long sequences, and a multiple of the SIMD width', () => {
+test('the inference batch size shrinks for long sequences while staying SIMD-aligned', () => {
   const sizes = [16, 32, 64, 100, 128, 197, 512].map((tokens) =>
     blockSizeOf({ layers: [layer('InputLayer', [tokens]), layer('Embedding', [tokens, 768])] }),
   );
   assert.deepEqual(sizes, [32, 32, 16, 16, 8, 16, 8]);
 });
 
-test('image models have a fixed block size, including vision transformers', () => {
+test('image models, including vision transformers, have a fixed inference batch size', () => {
   assert.equal(blockSizeOf({ layers: [layer('Conv2D', [16, 16, 384]), layer('Reshape', [256, 384])] }), 32);
 });
 
-test('a compute block of video clips has about a thousand patches, and at least two clips', () => {
+test('an inference batch of video clips has about a thousand patches, and at least two clips', () => {
   const sizeFor = (path: string, patches: number): number => {
     const input = { ...layer('InputLayer', [8, 112, 112, 3]), path };
     return blockSizeOf({ layers: [input, layer('Attention', [patches, 1024])] });
@@ -30,7 +30,7 @@ test('a compute block of video clips has about a thousand patches, and at least 
   assert.equal(sizeFor('backbone/picture', 196), 32, 'a network for pictures keeps its blocks where it sees clips');
 });
 
-test('the micro-batch is capped at one compute block for video models, and uncapped for text models', () => {
+test('the micro-batch size is capped at the inference batch size for video models, but not for text models', () => {
   const clip = { ...layer('InputLayer', [8, 112, 112, 3]), path: 'backbone/clip' };
   assert.equal(microBatchMaxOf({ layers: [clip, layer('Attention', [196, 1024])] }), 8);
   assert.equal(

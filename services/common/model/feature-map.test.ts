@@ -11,7 +11,7 @@ function shapeAt({ graph, cut }: { readonly graph: Graph; readonly cut: string }
   return graph.layers.find(({ path }) => path === `backbone/${cut}`)?.outputShape ?? [];
 }
 
-test('a convolutional model is cut at its last feature map within the stride', () => {
+test('a CNN backbone ends at its last feature map that does not exceed the requested stride', () => {
   for (const [name, height, width, grid] of [
     ['resnet50', 336, 448, '21,28,1024'],
     ['vgg16', 320, 320, '20,20,512'],
@@ -25,7 +25,7 @@ test('a convolutional model is cut at its last feature map within the stride', (
   }
 });
 
-test('the feature map search ignores layers after the given cut', () => {
+test('feature map selection ignores layers after the configured last backbone layer', () => {
   const graph = architectureOf('resnet50')?.build({ height: 224, width: 224 }) as Graph;
   const end = findFeatureMap(graph, { stride: 16, until: 'conv3_block4_out' });
   assert.equal(end?.cut, 'conv3_block4_out');
@@ -87,7 +87,7 @@ test('patch tokens are taken from the last normalization layer that still has al
   assert.deepEqual([end.graph.layers[graph.layers.length]?.inputs, shapeAt(end)], [['backbone/last'], [2, 3, 5]]);
 });
 
-test('a text model is cut at its last normalization, and has no feature map without one', () => {
+test("a text model's token features come from its last normalization layer", () => {
   const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
   const graph = layerChain(
     [6],

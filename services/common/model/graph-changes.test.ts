@@ -46,7 +46,7 @@ test('dropout applies after the position embeddings, in attention, and after bot
   assert.deepEqual(dropped({ attention: 0 }), []);
 });
 
-test('the last output axis gives the number of outputs, and the earlier axes give the grid', () => {
+test("a model's output shape is read as spatial axes followed by the outputs per position", () => {
   const outputOf = (outputShape: number[], given: Partial<Layer> = {}) =>
     modelOutput(aGraph(aLayer('a'), aLayer('b', { outputShape, ...given })));
   assert.deepEqual(outputOf([7]), { outputs: 7, scale: { scale: 1, offset: 0 } });
@@ -72,7 +72,7 @@ test('the context length is the minimum over all position embeddings', () => {
   assert.equal(contextLengthOf(aGraph(aLayer('a'))), Number.POSITIVE_INFINITY);
 });
 
-test('packed attention gets the token IDs as a fourth input, which export removes', () => {
+test('attention for packed sequences takes the token IDs as a fourth input, which can be removed again', () => {
   const attention = aLayer('look', { kind: 'Attention', config: { heads: 2 }, inputs: ['q', 'k', 'v'] });
   const graph = aGraph(aLayer('tokens'), attention, aLayer('end', { inputs: ['look'] }));
   const apart = withPackedAttention(graph);
@@ -84,7 +84,7 @@ test('packed attention gets the token IDs as a fourth input, which export remove
   assert.deepEqual(withoutPackedAttention(masked), masked);
 });
 
-test("the previous task's loss is inferred from its classifier's final activation", () => {
+test("the source model's original loss is inferred from its classifier's final activation", () => {
   const ending = (given: Partial<Layer>) => previousTaskLoss(aGraph(aLayer('end', given))).kind;
   assert.equal(ending({ config: { activation: 'softmax' } }), 'crossEntropy');
   assert.equal(ending({ kind: 'Softmax' }), 'crossEntropy');
@@ -100,7 +100,7 @@ test("the previous task's loss is inferred from its classifier's final activatio
   );
 });
 
-test("the previous task's suffix consists of the trained weights plus its classifier", () => {
+test("evaluating the source model's original task needs the trained weights plus the original classifier", () => {
   const shared = [
     aLayer('a', { weights: weightsOf('a/kernel') }),
     aLayer('b', { weights: weightsOf('b/kernel', 'b/bias') }),
@@ -115,7 +115,7 @@ test('Keras layer names contain no slashes', () => {
   assert.deepEqual(['backbone/block/conv', 'head/output'].map(kerasName), ['block_conv', 'head_output']);
 });
 
-test("the previous task needs a classifier with at least two classes that accepts the job's input size", () => {
+test("evaluating the original task requires a multi-class classifier that accepts the job's input size", () => {
   const source = (middle: string, units: number) =>
     layerChain([4, 4, 3], ['middle', middle], ['end', 'Dense', { units, activation: 'sigmoid' }]);
   assert.deepEqual(previousTaskGraph(source('GlobalMaxPooling2D', 2), [8, 8, 3]).layers[0]?.outputShape, [8, 8, 3]);
@@ -131,7 +131,7 @@ test("the previous task needs a classifier with at least two classes that accept
   }
 });
 
-test('the sequence length can change only within the context length and with the same weights', () => {
+test('a new sequence length is refused if it exceeds the context length or changes weight shapes', () => {
   const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
   const placed = layerChain([4], tokens, ['places', 'Positions', { input_dim: 6 }]);
   assert.deepEqual(

@@ -29,7 +29,7 @@ test('a clip input has one spatial grid per frame, at consecutive offsets', () =
   ]);
 });
 
-test('a cache boundary has no spatial grids if a tensor is flat or differs in height or width', () => {
+test('cached features have no spatial grid if their tensors are flat or differ in height or width', () => {
   for (const [kind, config] of [
     ['MaxPooling2D', { pool_size: [2, 1] }],
     ['MaxPooling2D', { pool_size: [1, 2] }],

@@ -60,7 +60,7 @@ test('head layers of the same kind get numbered names', () => {
   assert.deepEqual(headNames(['dense', 'dropout', 'dense', 'dense']), ['dense', 'dropout', 'dense_1', 'dense_2']);
 });
 
-test('the old classifier and all branches outside the cut are removed, preserving the order', () => {
+test('replacing the head removes the old classifier and every layer after the chosen backbone output', () => {
   assert.deepEqual(
     tinyGraph({ cut: 'block2_relu' }).layers.map(({ path }) => path),
     [
@@ -163,7 +163,7 @@ test('rejects two layers with the same exported name', () => {
   );
 });
 
-test('initial weights depend only on seed and name: Glorot uniform kernels, ones for scales, zeros otherwise', () => {
+test('head weights are initialized deterministically, with Glorot uniform kernels and zero biases', () => {
   const norm: HeadLayer = { kind: 'batchNormalization', momentum: 0.9, epsilon: 1e-3 };
   const graph = tinyGraph({ head: [pooling, dense, norm, tinyOutput] });
   const weights = initialHeadWeights(graph, 7);
@@ -181,7 +181,7 @@ test('initial weights depend only on seed and name: Glorot uniform kernels, ones
   assert.deepEqual(dataOf('output/kernel', without), dataOf('output/kernel'));
 });
 
-test("a head's layers get the settings of the job, and the backbone keeps its own", () => {
+test('head layers are built with the settings from the job file', () => {
   const trunk = layerChain([4, 4, 3], ['relu', 'ReLU']);
   const normal = { class_name: 'TruncatedNormal', config: { stddev: 0.02 } };
   const layers: readonly (readonly [HeadLayer, object])[] = [
@@ -218,7 +218,7 @@ test("a head's layers get the settings of the job, and the backbone keeps its ow
   assert.equal(headInput(graph), 'backbone/relu');
 });
 
-test('a language model gets a tied LM head with its soft cap, or keeps its untied one', () => {
+test("a language model's LM head keeps the source model's weight tying and logit soft cap", () => {
   const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
   const softmax: HeadLayer = { kind: 'activation', activation: 'softmax' };
   const addedTo = (trunk: Graph, cut: string) =>
@@ -244,7 +244,7 @@ test('only the head is initialized', () => {
   assert.deepEqual([...initialHeadWeights(tinyGraph(), 7).keys()], ['head/output/kernel', 'head/output/bias']);
 });
 
-test('the head of a model that was fine-tuned before belongs to the backbone', () => {
+test('fine-tuning an already fine-tuned model treats its old head as part of the backbone', () => {
   const source = layerChain([4], ['head/dense', 'Dense', { units: 3 }]);
   const graph = replaceHead(source, { cut: source.output, head: [dense], inputShape: [4] });
   assert.equal(headInput(graph), 'backbone/head/dense');

@@ -87,7 +87,7 @@ test('a reshape to one pixel, as in squeeze-and-excitation, gains a time axis of
   assert.deepEqual(shapeOf(inflated(graph, 4).graph, 'backbone/pixel'), [1, 1, 1, 3]);
 });
 
-test('inflation halves the time axis at the first spatial halving and from the fourth on', () => {
+test('inflation downsamples time at the first spatial downsampling, then again from the fourth onward', () => {
   const halving = ['MaxPooling2D', { pool_size: 2 }] as const;
   for (const [kind, config, frames] of [
     ['Conv2D', { filters: 1, kernel_size: 1 }, [16, 8, 8]],
@@ -105,7 +105,7 @@ test('inflation halves the time axis at the first spatial halving and from the f
   }
 });
 
-test('inflation makes square kernels cubic, keeps other kernels per frame, and preserves the frame count', () => {
+test('inflation makes square kernels cubic and applies non-square kernels per frame', () => {
   for (const [kind, config, shape, kernel] of [
     ['Conv2D', { filters: 2, kernel_size: 3 }, [4, 4, 6, 2], [3, 3, 3, 3, 2]],
     ['Conv2D', { filters: 2, kernel_size: [1, 3], dilation_rate: [1, 2] }, [4, 6, 4, 2], [1, 1, 3, 3, 2]],
@@ -117,7 +117,7 @@ test('inflation makes square kernels cubic, keeps other kernels per frame, and p
   }
 });
 
-test('inflated channel dropout shares its mask across frames, and layers on vectors are unchanged', () => {
+test('inflated channel dropout shares its mask across frames', () => {
   const graph = layerChain(
     [4, 4, 3],
     ['channels', 'Dropout', { rate: 0.5, noise_shape: [null, 1, 1, 3] }],
@@ -132,7 +132,7 @@ test('inflated channel dropout shares its mask across frames, and layers on vect
   assert.deepEqual(layers.slice(3), graph.layers.slice(3));
 });
 
-test("an existing layer with the temporal pooling's name is not overwritten", () => {
+test('inflation fails if the name of a new temporal pooling layer is already taken', () => {
   const graph = layerChain([4, 4, 3], ['pool_time', 'ReLU'], ['pool', 'MaxPooling2D', { pool_size: 2 }]);
   assert.throws(() => inflated(graph, 4), /backbone\/pool \(MaxPooling2D\) .*backbone\/pool_time;/);
 });

@@ -20,7 +20,7 @@ function encoder(...steps: Step[]): Graph {
   return { version: graphVersion, layers: [...layers.values()], input: '0', output: `${all.length - 1}` } as Graph;
 }
 
-test('a length bucket pads by less than 4 tokens or 25 %, and bucketing is idempotent', () => {
+test('length bucketing pads a sequence by less than 4 tokens or 25 %', () => {
   const lengths = new Set<number>();
   for (let tokens = 1; tokens <= 512; tokens++) {
     const length = bucketLength(tokens, 512);
@@ -32,7 +32,7 @@ test('a length bucket pads by less than 4 tokens or 25 %, and bucketing is idemp
   assert.deepEqual([bucketLength(0, 20), bucketLength(17, 20)], [8, 20]);
 });
 
-test("a length bucket's block fills whole SIMD registers, and its graph is cached", () => {
+test("every length bucket's batch has a token count that is a multiple of the SIMD width", () => {
   const graph = encoder();
   for (let tokens = 1; tokens <= 512; tokens += 7) {
     const { length, blockSize, graph: short } = bucketOf(graph, bucketLength(tokens, 512));

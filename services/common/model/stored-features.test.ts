@@ -36,7 +36,7 @@ for (const [features, places, bytes] of [
   [{ grid: 100, precision: 'float16' }, 49, 2],
   [{ precision: 'float16' }, 49, 2],
 ] as const) {
-  test(`with ${JSON.stringify(features)} the head starts at ${places} cells per frame`, () => {
+  test(`model.features ${JSON.stringify(features)} caches ${places} spatial positions per frame`, () => {
     const graph = networkOf(features);
     const partition = partitionFor(graph, ['head/output/kernel']);
     assert.deepEqual(partition.boundary, ['head/features']);
@@ -44,7 +44,7 @@ for (const [features, places, bytes] of [
   });
 }
 
-test('boundaries inside the backbone stay float32', () => {
+test('features cached inside the backbone stay float32 even if model.features sets float16', () => {
   const graph = networkOf({ grid: 2, precision: 'float16' });
   assert.equal(sampleBytesAt(graph, partitionFor(graph, ['backbone/patches/kernel'])), 4 * 49 * 3 * 4);
   const finer = beforeStoredFeatures(graph);
@@ -58,7 +58,7 @@ test('model.features is rejected for image models', () => {
   });
 });
 
-test('the stored feature grid pools height and width independently', () => {
+test('model.features.grid pools height and width with separate pool sizes', () => {
   const { layers } = networkOf({ grid: 3, precision: 'float32' }, [2, 6, 11, 3]);
   const { config, outputShape } = layers.find(({ path }) => path === 'head/features') ?? {};
   assert.deepEqual(
@@ -70,6 +70,6 @@ test('the stored feature grid pools height and width independently', () => {
   );
 });
 
-test('a model without a stored-features layer has no cache boundary before such a layer', () => {
+test('looking up the unpooled features returns null for a model without a stored-features layer', () => {
   assert.equal(beforeStoredFeatures(layerChain([4, 7, 7, 3])), null);
 });

@@ -5,7 +5,7 @@ import { inputShapeOf, outputShapeOf } from './grid.ts';
 import { replaceHead } from './head.ts';
 import { timeLine, windowsOfSample, withTimeLine } from './windows.ts';
 
-test('the timeline concatenates the frames of all windows, each averaged over height and width', () => {
+test("the features of a video's windows are spatially averaged and concatenated along time", () => {
   const trunk = layerChain([2, 4, 6, 3]);
   const graph = withTimeLine(trunk, 5);
   assert.deepEqual(graph.layers.map(({ outputShape }) => outputShape), [[2, 4, 6, 3], [2, 1, 1, 3], [1, 10, 3]]); // biome-ignore format: a table
@@ -16,7 +16,7 @@ test('a backbone that outputs one vector per window gives one timeline step per 
   assert.deepEqual(outputShapeOf(withTimeLine(layerChain([7]), 5)), [1, 5, 7]);
 });
 
-test("a head's convolution is 1D over time for windows, and 2D for images", () => {
+test('a head convolution is temporal for windowed video features, and 2D for images', () => {
   const head = [{ kind: 'convolution', filters: 2, size: 5, activation: 'relu' }] as const;
   const [ofWindows, ofImages] = [withTimeLine(layerChain([2, 4, 6, 3]), 4), layerChain([4, 6, 3])];
   for (const [graph, cut, kernel, output] of [

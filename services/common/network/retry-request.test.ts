@@ -63,7 +63,7 @@ test('disk errors are not retried, but connection errors are', async () => {
   assert.equal((await meeting([failing('ECONNRESET')])).outcome, 'done');
 });
 
-test('a Retry-After of exactly five minutes is honored, and a delay of 0 falls back to backoff', async () => {
+test('Retry-After delays above zero and up to five minutes are honored', async () => {
   const { outcome, pauses } = await meeting([busy({ 'retry-after': '300' }), busy({ 'retry-after': '0' })]);
   assert.deepEqual([outcome, pauses], ['done', [300_000, 100]]);
 });
@@ -77,7 +77,7 @@ async function withPatience(attempt: (progressed: () => void) => Promise<unknown
   return { ...retries, outcome };
 }
 
-test('with a retry time limit, backoff is jittered and capped, and the last attempt is at the limit', async () => {
+test('retries use jittered, capped backoff until the retry time limit is reached', async () => {
   const { outcome, pauses, changes, patience } = await withPatience(() => Promise.reject(new Error('cut')));
   assert.deepEqual(pauses, [125, 250, 500, 1000, 2000, 4000, 5000, 5000, 5000, 5000, 2125]);
   assert.deepEqual([(outcome as ThawError).code, changes], ['BucketUnavailable', ['a: cut', null]]);
@@ -85,7 +85,7 @@ test('with a retry time limit, backoff is jittered and capped, and the last atte
   assert.deepEqual((await withPatience(() => Promise.reject(busy({ 'retry-after': '20' })))).pauses, [20_000, 10_000]);
 });
 
-test('progress resets the retry time limit, and short delays are not reported', async () => {
+test('a request that makes progress resets its retry time limit', async () => {
   let breaks = 1000;
   const { outcome, changes } = await withPatience(async (progressed) => {
     progressed();
@@ -94,13 +94,13 @@ test('progress resets the retry time limit, and short delays are not reported', 
   assert.deepEqual([outcome, changes], ['done', []]);
 });
 
-test('an untrusted certificate error is not retried until the time limit', async () => {
+test('an untrusted certificate error fails without waiting for the retry time limit', async () => {
   const cause = Object.assign(new Error('self-signed'), { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
   const { outcome } = await withPatience(() => Promise.reject(withRemedy(new Error('fetch failed', { cause }), [])));
   assert.ok(outcome instanceof RetriesExhausted);
 });
 
-test('the reported retry problem is the latest error of a request that is still failing', () => {
+test('the retry status shows the latest error of a request that is still failing', () => {
   const { patience, changes } = instantRetries();
   const [a, b] = [{ shown: 'a' }, { shown: 'b' }];
   for (const [request, reason] of [

@@ -8,14 +8,14 @@ const partial = (body: string, range: string, headers = {}): Response =>
   new Response(body, { status: 206, headers: { 'content-range': `bytes ${range}`, ...headers } });
 const read = (send: SendRequest): Promise<string> => text(streamRange(send, { offset: 2, bytes: 3 }));
 
-test('a range is cut from the whole file if the server ignores ranges or stores the file compressed', async () => {
+test('a range request falls back to the whole file if the server ignores ranges or compresses the file', async () => {
   const whole = async () => new Response('0123456789');
   const compressed = partial('???', '2-4/7', { 'content-encoding': 'gzip' });
   assert.equal(await read(whole), '234');
   assert.equal(await read(async ({ range }) => (range ? compressed : whole())), '234');
 });
 
-test('a response that starts late or ends before the file does is an error', async () => {
+test('a range response that lacks the first or last requested bytes is an error', async () => {
   await assert.rejects(
     read(async () => partial('34', '3-4/10')),
     /byte 3; expected byte 2/,

@@ -58,7 +58,7 @@ test('confidence intervals are identical for any number of trainers', () => {
   assert.deepEqual(estimate(multiLabel, tagged(1, 100), 3), estimate(multiLabel, tagged(1, 100)));
 });
 
-test('the variance of a subset is scaled to the whole split', () => {
+test('a confidence interval estimated from a subsample has the width expected for the whole split', () => {
   const [low = 0, high = 0] = estimate(regression, errors(1, 10_000)).intervals.mae ?? [];
   assert.ok(Math.abs(high - low - 0.04) < 0.012, `${low} to ${high}`);
 });

@@ -218,7 +218,7 @@ function assertJudged(
   assertNear(means, [...expected.losses, ...expected.figures]);
 }
 
-test('the language modeling loss has every position but the last predict the next token', () => {
+test('the language modeling loss is the next-token cross-entropy over all positions but the last', () => {
   const foretold = [[1, 2, 0, 1], [0, 0, 1, 0]]; // biome-ignore format: a table
   tf.tidy(() => {
     const batch = { outputs: tf.tensor(foretold.map((text) => text.map(favouring))), targets: tf.tensor(texts) };

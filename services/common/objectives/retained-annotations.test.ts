@@ -10,7 +10,7 @@ const found = (count: number): Annotations => ({
   boxes: Array.from({ length: count }, (_, i) => ({ label: i, edges: [i, 2, i + 0.5, 300], isIgnored: false })),
 });
 
-test('annotations are encoded as exactly representable numbers', () => {
+test('annotations saved for the report round-trip through JSON as safe integers', () => {
   for (const count of [0, 1, 2, 3, 50]) {
     const about = encodeRetainedAnnotations(found(count));
     assert.ok(Object.values(about).every(Number.isSafeInteger));
@@ -18,7 +18,7 @@ test('annotations are encoded as exactly representable numbers', () => {
   }
 });
 
-test('oversized and missing annotations decode to null', () => {
+test('annotations saved for the report decode to null if oversized or missing', () => {
   assert.deepEqual(encodeRetainedAnnotations(found(500)), {});
   assert.equal(decodeRetainedAnnotations({}), null);
   assert.equal(decodeRetainedAnnotations({ bytes: 1e12 }), null);
@@ -34,7 +34,7 @@ test('objects with oversized masks keep their boxes', () => {
   );
 });
 
-test('a retained mask of 3000 bytes is encoded as 500 numbers plus its length, and a larger mask is dropped', () => {
+test('a mask saved for the report is dropped if its encoding exceeds 3000 bytes', () => {
   // The header takes nine bytes, a one-pixel run two, and the long run three.
   const striped = (runs: number): Annotations => {
     const classes = Uint8Array.from({ length: runs + 200 }, (_, place) => (place < runs ? place % 2 : 2));

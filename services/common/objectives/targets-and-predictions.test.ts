@@ -38,7 +38,7 @@ test('a regression target is standardized, and predictions are in the original u
   assert.throws(() => answer('a', Float32Array.of(Number.NaN), [], undefined), { code: 'NonFinite' });
 });
 
-test("classification, QA and token targets put the label's weight at the labeled class or positions", () => {
+test('classification, QA and token classification targets are one-hot, scaled by the sample weight', () => {
   assert.deepEqual(targetOf(classification, 3, 2), [0, 0, 0.5]);
   assert.deepEqual(
     [
@@ -84,7 +84,7 @@ test("a mask target has four times the output grid's resolution per side", () =>
   );
 });
 
-test("an image's class fractions are means over its cells, largest first", () => {
+test("a segmentation prediction lists each class's share of the image, largest first", () => {
   const outputs = Float32Array.of(0.75, 0.25, 0.25, 0.75, 0.25, 0.75, 0.25, 0.75);
   const { fields, shown } = semanticSegmentation.predictions.format('a', outputs, ['sky', 'sea'], undefined);
   assert.deepEqual(fields, { shares: { sea: 0.625, sky: 0.375 } });
@@ -133,7 +133,7 @@ test("a keypoint model's last layer stores the skeleton, and requires one", () =
   assert.throws(() => keypoints.learning.targetSize?.({ outputs: 15, scale, skeleton }), { code: 'HeadMismatch' });
 });
 
-test("an object's cells regress its keypoints, weighted by size, and nearby cells learn offsets", () => {
+test('keypoint targets hold regression values inside the object, and offsets near each keypoint', () => {
   // The object covers 2 x 2 cells, with its nose at the center of the first. The tail is unlabeled.
   const pose = { area: 64, points: [[2, 2, 1], [6, 6, 0]] }; // biome-ignore format: a table
   const label = { width: 16, height: 16, boxes: [{ label: 0, isIgnored: false, edges: [0, 0, 8, 8], pose }] };
@@ -146,7 +146,7 @@ test("an object's cells regress its keypoints, weighted by size, and nearby cell
   assertNear(at(2, 0), [0, 0, 0, 0, 1 / 3, 0, 0, 0]);
 });
 
-test('a mask cell learns its foreground fraction, and the box weighted by that fraction', () => {
+test("an instance mask target holds each grid cell's foreground fraction and the object's box", () => {
   const edges = [0, 0, 3, 2] as const;
   const object = { label: 0, isIgnored: false, edges, instanceMask: maskWithinBox(edges, 8, () => true) };
   const label = { width: 8, height: 8, boxes: [object] };

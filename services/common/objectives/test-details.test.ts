@@ -25,7 +25,7 @@ function sumsOf(count: number, fill: (part: Tally) => void): EvaluationSums {
   return { ...tally.totals(), count, badSamples: 0 };
 }
 
-test('detections match unmatched objects above the IoU threshold, in descending confidence', () => {
+test('detections are matched greedily by confidence at each IoU threshold', () => {
   const truths = [
     { box: [0, 0, 10, 10], isIgnored: false },
     { box: [20, 0, 10, 10], isIgnored: true },
@@ -50,7 +50,7 @@ test('detections match unmatched objects above the IoU threshold, in descending 
   assert.deepEqual([iouThresholds.length, iouThresholds[0], iouThresholds.at(-1)], [10, 0.5, 0.95]);
 });
 
-test("a label's metrics use its threshold, and correct samples are not listed as errors", () => {
+test("multi-label test metrics use each label's own threshold", () => {
   const { evaluation } = multiLabel;
   const network = { outputs: 2, scale, thresholds: [0.5, 0.25] };
   const counting = evaluation.accumulator({ ...network, temperatures: [], isTest: true, samples: 2 });

@@ -43,7 +43,7 @@ it("a job's first model is served regardless of its metrics", () => {
   assert.match(judged.reason, /first/);
 });
 
-it('reports the comparison, and whether serve: always forced the decision', () => {
+it('the serving message reports the metric comparison and whether serve: always overrode it', () => {
   const said = (serve: 'ifBetter' | 'always', served?: Metrics) =>
     servingText(decideServing({ ...plan, serve }, figures(0.5, 1), served));
   golden('always, better', said('always', figures(0.25, 1)));
@@ -53,7 +53,7 @@ it('reports the comparison, and whether serve: always forced the decision', () =
   golden('ifBetter, untested', said('ifBetter'));
 });
 
-it('the serving decision compares by loss if there is no other metric, and records the baseline', () => {
+it('the serving decision compares test loss if no other metric is available', () => {
   const test = { loss: 2, count: 9 };
   const { reason, ...decision } = decideServing(plan, test, test);
   assert.deepEqual(decision, { isServed: false, before: { run: 'a-1', test } });

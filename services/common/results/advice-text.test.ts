@@ -12,7 +12,7 @@ it('reports the time that more trainers would save, and the bottleneck', () => {
   assert.equal(said(1, 0), '1 trainer would be as fast; bottleneck: decoding');
 });
 
-it('gives no scaling advice if the gain is small or unknown, or the trainers are already requested', () => {
+it('gives no advice to add trainers if the gain is small or unknown, or they are already requested', () => {
   assert.equal(said(10, 5), null);
   assert.equal(said(10, 1140, 10), null);
   assert.equal(adviceText({ trainersAsked: 2, advice: null }), null);

@@ -48,7 +48,7 @@ test('a constant model scores exactly the trivial baseline, and is flagged', () 
   }
 });
 
-test('a gain is flagged as noise if its confidence interval includes the baseline', () => {
+test('a gain over the trivial baseline is flagged as noise if the confidence interval includes the baseline', () => {
   const from = (low: number) =>
     kindsOf({
       accuracy: 0.75,

@@ -36,7 +36,7 @@ const twoStages = [
   { kind: 'epochEvaluated', stage: 1, epoch: 2, validation, best: false },
 ];
 
-test('epoch numbers restart in each stage, and each stage records its best epoch', () => {
+test('displayed epoch numbers restart at 1 in each stage', () => {
   const run = seen(...twoStages);
   assert.deepEqual([run.stagesTotal, run.lastEpoch], [2, 2]);
   assert.deepEqual(
@@ -53,7 +53,7 @@ test('epoch numbers restart in each stage, and each stage records its best epoch
   assert.equal(stageOf(run, 1)?.name, 'head');
 });
 
-test('reused and continued stages count their earlier epochs', () => {
+test("a run's epoch count includes the epochs of stages reused from earlier runs", () => {
   const reused = { kind: 'stageReused', stage: 0, name: 'head', bestEpoch: 3, validation, lastEpoch: 4 };
   const entered = { kind: 'stageStarted', stage: 1, name: 'all' };
   const run = seen(reused, entered, { kind: 'stageContinued', stage: 1, bestEpoch: 6, validation, lastEpoch: 7 });
@@ -110,7 +110,7 @@ test('events are formatted as sentences', () => {
   );
 });
 
-test('event texts name the first few bad samples or ranked blocks, and count the rest', () => {
+test('event messages shorten long lists of bad samples or blocks, with a count of the rest', () => {
   const samples = ['a', 'b', 'c', 'd'].map((id) => ({ split: 'train', id, reason: 'torn' }));
   const text = (event: object) => eventText(anEvent(event), { ...emptyObservedRun, badSamples: 11 }).text;
   golden('bad samples', text({ kind: 'badSamples', samples, more: 2 }));
@@ -123,7 +123,7 @@ test('event texts name the first few bad samples or ranked blocks, and count the
   assert.match(text({ kind: 'blocksRanked', samples: 1, blocks: blocks.slice(0, 8) }), /b7 0\.125$/);
 });
 
-test('warnings are never truncated, and events that the live view reflects are minor', () => {
+test('a job-start event with warnings is displayed in full, as a warning', () => {
   const started = { kind: 'jobStarted', name: 'a', trainers: 1, shards: 8, stages: ['head'] };
   assert.deepEqual(eventText(anEvent(started), emptyObservedRun), {
     text: 'job a: 1 stage, 1 trainer, 8 shards',
@@ -154,7 +154,7 @@ test('a reopened watch yields only new events', () => {
   assert.throws(() => newEvents(['x'.repeat(999)], 0), { message: /^found the job event x{200}; expected/ });
 });
 
-test('the validated epoch is read from an event, and is the best epoch for reused stages', () => {
+test("the event for a reused stage yields the validation metrics of that stage's best epoch", () => {
   assert.equal(validatedEpoch(anEvent({ kind: 'epochTrained', epoch: 1 })), null);
   const reused = { kind: 'stageReused', stage: 1, bestEpoch: 4, lastEpoch: 9, validation };
   assert.deepEqual(validatedEpoch(anEvent(reused)), { epoch: 4, stage: 1, validation });
@@ -193,7 +193,7 @@ test("a split's metrics are selected by their prefix", () => {
   assert.equal(metricsOfSplit({ validationMacroF1: 0.5 }, 'validation'), null);
 });
 
-test('baseline, trainer and final events have the right tone', () => {
+test('each event kind is displayed in the expected style, such as plain or warning', () => {
   const [who, reason] = [{ trainer: 't', pid: 7 }, 'asked'];
   const cases = [
     [{ kind: 'sourceTested', test: validation }, 'plain'],
@@ -223,7 +223,7 @@ test('baseline, trainer and final events have the right tone', () => {
   }
 });
 
-test('a resumed run restores its stages and epochs, and warns about a corrupt checkpoint', () => {
+test('a resume event restores the displayed stage and epoch of the run', () => {
   const stage = { name: 'all', firstEpoch: 2, best: null };
   const place = { stages: [{ stage: 1, ...stage }], stagesTotal: 3, epoch: 5, epochInStage: 3, step: 9 };
   const resumed = { kind: 'jobResumed', ...place, trainers: 1, stepsRedone: 0 };

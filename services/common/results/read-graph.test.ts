@@ -29,7 +29,7 @@ test('a graph is accepted only if its layers match their inferred shapes and wei
   }
 });
 
-test('a graph is read with weights of every role', async (context) => {
+test('reading graph.json accepts kernels, biases and all batch normalization weights', async (context) => {
   const file = path.join(await temporaryFolder(context), 'graph.json');
   const graph = layerChain([4], ['dense', 'Dense', { units: 2 }], ['norm', 'BatchNormalization', { axis: -1 }]);
   await writeFile(file, JSON.stringify(graph));

@@ -114,7 +114,7 @@ describe('learning-rate warmup', () => {
     assert.deepEqual(laws.map(({ curve }) => curve).filter(includesWarmup), ['oneCycle', 'slantedTriangular']);
   });
 
-  it('leaves the rest of the stage to the schedule', () => {
+  it("is followed by the full schedule over the stage's remaining steps", () => {
     fc.assert(
       fc.property(warmed, ([stage, more]) => {
         const rest = rates(stage, stage.warmupSteps + more).slice(stage.warmupSteps);

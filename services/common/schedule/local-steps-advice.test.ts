@@ -30,7 +30,7 @@ for (const [name, changes, localSteps, limitedBy] of [
   });
 }
 
-it('the shared localSteps value is the largest advised value that the shortest stage allows', () => {
+it('the localSteps value advised for the whole job is limited by the shortest stage', () => {
   const common = (steps: number) =>
     commonLocalSteps(task, [
       { localSteps: 1, steps },

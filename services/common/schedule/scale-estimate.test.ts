@@ -16,7 +16,7 @@ import {
 
 const times = { readSeconds: 0.02, computingShare: 1, stage: { frozenSeconds: 0.03, shardSeconds: 0.1 } };
 
-it('estimated feature pass time scales with the trainers, and step time with the shards per trainer', () => {
+it('estimated feature extraction and epoch times decrease as trainers are added', () => {
   const stage = { shards: 8, stepsPerEpoch: 10, localSteps: 1, wireBytes: 0, passes: 1000 };
   const estimates = [1, 2, 5].map((trainers) => estimateStage(stage, times, trainers));
   assert.deepEqual(
@@ -29,7 +29,7 @@ it('estimated feature pass time scales with the trainers, and step time with the
   );
 });
 
-it('the pass time estimate counts only the reading time that prefetching cannot hide', () => {
+it('the feature extraction time estimate counts only the read time that prefetching cannot hide', () => {
   const pass = (readSeconds: number, computingShare: number): string =>
     passSeconds({ ...times, readSeconds, computingShare }).toFixed(3);
   // On a GPU, on one of two CPU cores, and on a single core.
@@ -47,11 +47,11 @@ it('the best trainer count drops when large gradients make the exchange dominate
   assert.deepEqual([0, 4e6, 100e6].map(best), [8, 8, 1]);
 });
 
-it('the compared trainer counts are the powers of two and the maximum', () => {
+it('scaling estimates compare trainer counts that are powers of two, plus the maximum count', () => {
   assert.deepEqual([1, 2, 6, 8].map(trainersToCompare), [[1], [1, 2], [1, 2, 4, 6], [1, 2, 4, 8]]);
 });
 
-it('the estimated exchange sends less than twice the gradient size per link, for any node count', () => {
+it('the estimated gradient exchange sends less than twice the gradient size per link', () => {
   assertNear(
     [1, 2, 4, 16].map((trainers) => exchangeSeconds(trainers, 125e6)),
     [0, 1.002, 1.502, 1.877],
@@ -61,7 +61,7 @@ it('the estimated exchange sends less than twice the gradient size per link, for
 
 const { latencySeconds, cpuSecondsPerByte, threadShare, sharedMemorySecondsPerByte } = exchangeCosts;
 
-it('on a fast link, exchange time is bound by the busiest thread, or by total CPU if cores are scarce', () => {
+it('on a fast network, the estimated gradient exchange time is CPU-bound', () => {
   const seconds = (changes: Partial<Topology>): number =>
     exchangeSeconds(2, 1e9, { ...defaultTopology, linkBitsPerSecond: 100e9, ...changes }) - latencySeconds;
   const [tls, plaintext] = [1e9 * cpuSecondsPerByte.tls, 1e9 * cpuSecondsPerByte.plaintext];

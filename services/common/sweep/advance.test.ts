@@ -91,18 +91,18 @@ describe('a sweep', () => {
     assert.deepEqual(done.slice(9), ['9@3', '9@9']);
   });
 
-  it('starts trials until the deadline, and always at least one', () => {
+  it('starts no new trial after the time limit, unless none has started yet', () => {
     const plan = aPlan({ minutes: 2 });
     const begun = [120, 121].map((seconds) => advance(plan, [], { atOnce: 2, seconds }).trials.length);
     assert.deepEqual(begun, [2, 1]);
   });
 
-  it('fails if no trial succeeds, even within failuresMax', () => {
+  it('fails if every trial fails, even when the failures do not exceed failuresMax', () => {
     const { failure } = play(aPlan({ trials: 2 }), () => null);
     assert.match(failure ?? '', /^2 trials .*\ntrial 1: out of memory$/);
   });
 
-  it('pauses trials only after their shared stages, and tests the winner without a pause', () => {
+  it('pauses a trial for comparison only after the stages that all trials share', () => {
     const plan = aPlan();
     const sharing = { ...plan, shape: { ...plan.shape, sharedStages: 2 } };
     const { trials } = advance(sharing, [], { atOnce: 2, seconds: 0 });

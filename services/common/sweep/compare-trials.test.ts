@@ -86,7 +86,7 @@ test('a tie promotes the first trial, regardless of list order', () => {
   assert.deepEqual([promoted(trials, rules)?.number, ranked(trials, rules)[0]?.number], [1, 1]);
 });
 
-test('finished trials rank first, by metric, and unfinished trials rank by rung, then by metric', () => {
+test('finished trials rank above unfinished trials, which rank by halving rung and then by metric', () => {
   const trials = trialsOf([
     ['paused', 0.9],
     ['trained', 0.1, 0.1, 0.2],

@@ -64,7 +64,7 @@ test('a sweep may be written as JSON, which kubectl also accepts', () => {
   for (const text of ['{FineTuneSweep', '{', '']) assert.ok(!isSweep(text));
 });
 
-test("errors in a sweep's job are located in the sweep or in the job file", () => {
+test("an error in a sweep's job reports its line in the file that defines the job", () => {
   const lines = ['task: imageClassification', 'model: hf:a/b', 'data: photos'];
   const parse = (more: string, isNamed: boolean) => () => {
     const all = [...lines, more];
@@ -80,7 +80,7 @@ test("errors in a sweep's job are located in the sweep or in the job file", () =
   assert.throws(parse("repeat: {schedule: '@daily'}", true), { message: /^job\.yaml:4:1: .*repeat.*best\.yaml/ });
 });
 
-test('both ends of a range must be valid, and errors name the innermost parameter', () => {
+test("a parameter range or list with an invalid value is rejected with the parameter's name", () => {
   const smoothing = 'train.loss.crossEntropy.labelSmoothing';
   assert.throws(() => parsedWith(`${smoothing}: {uniform: {min: 0, max: 2}}`), /labelSmoothing: 2: found 2; /);
   assert.throws(() => parsedWith('{train: {values: [{}]}, train.seed: {values: [-1]}}'), /: train\.seed: -1: /);
@@ -128,7 +128,7 @@ test('numeric sweep fields accept values at their bounds, and reject values beyo
   }
 });
 
-test('a resumed sweep keeps the defaults that it started with, unless its job sets a version', () => {
+test('a resumed sweep keeps the default settings of the release that started it, unless overridden', () => {
   const resumed = (jobText: string, set: readonly string[], started: number) => {
     const text = `kind: FineTuneSweep\nspec:\n  job: ${jobText}\n  parameters:\n    train.seed: {values: [1, 2]}\n`;
     const given = { text, fileName: 'sweep.yaml', named: null, set };

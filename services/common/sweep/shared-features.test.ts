@@ -36,7 +36,7 @@ it('a trial also caches the features of the other trials', () => {
   assert.deepEqual(cacheOf(blocks, { [stage]: ['last(1)'] }, { cache: { alsoFor } }), { alsoFor }, 'the user said it');
 });
 
-it('caches nothing extra if trials train the same layers or another model', () => {
+it('a trial caches no extra features if the other trials train the same layers or use another model', () => {
   assert.equal(cacheOf({ 'train.l2': { values: [0, 0.1] } }, { 'train.l2': 0 }), undefined);
   const adapters = { 'model.adapters': { values: [{ rank: 4 }, { rank: 8 }] } };
   assert.equal(cacheOf(adapters, { 'model.adapters': { rank: 4 } }), undefined);
@@ -44,7 +44,7 @@ it('caches nothing extra if trials train the same layers or another model', () =
   assert.equal(cacheOf(models, { 'model.source': 'file:b', [stage]: ['last(1)'] }), undefined);
 });
 
-it('feature sharing between trials assumes only two backbone blocks when it expands a preset', () => {
+it("a trial caches features for at most two unfrozen blocks of another trial's preset", () => {
   const presets = { 'train.schedule': { values: [{ preset: 'linear-probe' }, { preset: 'ulmfit' }] } };
   assert.deepEqual(cacheOf(presets, { 'train.schedule': { preset: 'linear-probe' } }), {
     alsoFor: [

@@ -87,13 +87,13 @@ describe('a hyperparameter search', () => {
     assert.equal(nextAfter('aabaaaaaa'), nextAfter('', { random: {} }));
   });
 
-  it('prefers values that are frequent in the best quarter and rare in the rest, after ten trials', () => {
+  it('prefers values that are common among the best quarter of trials, once ten trials are known', () => {
     assert.equal(nextAfter('aabaaaaaaa'), 'b'.repeat(10));
     assert.equal(nextAfter('aacbaaaaaa'), 'c'.repeat(10));
   });
 });
 
-describe('the density estimate', () => {
+describe('the density estimate of Bayesian search', () => {
   function sharesDrawn(density: ReturnType<typeof densityOf>, ...ranges: (readonly [from: number, to: number])[]) {
     const stream = keyedStream(1, 'sweep', 'density');
     const drawn = Array.from({ length: 2000 }, () => density.draw(stream));
@@ -120,7 +120,7 @@ describe('the density estimate', () => {
   });
 });
 
-it('another seed samples other values', () => {
+it('random search samples different values with a different seed', () => {
   const drawn = [1, 2].map((seed) => {
     const spec = { parameters: { rate }, seed, search: { random: {} } };
     return suggest(spec, { number: 0, order: ['rate'], seen: [] }, []).settings.rate;

@@ -22,8 +22,8 @@ const { job } = parse(text).spec;
 const trying = (parameters: object, more: object = {}): string =>
   JSON.stringify({ kind: 'FineTuneSweep', spec: { job, parameters, ...more } });
 
-describe('the sweep shape derived from job files alone', () => {
-  it('shares the first stage of the digits example, which depends only on the augmentation', async () => {
+describe('a sweep plan derived from job files alone', () => {
+  it("shares the digits example's first stage between trials with the same augmentation", async () => {
     const shape = await shapeOf(text);
     assert.deepEqual([shape.sharedStages, shape.sharedEpochs, shape.epochs], [1, 8, 9]);
     assert.deepEqual([shape.order[0], shape.early], ['data.augment', ['data.augment']]);
@@ -43,10 +43,10 @@ describe('the sweep shape derived from job files alone', () => {
   });
 });
 
-describe('the shape of a sweep', () => {
+describe('a sweep plan', () => {
   const [replicas, seed] = [{ values: [1, 2] }, { values: [1, 2, 3] }];
 
-  it('lists the fields that affect the earliest stages first, and has the maximum epochs of any trial', async () => {
+  it('orders the swept fields by the earliest stage that they affect', async () => {
     const epochs = 'train.schedule.stages[1].epochs';
     const parameters = {
       'trainers.replicas': replicas,
@@ -71,7 +71,7 @@ describe('the shape of a sweep', () => {
     assert.equal((await shapeOf(trying({ 'model.input.size': { values: [64, 96] } }))).sharedStages, 0);
   });
 
-  it("uses the largest trial's resources, and counts a feature pass per started trial", async () => {
+  it('requests the resources of the largest trial, and counts feature extraction once per trial', async () => {
     const reckoned = (trial: JobFile): JobStages => {
       const { seed: own } = trial.spec.train;
       const stage = { trainSeconds: 17, features: `${own}`, passSeconds: 20, isStoredBefore: false };

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { settledStamp } from './file-stamp.ts';
 
-test("a file's stamp is stable until it changes, and null if its ctime is in the future", async (context) => {
+test("a file's stat fingerprint stays the same until the file is modified", async (context) => {
   const handle = await open(path.join(await temporaryFolder(context), 'a'), 'w');
   context.after(() => handle.close());
   const { ctimeMs } = await handle.stat();
@@ -19,7 +19,7 @@ test("a file's stamp is stable until it changes, and null if its ctime is in the
   assert.ok(![look, null].includes(settledStamp(handle.fd)));
 });
 
-test('a just-modified file gets its stamp after the timestamp tick, unless it changes again', async (context) => {
+test('fingerprinting a just-modified file waits for the next file system timestamp tick', async (context) => {
   const handle = await open(path.join(await temporaryFolder(context), 'a'), 'w');
   context.after(() => handle.close());
   const { ctimeMs } = await handle.stat();

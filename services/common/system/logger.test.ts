@@ -33,7 +33,7 @@ it('THAW_LOG_LEVEL accepts only known level names', () => {
   });
 });
 
-it('the logger writes lines at or above its level to both the log file and the copy', async (context) => {
+it('the logger writes lines at or above its level to both configured log files', async (context) => {
   const folder = await temporaryFolder(context);
   const [file, copy] = [path.join(folder, 'log'), path.join(folder, 'copy')];
   const log = createLogger({ name: 'coordinator', file, copy, level: 'warn' });

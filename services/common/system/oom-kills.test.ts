@@ -48,7 +48,7 @@ describe('a process killed by SIGKILL', () => {
     );
   });
 
-  it("is reported with its cgroup's limit or the machine's memory", (context) => {
+  it("is reported with the applicable memory limit: the cgroup's or the machine's", (context) => {
     context.mock.method(os, 'totalmem', () => 8e9);
     const limit = context.mock.method(process, 'constrainedMemory');
     for (const [bytes, words] of [

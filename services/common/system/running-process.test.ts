@@ -8,7 +8,7 @@ import { isRunning, processIdentity } from './running-process.ts';
 
 const skip = process.platform === 'linux' ? false : 'only Linux has /proc';
 
-test('a process runs until it exits, and a reused PID does not count', { skip }, () => {
+test('a process counts as running only if its PID exists and has not been reused', { skip }, () => {
   assert.ok(isRunning(process.pid));
   assert.ok(isRunning(process.pid, processIdentity(process.pid) ?? ''));
   assert.ok(!isRunning(process.pid, 'another boot 1'));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { buildId } from './version.ts';
 
-test('a build has the same ID in a checkout, a package and an image, and another build has another', () => {
+test("the build ID depends on the compiled program's hash, not on where the program is installed", () => {
   const programs = [
     '/thaw/.cache/programs/0123456789abcdef/cli.cjs',
     '/opt/thaw/dist/programs/0123456789abcdef/cli.cjs',

@@ -18,7 +18,7 @@ test('values are little-endian, and can be read at any alignment', () => {
   }
 });
 
-test('the two most recent large tensors stay materialized until the next event loop turn', async () => {
+test('the two most recently read lazy tensors stay in memory until the next event loop turn', async () => {
   await nextTurn();
   let made = '';
   const tensors = Array.from('abc', (name) =>
@@ -35,7 +35,7 @@ test('the two most recent large tensors stay materialized until the next event l
   assert.equal(made, 'abcaa');
 });
 
-test('an in-memory tensor is streamed in chunks of its bytes, unless they are transposed', () => {
+test('a large in-memory tensor is streamed in chunks, unless it is stored transposed', () => {
   const values = Float32Array.from({ length: 2 ** 14 + 2 }, (_, i) => i % 251);
   const form = { type: 'BF16', bytes: bytesOfFloats(values, 'BF16') } as const;
   const piecesOf = (isTransposed: boolean) => [

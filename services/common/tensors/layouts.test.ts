@@ -39,7 +39,7 @@ test("channelsLast orders a kernel's values by position, input channel and outpu
   }
 });
 
-test("a layout conversion changes a large tensor's origin, and transposing twice returns the original", () => {
+test('transposing a lazy tensor changes its cache identity', () => {
   const { shape, data } = counted(3, 3);
   const large = largeTensor(shape, { type: 'F32', origin: 'a file' }, () => data);
   const origins = [large, transposed(large), channelsLast(large)].map((tensor) => storedFormOf(tensor)?.origin);
@@ -47,7 +47,7 @@ test("a layout conversion changes a large tensor's origin, and transposing twice
   assert.equal(transposed(transposed(large)), large);
 });
 
-test('a layout conversion gives no origin to a large tensor that has none, so cache keys cannot collide', () => {
+test('transposing a lazy tensor that has no cache identity does not give it one', () => {
   const { shape, data } = counted(3, 3);
   const large = largeTensor(shape, { type: 'F32' }, () => data);
   for (const moved of [transposed(large), channelsLast(large)]) assert.deepEqual(storedFormOf(moved), { type: 'F32' });

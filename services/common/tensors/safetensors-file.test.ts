@@ -42,7 +42,7 @@ for (const [type, size] of [
   });
 }
 
-test('written tensors are aligned to 64 bytes, and tensors that would break the alignment come last', async (context) => {
+test('tensors are written in an order that keeps them aligned to 64 bytes', async (context) => {
   const file = path.join(await temporaryFolder(context), 'model.safetensors');
   const row = { shape: [16], data: values.slice(0, 16) };
   await writeSafetensorsFile(file, new Map(Object.entries({ a: small, b: row, c: row })), {});
@@ -55,7 +55,7 @@ test('written tensors are aligned to 64 bytes, and tensors that would break the 
   ]);
 });
 
-test('a layout conversion keeps the stored dtype, and a copy with other values has none', async (context) => {
+test('transposing a loaded tensor keeps its stored dtype, but replacing its values does not', async (context) => {
   const file = await fileOf(context, 'BF16');
   const large = openSafetensors(file, file).get('large') as Tensor;
   const moved = transposed(large);

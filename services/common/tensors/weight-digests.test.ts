@@ -24,7 +24,7 @@ async function changeUnseen(file: string, bytes: Uint8Array): Promise<void> {
   await utimes(file, atime, mtime);
 }
 
-test('a memoized value is computed once per weights and query, and recomputed if either changes', async (context) => {
+test('a value memoized on model weights is recomputed only if the weights or the query change', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const file = path.join(cacheDirectory, 'model.safetensors');
   await writeFile(file, bytesOf(1));
@@ -44,7 +44,7 @@ test('a memoized value is computed once per weights and query, and recomputed if
   assert.deepEqual([find('a'), find('a')], ['4', '4'].map(digestOf));
 });
 
-test('a read-only command caches nothing', async (context) => {
+test('a read-only command writes no weight hashes to the cache', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   weightDigestCache({ cacheDirectory, keepsDigests: false })?.once({}, () => digestOf('found'));
   assert.deepEqual(await readdir(cacheDirectory), []);
@@ -65,7 +65,7 @@ test("a large file's digest is recomputed only after the file changes", async (c
   assert.equal(await digest(), digestOf(bytesOf(2)));
 });
 
-test("a tensor's digest is cached by origin, and computed if it has none", async (context) => {
+test("a tensor's hash is cached only if the tensor has a known source file", async (context) => {
   const findings = weightDigestCache({ cacheDirectory: await temporaryFolder(context), keepsDigests: false });
   const found = (value: number, origin?: string): string =>
     `sha256:${tensorDigest(
@@ -78,13 +78,13 @@ test("a tensor's digest is cached by origin, and computed if it has none", async
   );
 });
 
-test('the cache key uses origins without reading the weights, and is null without any', () => {
+test("a weights cache key is built from the tensors' source files without reading their values", () => {
   const unread = largeTensor([2, 3], { type: 'F32', origin: 'a file' }, () => assert.fail('it was read'));
   assert.deepEqual(weightsCacheKey(new Map([['kernel', unread]])), [['kernel', [2, 3], 'a file']]);
   assert.equal(weightsCacheKey(new Map([['bias', { shape: [1], data: Float32Array.of(1) }]])), null);
 });
 
-test('without a cache, digests and memoized values are computed even for tensors with an origin', () => {
+test('without a cache, tensor hashes and memoized values are computed directly', () => {
   const data = Float32Array.of(1);
   const tensor = largeTensor([1], { type: 'F32', origin: 'a file' }, () => data);
   assert.equal(`sha256:${tensorDigest(tensor)}`, digestOf(viewBytes(data)));

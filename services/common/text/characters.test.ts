@@ -4,7 +4,7 @@ import { charactersIn, hasAmbiguousOffsets, offsetConventions, offsetConverter }
 
 const [family, windows] = ['👩‍👩‍👧', 'a\r\n'];
 
-test('offset conventions differ for non-BMP characters and CRLF', () => {
+test('text offsets convert correctly from code points, UTF-16 units and graphemes, with emoji and CRLF', () => {
   const text = `${windows}🙂 ${family} e\u0301 Ann`;
   const places = { characters: 14, units: 18, letters: 8, plainCharacters: 13, plainUnits: 17 };
   assert.equal(charactersIn(text), 14 + 3);
@@ -17,7 +17,7 @@ test('offset conventions differ for non-BMP characters and CRLF', () => {
   }
 });
 
-test('offsets in plain text are unambiguous', () => {
+test('character offsets are unambiguous in text without emoji or CRLF', () => {
   assert.ok(!hasAmbiguousOffsets('Grüße,\nAnn') && hasAmbiguousOffsets(windows) && hasAmbiguousOffsets('🙂'));
   assert.deepEqual([-1, 0, 3, 4].map(offsetConverter('Ann', 'letters')), [undefined, 0, 3, undefined]);
 });

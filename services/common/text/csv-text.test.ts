@@ -13,7 +13,7 @@ test('CSV strings are quoted and never evaluated as formulas', () => {
   assert.equal(csvText(['n', 'm', 'o'], rows), lines.join('\n'));
 });
 
-test('a formula-like string round-trips through CSV escaping, and a formula-like path gets a ./ prefix', () => {
+test('strings that look like spreadsheet formulas are escaped reversibly in CSV', () => {
   for (const text of ['=a', '+a', '-a', '@a', '\ta', '\ra', "'=a"]) {
     assert.deepEqual([csvText([text], []), textOfCell(`'${text}`)], [`"'${text}"\n`, text]);
   }

@@ -77,7 +77,7 @@ for (const [what, given, expected, encoding] of cases) {
   });
 }
 
-test('a table may mix code page rows with UTF-8 rows', () => {
+test('a table is decoded correctly if some rows are UTF-8 and others use a legacy code page', () => {
   const joined = (encoding: string, ...parts: Parameters<typeof bytes>) =>
     decodeText(bytes(...parts), encoding, { areRows: true });
   assert.equal(joined('windows-1252', 'Café\nno\n', [0xe9, 10], 'é 🙂\n', [0x92]), 'Café\nno\né\né 🙂\n’');

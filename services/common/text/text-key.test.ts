@@ -9,7 +9,7 @@ test('duplicate strings are detected at any position', () => {
   assert.ok(Number.isSafeInteger(textKey('ä'.repeat(1000))));
 });
 
-test("a string's hash key has its FNV-1a hash in the high bits, and further hash bits below", () => {
+test("a string's hash key has the FNV-1a hash in its high 32 bits", () => {
   const keys = ['a', 'foobar'].map(textKey);
   assert.deepEqual(
     keys.map((key) => Math.floor(key / 2 ** 21)),

@@ -24,7 +24,7 @@ test("only the backbone's Dense layers and ungrouped convolutions can have an ad
   assert.deepEqual([...able, ...others].filter(canBeAdapted), able);
 });
 
-test('the adapter rank may equal the smaller matrix dimension, counting kernel positions as inputs', () => {
+test("a convolution's adapter rank is limited by the smaller dimension of its flattened kernel", () => {
   const graph = layerChain(
     [4, 4, 2],
     ['wide', 'Conv2D', { filters: 10, kernel_size: [3, 1] }],
@@ -39,7 +39,7 @@ test('the adapter rank may equal the smaller matrix dimension, counting kernel p
   assert.throws(() => adapters(7, '**'), { message: /^found 7; .*at most 6, .* backbone\/wide$/ });
 });
 
-test('a glob without matches suggests the three nearest layers, or else the last three', () => {
+test('an adapter glob that matches nothing is rejected with three suggested layer names', () => {
   const dense = ['first', 'second', 'third', 'fourth', 'fifth'].map(
     (name): ChainedLayer => [name, 'Dense', { units: 2 }],
   );

@@ -60,7 +60,7 @@ test('adapter settings are rejected if a pattern matches no eligible layer or th
   }
 });
 
-test('a stage trains adapters or a layer, but never a layer and its own adapter', () => {
+test("a stage may not train both a layer and that layer's adapter", () => {
   const trained = selectTrainable(adapted, ['adapters', 'backbone/*_bn']).layers;
   assert.equal(trained.length, 8);
   assert.deepEqual(selectTrainable(adapted, ['backbone/block3_conv']).layers, ['backbone/block3_conv']);
@@ -70,7 +70,7 @@ test('a stage trains adapters or a layer, but never a layer and its own adapter'
   assert.throws(() => selectTrainable(plain, ['adapters']), { message: /set model\.adapters/ });
 });
 
-test('a frozen base layer runs at every step if that shrinks the cache boundary', () => {
+test('a frozen layer with an adapter is recomputed each step if that makes the cached features smaller', () => {
   const last = withAdapters(plain, adaptersFor(plain, { ...rules, layers: ['last(1)'] }));
   const [down, up] = ['down', 'up'].map((part) => `backbone/block3_conv_adapter_${part}/kernel`) as [string, string];
   const { boundary, suffix } = partitionFor(last, [down, up]);
@@ -114,7 +114,7 @@ test("an adapter is a down-projection with the layer's kernel size, a scale and 
   }
 });
 
-test('dropout covers a layer and its adapter, and an adapter without a layer is ignored', () => {
+test("adding an adapter moves the layer's dropout after the sum of layer and adapter outputs", () => {
   const graph = layerChain([4], ['a', 'Dense', { units: 3 }], ['b', 'Dense', { units: 3 }]);
   const layers = graph.layers.map((layer) => (layer.kind === 'Dense' ? { ...layer, dropout: { rate: 0.1 } } : layer));
   const own = { layer: 'backbone/a', rank: 2, scale: 1 };
@@ -123,6 +123,6 @@ test('dropout covers a layer and its adapter, and an adapter without a layer is 
   assert.deepEqual([dropping, both.adapters], [['backbone/a_adapted', 'backbone/b'], [own]]);
 });
 
-test('a stage may not train a layer together with half of its adapter', () => {
+test("a stage may not train a layer together with its adapter's up-projection", () => {
   assert.throws(() => selectTrainable(adapted, ['backbone/block3_conv', '**_adapter_up']), /with its adapter/);
 });

@@ -18,7 +18,7 @@ for (const [batchNorm, select, moved, adapted] of [
   ['adapt', ['head/**'], [], ['backbone/block1_bn', 'backbone/block2_bn']],
   ['adapt', ['head/**', 'last(2)'], [], ['backbone/block1_bn']],
 ] as const) {
-  test(`batchNorm: ${batchNorm} with trainable ${select} updates ${moved.length} layers' statistics and re-estimates ${adapted.length}`, () => {
+  test(`batchNorm: ${batchNorm} with trainable ${select} updates ${moved.length} and re-estimates ${adapted.length} batch norm layers`, () => {
     const statistics = statisticsOf(batchNorm, ...select);
     assert.deepEqual(paths(statistics.moved), moved);
     assert.deepEqual(paths(statistics.adapted), adapted);
@@ -41,7 +41,7 @@ test("the batch statistics layout has each layer's means followed by its varianc
   ]);
 });
 
-test('a normalization without trainable weights is unfrozen with the layers around it', () => {
+test('batch norm without gamma and beta still updates its statistics in a trainable part of the model', () => {
   const layers = new Map(graph.layers.map((layer) => [layer.path, layer]));
   const plain = { center: false, scale: false };
   const config = { axis: -1, epsilon: 1e-3, ...plain };
@@ -60,7 +60,7 @@ for (const [batchNorm, select, message] of [
   });
 }
 
-test('batch normalization layers are sorted by path, with their own momentum and epsilon or Keras defaults', () => {
+test('the batch statistics layout lists layers by path, each with its momentum and epsilon', () => {
   const own = { momentum: 0.9, epsilon: 1e-5 };
   const { layers } = layerChain([2, 5, 3], ['b', 'BatchNormalization', own], ['a', 'BatchNormalization']);
   assert.deepEqual(

@@ -74,7 +74,7 @@ test('the head belongs to no block', () => {
   );
 });
 
-test("source blocks without a cut point between them take their parent module's name", () => {
+test('densely connected source blocks merge into one block named after their parent module', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input'], 4, { block: 'stem' }),
@@ -86,7 +86,7 @@ test("source blocks without a cut point between them take their parent module's 
   );
 });
 
-test('a residual branch with a normalization is one block, and a skip from the input does not merge blocks', () => {
+test('a skip connection from the model input does not merge backbone blocks', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input']),
@@ -100,7 +100,7 @@ test('a residual branch with a normalization is one block, and a skip from the i
   );
 });
 
-test("merged source blocks take their common module's name, even if the first has several layers", () => {
+test('a merged block is named after the common parent module, even if its first part has several layers', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input']),
@@ -127,7 +127,7 @@ test('blocks are named as MobileNet, EfficientNet and ResNet name them', () => {
   ]);
 });
 
-test('layers that only scale or shift start no block, and non-trainable layers belong to no block', () => {
+test('a layer that only scales or shifts joins the preceding block', () => {
   const graph = layerChain([2], dense('a'), dense('b'));
   const endingIn = (kind: string) => {
     const layers = graph.layers.map((layer) => (layer.path === graph.output ? { ...layer, kind } : layer));
@@ -139,7 +139,7 @@ test('layers that only scale or shift start no block, and non-trainable layers b
   assert.deepEqual(endingIn('Normalization'), [{ name: 'a', layers: ['backbone/a'] }]);
 });
 
-test('the token IDs that attention reads do not merge blocks', () => {
+test('passing token IDs to an attention layer does not merge backbone blocks', () => {
   const graph = layerChain(
     [2, 4],
     ['row', 'TakeRow'],

@@ -104,14 +104,14 @@ for (const { what, stages, toCome, pixels, stored } of cases) {
   });
 }
 
-test('a stage that re-estimates statistics invalidates earlier cached features', () => {
+test('a stage that re-estimates batch norm statistics invalidates earlier cached features', () => {
   const stages = [head, lastOne, lastTwo].map((select, i) => ({ select, batchNorm: i === 1 ? 'adapt' : 'frozen' }));
   const cuts = stageCuts(graph, stages as unknown as Parameters<typeof stageCuts>[1]);
   assert.deepEqual(upcomingBoundaries(cuts, 0), []);
   assert.equal(upcomingBoundaries(cuts, 1).length, 1);
 });
 
-test("other jobs' cache boundaries within the frozen prefix are included, and invalid selections skipped", () => {
+test("feature extraction also caches the frozen layers' outputs that other jobs need", () => {
   const [ofHead, ofOne, ofTwo] = stageCuts(
     graph,
     [head, lastOne, lastTwo].map((select) => ({ select, batchNorm: 'frozen' as const })),
@@ -125,7 +125,7 @@ test("other jobs' cache boundaries within the frozen prefix are included, and in
   assert.deepEqual(found(ofOne), [ofTwo.boundary]);
 });
 
-test('re-estimating statistics needs the samples again, except in the first stage', () => {
+test('re-estimating batch norm statistics after the first stage requires the raw samples again', () => {
   for (const [adapting, stored, pixels] of [
     [0, [false, true, true], [false, false, false]],
     [1, [false, false, true], [true, false, false]],
@@ -146,7 +146,7 @@ test('re-estimating statistics needs the samples again, except in the first stag
   }
 });
 
-test('a frozen prefix counts as computing if another tensor crosses the boundary along with the input', () => {
+test('the frozen layers count as doing work only if they output more than the raw input', () => {
   const crossing = (...prefix: string[]) => prefixComputes({ prefix, boundary: prefix, suffix: [], boundaryFloats: 1 });
   assert.deepEqual([crossing('input'), crossing('input', 'tokens')], [false, true]);
 });

@@ -27,7 +27,7 @@ const boundaryOf = (graph: Graph, ...trainable: string[]) => {
   return [boundary.map((path) => path.replace('backbone/', '')), boundaryFloats];
 };
 
-test('the frozen prefix extends through weightless layers, to the pooled vector', () => {
+test('the frozen prefix includes layers without weights, up to the pooled feature vector', () => {
   assert.deepEqual(boundaryOf(tinyGraph(), 'head/output/kernel'), [['head/global_average_pooling'], 16]);
 });
 
@@ -123,7 +123,7 @@ function boundaryBeside(graph: Graph): string[] {
   return boundary.map((path) => path.replace('backbone/', '')).sort();
 }
 
-test("the boundary moves before an adapter's branch only if that makes it smaller", () => {
+test("features are cached before an adapter's branch point only if they are smaller there", () => {
   const branched = (filters: number): Graph =>
     graphOf(
       convolution('stem', ['input'], filters),
@@ -145,12 +145,12 @@ test('an embedding lookup before an adapter is not cached', () => {
   assert.deepEqual(boundaryBeside(graph), ['input']);
 });
 
-test('the loss targets are part of the cache boundary', () => {
+test('loss targets taken from the model input are cached along with the features', () => {
   const graph = layerChain([4], ['a', 'Dense', { units: 3 }], ['b', 'Dense', { units: 2 }]);
   assert.deepEqual(boundaryOf({ ...graph, targets: graph.input }, 'backbone/b/kernel'), [['input', 'a'], 7]);
 });
 
-test('windows are joined after the boundary, so features are cached per window', () => {
+test('video features are cached per window, before the windows are concatenated', () => {
   const trunk = withTimeLine(layerChain([2, 4, 6, 3]), 5);
   const head = [{ kind: 'flatten' }, tinyOutput] as const;
   const graph = replaceHead(trunk, { cut: trunk.output, head, inputShape: [2, 4, 6, 3] });
@@ -199,7 +199,7 @@ for (const kind of ['Conv2D', 'DepthwiseConv2D', 'SeparableConv2D'] as const) {
     assert.deepEqual(partitionFor(graph, ['head/output/kernel']).boundary, ['head/pool']);
   });
 
-  test(`a dilated ${kind} is rejected where it, or a layer before it, is trained`, () => {
+  test(`backpropagation into or through a dilated ${kind} is rejected`, () => {
     for (const [trainable, what] of [
       [weight?.name ?? '', 'its weights'],
       ['backbone/first/kernel', 'layers before it'],

@@ -20,7 +20,7 @@ import { selectTrainable } from './select.ts';
 const graph = tinyGraph();
 const names = rankableBlocks(graph).map(({ name }) => name);
 
-test('rankable blocks are listed from output to input', () => {
+test('candidate blocks for gradient-norm ranking are listed from output to input', () => {
   assert.deepEqual(
     names,
     blocksOf(graph)
@@ -30,7 +30,7 @@ test('rankable blocks are listed from output to input', () => {
   assert.ok(names.length >= 3);
 });
 
-test('ranked(n) expands to the top n blocks of the ranking, and other patterns are unchanged', () => {
+test('the pattern ranked(n) expands to the n blocks that rank highest by gradient norm', () => {
   const order = [...names].reverse();
   for (const [select, expected] of [
     [['head/**'], ['head/**']],
@@ -52,7 +52,7 @@ test('ranked(n) expands to the top n blocks of the ranking, and other patterns a
   assert.deepEqual([rankedCount(['head/**']), rankedCount(['ranked(1)', 'ranked(3)'])], [null, 3]);
 });
 
-test('the planned bounds on trainable parameters hold for every possible block ranking', () => {
+test("the plan's bounds on trainable parameters hold whichever block ranked(1) selects", () => {
   const parameters = (select: readonly string[]): number =>
     selectTrainable(graph, select).tensors.reduce((sum, { shape }) => sum + shape.reduce((a, b) => a * b, 1), 0);
   const stage = { select: ['head/**', 'ranked(1)'] };
@@ -79,7 +79,7 @@ test('ranked(n) is rejected if n is 0 or exceeds the number of blocks', () => {
   requireRankable(graph, ['head/**', `ranked(${names.length})`]);
 });
 
-test('too many blocks are an error only if ranked(n) is used', () => {
+test('the limit on the number of backbone blocks applies only if a stage uses ranked(n)', () => {
   const [dense] = graph.layers.filter(({ kind }) => kind === 'Dense') as [Layer];
   const deep = (blocks: number): Graph => {
     const layers = Array.from({ length: blocks }, (_, i) => {

@@ -80,7 +80,7 @@ test('a pattern that selects nothing is rejected with suggestions', () => {
   }
 });
 
-test('a selection names the batch normalizations among its layers', () => {
+test('selecting trainable layers also lists the batch normalization layers among them', () => {
   assert.deepEqual(selectTrainable(graph, ['backbone/block2_*', 'head/**']).normalizations, ['backbone/block2_bn']);
 });
 

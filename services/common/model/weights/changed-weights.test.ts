@@ -53,7 +53,7 @@ function chain(...layers: readonly Partial<Layer>[]): Graph {
   } as unknown as Graph;
 }
 
-test('a channel permutation is folded into the next convolution, and into a rescaling before it', () => {
+test('an input channel permutation is folded into the first convolution and any rescaling before it', () => {
   const kernel = { name: 'k', shape: [1, 1, 3, 2], role: 'kernel' } as const;
   const rescaling = { kind: 'Rescaling', config: { scale: [1, 2, 3], offset: 0 } };
   const graph = chain({ kind: 'InputLayer' }, rescaling, { weights: [kernel] });
@@ -84,7 +84,7 @@ const ordered = (order: readonly number[], ...layers: readonly Partial<Layer>[])
   return withChannelOrder({ graph: chain({ kind: 'InputLayer' }, ...layers), weights }, { after: 'layer0', order });
 };
 
-test('a permutation passes through channel-agnostic layers, and applies at every kernel position', () => {
+test('a channel permutation is folded through padding, activation and pooling layers', () => {
   const kinds = ['ZeroPadding2D', 'Cropping2D', 'Dropout', 'Activation', 'ReLU', 'MaxPooling2D', 'AveragePooling2D'];
   const shifting = { kind: 'Rescaling', config: { scale: 2, offset: [4, 5, 6] } };
   const { graph, weights } = ordered([2, 0, 1], ...kinds.map((kind) => ({ kind })), shifting, {
@@ -97,7 +97,7 @@ test('a permutation passes through channel-agnostic layers, and applies at every
   );
 });
 
-test('a permutation must list each channel once, and have a single path to an ungrouped convolution', () => {
+test('a channel permutation is rejected if it is invalid or does not lead to one ungrouped convolution', () => {
   const convolution = { weights: [wideKernel] };
   for (const [order, layers, blamed] of [
     [[1, 0], [convolution], 'layer1'],
@@ -114,7 +114,7 @@ test('a permutation must list each channel once, and have a single path to an un
   }
 });
 
-test('only large weights of sequence layers are fed as inputs on each call', () => {
+test('only large weights of sequence layers are passed to the graph as runtime inputs', () => {
   const weight = (name: string, floats: number) => ({ name, shape: [2, floats / 2], role: 'kernel' }) as const;
   const text = { outputShape: [5, 4], weights: [weight('small', 2 ** 18), weight('large', 2 ** 18 + 2)] };
   const image = { outputShape: [5, 5, 4], weights: [weight('convolution', 2 ** 20)] };

@@ -113,7 +113,7 @@ test('VarianceScaling gives a variance of scale / fan for each fan mode and both
   }
 });
 
-test('an initializer without its settings is rejected, and so is RandomNormal', () => {
+test('RandomNormal and initializers with missing settings are rejected', () => {
   for (const [class_name, config] of [['VarianceScaling'], ['TruncatedNormal', {}], ['RandomNormal', { stddev: 1 }]]) {
     assert.throws(() => kernelBy({ class_name, config }), /expected GlorotUniform, VarianceScaling or TruncatedNormal/);
   }

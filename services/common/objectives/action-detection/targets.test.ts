@@ -79,7 +79,7 @@ test('ignored segments do not contribute to the loss', () => {
   assert.deepEqual([weightAt(32), weightAt(63)], [0, 0]);
 });
 
-test('a segment that continues into the next chunk keeps its end', () => {
+test("the target of a segment that crosses a chunk boundary keeps the segment's true end time", () => {
   const target = targetOf([{ label: 1, start: 30, end: 36 }]);
   const last = target.subarray(63 * (classes + 4), 64 * (classes + 4));
   assert.deepEqual([...last.subarray(0, classes + 2)], [0, 1, 0, 3.5, 8.5]);
@@ -116,7 +116,7 @@ test('predictions list the segments in time order', () => {
 const numbersAt = (target: Float32Array, place: number) =>
   target.subarray(place * (classes + 4)).subarray(0, classes + 4);
 
-test('the central half of a segment is positive, and a shorter segment takes precedence', () => {
+test('time steps in the central half of an action segment are positive targets', () => {
   const target = targetOf([
     { label: 1, start: 13, end: 15 },
     { label: 0, start: 4, end: 20 },
@@ -132,13 +132,13 @@ test('the central half of a segment is positive, and a shorter segment takes pre
   assertNear(numbersAt(target, 16), [1, 0, 0, 8.5, 23.5, 1 / 8, 1 / 8]);
 });
 
-test('a segment between two step centers is assigned to the step that contains it', () => {
+test('a segment shorter than one time step is assigned to the step that contains it', () => {
   const target = targetOf([{ label: 2, start: 5.3, end: 5.45 }]);
   assertNear(numbersAt(target, 10), [0, 0, 1, 0.05, 0.4, 1 / 8, 1 / 8]);
   assertNear(numbersAt(target, 11), [0, 0, 0, 1, 1, 0, 1 / 8]);
 });
 
-test('times are rounded to hundredths, and a segment past the end of the video is dropped', () => {
+test("predicted segments are limited to the video's duration, with times rounded to 0.01 s", () => {
   const own = Math.log(0.5 / baseDistance);
   const outputs = Float32Array.from([priorBias, -12, 12].flatMap((logit) => [logit, own, own]));
   const [size, placement] = [13, 20].map((width) => ({ width, height: 1 }));
@@ -148,7 +148,7 @@ test('times are rounded to hundredths, and a segment past the end of the video i
   assert.deepEqual([answer.fields, answer.moments], [{ moments: expected }, expected]);
 });
 
-test('the shorter of two overlapping segments wins in any order, even over an ignored segment', () => {
+test('a time step in two overlapping segments is assigned to the shorter segment', () => {
   for (const isIgnored of [false, true]) {
     const both = [
       { label: 1, start: 13, end: 15 },

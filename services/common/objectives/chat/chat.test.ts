@@ -12,13 +12,13 @@ const answers = [
   { label: learning(0, 0, 0, 1), outputs: [0.5], loss: 5 },
 ];
 
-test('perplexity covers all target tokens, and is 1 without any', () => {
+test('chat perplexity is computed over all target tokens, and is 1 if there are none', () => {
   const metricsOf = (given: typeof answers) => evaluated(chat, network, given).metrics;
   assert.deepEqual(metricsOf(answers), { loss: 2, perplexity: Math.exp(2), nextTokens: 3.5 / 4, count: 2 });
   assert.deepEqual(metricsOf([]), { loss: 0, perplexity: 1, nextTokens: 0, count: 0 });
 });
 
-test('retains the replies with the highest loss, for the test set only', () => {
+test('test evaluation lists the replies with the highest loss', () => {
   assert.deepEqual(evaluated(chat, network, answers).details([], { ids: ['a'] }).worstMistakes, [
     { id: 'sample 1', figures: { perplexity: Math.exp(5), nextTokens: 0.5 } },
     { id: 'a', figures: { perplexity: Math.exp(1), nextTokens: 1 } },

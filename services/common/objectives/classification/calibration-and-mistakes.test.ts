@@ -29,7 +29,7 @@ it('reports accuracy per confidence bin', () => {
   assert.deepEqual(calibrationMetrics(calibration), { meanConfidence: 0.8125, accuracy: 0.75, error: 0.0625 });
 });
 
-it('reports calibrated bins only if there is a temperature', () => {
+it('reports temperature-scaled confidence bins only if a temperature is given', () => {
   assert.deepEqual(calibrationOf(counted([0.75]), 'temperedConfidence'), []);
   const [plain, tempered] = (['confidence', 'temperedConfidence'] as const).map((name) =>
     calibrationOf(counted([0.95], [2]), name).findIndex(({ count }) => count > 0),

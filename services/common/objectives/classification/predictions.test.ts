@@ -25,7 +25,7 @@ it('a prediction includes every class probability, even for labels such as "10" 
   assert.deepEqual(Object.entries(probabilities as object).sort(), [['10', 0.25], ['2', 0.25], ['__proto__', 0.5]]); // biome-ignore format: one pair a label
 });
 
-it('suggests the top class, with margin uncertainty', () => {
+it('a label suggestion is the top class, with the top-two margin as its uncertainty measure', () => {
   assert.deepEqual(classPredictions.suggest?.(Float32Array.of(0.25, 0.625, 0.125), labels, {} as PredictionContext), {
     doubt: 1 - (0.625 - 0.25),
     label: { kind: 'classes', name: 'dog', score: 0.625 },

@@ -10,7 +10,7 @@ import { classesProblem } from './problems.ts';
 import { scoreBin, scoreBins } from './score-bins.ts';
 import { scoreTally } from './score-tally.ts';
 
-it('a sample adds one positive score for its class, and a negative score for each other class', () => {
+it('the AUC histogram counts a sample as a positive for its class and a negative for all others', () => {
   const tally = scoreTally(3);
   tally.add(Float32Array.of(0.25, 0.5, 0.25), 1);
   tally.add(Float32Array.of(0.25, 0, 1), 2);

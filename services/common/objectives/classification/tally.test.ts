@@ -29,7 +29,7 @@ function tallied(all: readonly ClassifiedSample[]): Totals {
   return tally.totals();
 }
 
-test('counts ten confidence bins and the eight most confident errors, in any sample order', () => {
+test('confidence bins and the most confident errors do not depend on the sample order', () => {
   fc.assert(
     fc.property(answers, fc.nat(), (all, cut) => {
       const totals = tallied(all.map(answerOf));

@@ -27,7 +27,7 @@ test('IoU with a crowd is the fraction of the detection inside it', () => {
   assert.equal(overlap([1, 1, 1, 1], true), 0, 'an object without pixels lies in nothing');
 });
 
-test('a cell is assigned to the object that covers most of it, or to the smaller on a tie', () => {
+test('a mask grid cell is assigned to the object that covers most of it, or to the smaller on a tie', () => {
   const boxes = [block([2, 2, 4, 4]), block([0, 0, 4, 4]), block([3, 0, 6, 2])];
   const target = new Float32Array(16 * 7);
   addMaskTargets(target, { kind: 'boxes', width: 8, height: 8, boxes }, { height: 1, width: 1 });
@@ -36,7 +36,7 @@ test('a cell is assigned to the object that covers most of it, or to the smaller
   assertNear(at(5), [1, 1 / 16, 1 / 8, 1 / 8, 1 / 8, 1 / 8, 1 / 3]);
 });
 
-test('the earlier object wins in an ID map, and IDs never reach the ignore index', () => {
+test('where masks overlap, the instance ID map shows the object that is listed first', () => {
   const boxes = [
     block([1, 0, 3, 1]),
     { label: 0, isIgnored: false, edges: [0, 0, 4, 8] } as const,
@@ -80,7 +80,7 @@ test('a mask is mapped back to an image that was stretched and cropped', () => {
   assert.deepEqual(found(0.51), []);
 });
 
-test('only detections above the confidence threshold compete for cells', () => {
+test('only detections above the confidence threshold can claim mask pixels', () => {
   const edgesAt = (score: number) => {
     const [wide, narrow]: [Upright, Upright] = [[0.9, 0, 2], [score, 1.25, 2]]; // biome-ignore format: a table
     const outputs = answerOf([wide, narrow], (x) => (x > 1.25 ? narrow : wide));
@@ -91,7 +91,7 @@ test('only detections above the confidence threshold compete for cells', () => {
   assert.deepEqual(edgesAt(0.3)[0], [0, 0, 32, 16]);
 });
 
-test("instance segmentation has box targets too, and inside a crowd only an object's own cells count", () => {
+test('inside a crowd region, only the grid cells of a labeled object contribute to the mask loss', () => {
   const target = new Float32Array(7 + 16 * 7);
   const boxes = [block([0, 0, 8, 2], true), block([2, 0, 4, 2])];
   instanceSegmentation.learning.addTarget?.(

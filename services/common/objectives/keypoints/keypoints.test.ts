@@ -38,7 +38,7 @@ test('cells around a labeled keypoint have targets even inside a crowd', () => {
   assertNear(weights, [...[0.2, 0.2, 0.2, 0], ...[0.2, 0.2, 0.2, 0], ...[0.2, 0.2, 0.2, 0]]);
 });
 
-test('a cell learns the offset to the nearest keypoint, without wrapping at the edge of the grid', () => {
+test("a grid cell's offset target points to the nearest keypoint", () => {
   const two = [withNose([12, 6, 1]), withNose([22, 6, 1])];
   for (const boxes of [two, two.toReversed()]) {
     assertNear(targetsAt(wayAcross, ...boxes).slice(4, 8), [1, 0, 0.25, -0.75]);
@@ -47,7 +47,7 @@ test('a cell learns the offset to the nearest keypoint, without wrapping at the 
   assertNear(weights, [...[0, 0, 0, 0.25], ...[0, 0, 0.25, 0.25], ...[0, 0, 0, 0.25]]);
 });
 
-test('a keypoint is the mean of the votes near the best vote, weighted by squared score', () => {
+test("a decoded keypoint is the score-weighted mean of the nearby grid cells' predictions", () => {
   const place = (ofObject: number, vote: number, way = 0): number[] => [
     ...[outputOfScore(ofObject), ...outputsOfDistances(2, 0.5, 2, 0.5)],
     ...[0, 0, outputOfScore(vote), way, 0],
@@ -62,7 +62,7 @@ test('a keypoint is the mean of the votes near the best vote, weighted by square
   assert.deepEqual(found(0.51), []);
 });
 
-test('OKS falls with the distance to the keypoint, or to the tripled box if none is labeled', () => {
+test('OKS decreases with the distance to the true keypoint, or to an enlarged box if none is labeled', () => {
   const { similarityOf: overlapOf } = oksMeasure(skeleton);
   const unposed = withNose([0, 0, 0], { edges: [10, 20, 30, 30] });
   const ofFive = Math.exp(-(5 ** 2) / (2 * 50));
@@ -84,7 +84,7 @@ test('per-keypoint OKS uses confident detections of the same class, and excludes
   assert.deepEqual(rowsOf({ ...truth, score: 1 }, truth, { ...truth, label: 1 }), [['nose', 2, 0.5]]);
 });
 
-test("a vote's weight decays with its distance from the estimate, with a sigma of a quarter of the object size", () => {
+test("a grid cell's keypoint vote is down-weighted by its distance from the object's regressed keypoint", () => {
   const [grid, size] = [
     { width: 10, height: 5 },
     { width: 20, height: 15 },
@@ -111,7 +111,7 @@ test("the regression weight depends on the object's size, not its position", () 
   assertNear(weights, [...[0, 0, 0, 0], ...[0, 0.5, 0.5, 0], ...[0, 0.5, 0.5, 0]]);
 });
 
-test('cells learn offsets within 1.5 cells of a keypoint', () => {
+test('grid cells within 1.5 cells of a keypoint get offset targets', () => {
   const weights = targetsAt(wayWeight, withNose([9.6, 6, 1]));
   assertNear(
     weights.map((weight) => 7 * weight),
@@ -119,7 +119,7 @@ test('cells learn offsets within 1.5 cells of a keypoint', () => {
   );
 });
 
-test('an object without labeled keypoints can match one ignored detection, and a crowd any number', () => {
+test('OKS matching ignores crowds and objects without labeled keypoints', () => {
   const objects = [withNose([1, 1, 1]), withNose([0, 0, 0]), withNose([1, 1, 1], { isIgnored: true })];
   assert.deepEqual(objects.map(oksMeasure(skeleton).truthOf), [
     { isIgnored: false, isNotCrowd: true },

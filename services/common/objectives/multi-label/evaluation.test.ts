@@ -22,7 +22,7 @@ test('average precision depends on the ranking of the probabilities, and F1 on t
   assert.equal(problem, null);
 });
 
-test("the report lists the highest-loss mistakes first, and each label's number of training samples", () => {
+test('the multi-label report lists the highest-loss mistakes first', () => {
   const { details } = evaluated(multiLabel, { ...network, thresholds: [0.5, 0.125] }, answers);
   const { worstMistakes, tables: [table] = [] } = details(names, { samples: { train: [40, 7] } });
   assert.deepEqual(worstMistakes, [
@@ -32,7 +32,7 @@ test("the report lists the highest-loss mistakes first, and each label's number 
   assert.deepEqual([table?.columns.at(-1), table?.rows[1]], ['trained on', ['fly', 1, 0.333, 1, 0.5, 0.125, 1, 7]]);
 });
 
-test('a label with five positives and five negatives gets its own threshold, and a rarer one the pooled threshold', () => {
+test('a label with fewer than five positives uses the threshold tuned on all labels together', () => {
   const thresholdsWith = (flying: number) => {
     const all = Array.from({ length: 10 }, (_, i) => ({
       label: tagSet([...(i < 5 ? [0] : []), ...(i < flying ? [1] : [])]),
@@ -69,7 +69,7 @@ test('labels without positives are excluded from the means, and probabilities of
   ]);
 });
 
-test('a tuned threshold is a round number in the score gap with the best F1, the highest gap on a tie', () => {
+test('a tuned threshold is a round number between the two scores where F1 is best', () => {
   for (const [own, others, threshold] of [
     [[0.875, 0.5], [0.75, 0.625], 0.81],
     [[0.875, 0.75, 0.5], [0.625, 0.25], 0.38],
@@ -91,7 +91,7 @@ test('thresholds are stored by label name with a version, and must be in [0, 1]'
   assert.deepEqual([-0.1, 0, 1, 1.1].filter(isRead), [0, 1]);
 });
 
-test('the last layer has a bias per label, and the default threshold is 0.5', () => {
+test('the multi-label output is one sigmoid per label, with a default threshold of 0.5', () => {
   assert.deepEqual(multiLabel.output({ names, values: [] }, { kind: 'binaryCrossEntropy' }), [
     { kind: 'dense', units: 2, activation: 'sigmoid', useBias: true },
   ]);

@@ -5,7 +5,7 @@ import { decodeRetainedPrediction, encodeRetainedPrediction } from './retained-p
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
 
-test('a retained prediction is thresholded later, and lists its labels in order', () => {
+test('a prediction saved for the report can be thresholded afterward', () => {
   const about = encodeRetainedPrediction(tagSet([3, 1, 3]).tags, Float32Array.of(0.5, 0.25, 0.75, 0.75, 0.125));
   assert.deepEqual(decodeRetainedPrediction(about, [0.5, 0.5, 0.5, 0.5, 0.25]), {
     truth: [1, 3],
@@ -13,7 +13,7 @@ test('a retained prediction is thresholded later, and lists its labels in order'
   });
 });
 
-test('a retained prediction keeps at most 20 true labels and the 20 most probable other labels', () => {
+test('a prediction saved for the report keeps at most 20 true labels and the top 20 other labels', () => {
   const rising = Float32Array.from(range(0, 50), (label) => label / 64);
   const kept = decodeRetainedPrediction(
     encodeRetainedPrediction(tagSet(range(0, 25)).tags, rising),

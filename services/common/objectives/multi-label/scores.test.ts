@@ -40,7 +40,7 @@ test('adjacent probabilities are merged into one bin only if there are more than
   assert.deepEqual([kept(neighbours, 2 ** 22), kept(neighbours, 2 ** 22 + 1)], [neighbours, [0.25]]);
 });
 
-test('positives and negatives are counted separately, and empty histograms are not sent', () => {
+test('each label has separate score histograms for positives and negatives, omitted if empty', () => {
   const tally = new ScoreTally(2, 3);
   for (const [isOwn, probability] of [[false, 0.25], [true, 0.25], [false, 0.75]] as const) tally.add(1, isOwn, probability); // biome-ignore format: a table
   assert.deepEqual(Object.keys(tally.counts()), ['with 1', 'without 1']);

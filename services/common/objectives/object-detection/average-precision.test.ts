@@ -17,11 +17,11 @@ function countsOf(objects: number, ...found: readonly Found[]) {
 const precisionsOf = (...counted: Parameters<typeof countsOf>) =>
   averagePrecisions(countsOf(...counted), 2)[1]?.slice(0, 2) ?? [];
 
-test('false positives come first among equal scores, at each IoU threshold', () => {
+test('average precision ranks false positives before true positives of equal score', () => {
   assertNear(precisionsOf(1, [0.5, 0b01, 0], [0.5, 0b10, 0]), [0.5, 0.5]);
 });
 
-test('a detection is skipped at thresholds where it is ignored, and a false positive at the others', () => {
+test('an unmatched detection is a false positive only at IoU thresholds where it is not ignored', () => {
   assertNear(precisionsOf(1, [0.9, 0, 0b01], [0.5, 0b11, 0]), [1, 0.5]);
 });
 
@@ -41,7 +41,7 @@ test('a class without objects has no average precision, and is excluded from mAP
   assert.deepEqual(boxMetrics([[1, 0.5], null, [0.5, 0]]), { map: 0.5, map50: 0.75 });
 });
 
-test('the detection count excludes ground-truth objects and fully ignored detections', () => {
+test('the detection count excludes detections that are ignored at every IoU threshold', () => {
   const counts = countsOf(7, [0.5, 0b10, 0], [0.5, 0b10, 0], [0.6, 0b01, 0], [0.7, 0, 0b10], [0.8, 0, 2 ** 10 - 1]);
   assert.equal(detectionCount(counts), 4);
 });

@@ -37,7 +37,7 @@ function pets(isTest = true) {
   return evaluated(objectDetection, network, [empty, { label, outputs, loss: 2 }]);
 }
 
-test('average precision is the mean over 101 recall points, and detections in a crowd are ignored', () => {
+test('average precision uses 101-point interpolation and ignores detections in crowd regions', () => {
   const { metrics, problem, details } = pets();
   // A wrong cat comes between the two right ones.
   const ofCats = (51 + (50 * 2) / 3) / 101;
@@ -63,7 +63,7 @@ test('the report lists precision and recall per confidence threshold', () => {
   );
 });
 
-test('a test image with errors is retained with its confident boxes, best first', () => {
+test('a test image with detection errors is saved for the report with its confident boxes', () => {
   const found = pets();
   assert.match(
     found
@@ -80,7 +80,7 @@ test('a test image with errors is retained with its confident boxes, best first'
   assert.ok(shownOf(found).every(({ isIgnored }) => !isIgnored));
 });
 
-test('a segment counts at the IoU thresholds 0.3, 0.4 … 0.7 that it reaches, and is an error below 0.5', () => {
+test('temporal mAP averages over the IoU thresholds 0.3 to 0.7', () => {
   // The fourth of eight time steps predicts seconds 20 to 60.
   const outputs = [0, 0, 0, 0.9, 0, 0, 0, 0].flatMap((score) => [
     outputOfScore(score),
@@ -145,7 +145,7 @@ test("a keypoint's OKS comes from the best confident detection, and is 0 without
   assert.deepEqual(noseOf(0.3, 0), ['nose', 1, 0]);
 });
 
-test('detecting an object without labeled keypoints is not an error, but a false positive is', () => {
+test('keypoint mAP does not penalize detecting an object that has no labeled keypoints', () => {
   assertNear([judgedPoints([0.5, 0.9], posed(0), posed(32, 0)).metrics.keypointMap50], [1]);
   assertNear([judgedPoints([0.5, 0.9], posed(0)).metrics.keypointMap50], [0.5]);
   const shown = shownOf(judgedPoints([0.3, 0.9], posed(0)));
@@ -173,7 +173,7 @@ test('instance masks are evaluated by mask IoU', () => {
   assert.equal(problem, null);
 });
 
-test('a class without objects is excluded from the mean, and a box just above the threshold is not an error', () => {
+test('a class without ground-truth objects is excluded from mAP', () => {
   const label: Boxes = {
     kind: 'boxes',
     width: 20,

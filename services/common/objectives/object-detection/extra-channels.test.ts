@@ -95,7 +95,7 @@ test('each object gets its own keypoints, despite inexact estimates and a nearby
   );
 });
 
-test('a keypoint without votes stays at its estimate, with a score of 0', () => {
+test('a keypoint without heatmap votes keeps its regressed position, with a score of 0', () => {
   const { objects } = told(keypoints, keypointChannels(skeleton), [posed(20, [31, 17.5, 1])], (rest) =>
     inGroups(rest, 8).flatMap(([x = 0, y = 0]) => [x, y, logit(0), 0, 0]),
   );
@@ -149,7 +149,7 @@ test('the cells of a crowd have zero weight', () => {
   assert.deepEqual(weightsAt(4 * grid.width + 10), new Set([Math.fround(1 / (16 * places))]));
 });
 
-test('objects are matched per class, up to the last detected or labeled class', () => {
+test('detections are matched to ground-truth objects separately for each class', () => {
   const at = (label: number, isIgnored = false): LabeledBox => ({ label, isIgnored, edges: [0, 0, 1, 1] });
   const measure = {
     detectionsMax: 9,

@@ -53,7 +53,7 @@ test("a question's windows are scored together, whichever trainers evaluated the
   assert.ok(mean(({ exact }) => exact) > 0.05 && mean(({ f1 }) => f1) < 0.9);
 });
 
-test('a span never ends before it starts, and its probability combines start and end', () => {
+test('the best answer span is chosen only among spans whose end does not precede their start', () => {
   const { label } = drawnQuestion(1)[0] as DrawnRow;
   const outputs = new Float32Array(2 * width).fill(-20);
   // The best end precedes the best start.

@@ -44,7 +44,7 @@ test('a regression label or error beyond 1,024 standard deviations is rejected',
   }
 });
 
-test('rescaled sums equal those accumulated with the other standardization', () => {
+test('error sums converted to another target scale equal sums computed directly at that scale', () => {
   const to = { scale: 500, offset: 500 };
   const answers = [answering(750, 1000), answering(1500, 1000)];
   const moved = errorsAtScale(evaluated(regression, network, answers).sums, { from: scale, to });

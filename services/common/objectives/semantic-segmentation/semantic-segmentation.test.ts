@@ -60,7 +60,7 @@ test('a pixel contributes to the target cell that contains it, unless it is unla
   );
 });
 
-test('metrics pool pixels over all images, and test errors are retained at their own size', () => {
+test('mean IoU and pixel accuracy pool the pixels of all images', () => {
   const network = { outputs: 2, grid: { height: 2, width: 1 }, scale };
   // The model predicts class 0 for the upper half and class 1 for the lower half.
   const answers = [
@@ -85,7 +85,7 @@ test('metrics pool pixels over all images, and test errors are retained at their
   assert.deepEqual(evaluated(semanticSegmentation, { ...network, isTest: false }, answers).sums.kept, {});
 });
 
-test('a test error on a fine grid is retained at a size that fits in a message', () => {
+test('a large mispredicted mask is downscaled before it is saved for the report', () => {
   const model = { outputs: 2, grid: { height: 2, width: 224 }, scale };
   const outputs = Array.from({ length: 2 * 224 }, () => [1, 0]).flat();
   const { sums } = evaluated(semanticSegmentation, model, [{ label: aMask(2, [0, 1]), outputs, loss: 1 }]);

@@ -66,7 +66,7 @@ test("an entity's confidence comes from its words, and a text's uncertainty from
   assert.deepEqual(answer('a', outputs, names, undecided).shown, [], 'of equally probable classes the first counts');
 });
 
-test('the last layer matches the transformers classifier, and its tags give the entity types', () => {
+test('the NER output layer matches the token classifier of the transformers library', () => {
   assert.deepEqual(tokenClassification.output({ names, values: [] }, { kind: 'crossEntropy' }), [
     { kind: 'dense', units: 5, activation: 'softmax', useBias: true, deviation: 0.02 },
   ]);

@@ -165,7 +165,7 @@ it('rejects an upload that returns another digest', async () => {
   });
 });
 
-it('asks the store to keep a blob, and retries if the reply is lost', async () => {
+it("a request to extend a blob's retention is retried if the server is unavailable", async () => {
   let calls = 0;
   const client = await clientOf({
     held: ['sha256:held'],
@@ -214,7 +214,7 @@ for (const [what, chunk, code] of [
   });
 }
 
-it('retries transient errors, and an unreachable peer for patienceSeconds', async (context) => {
+it('retries transient errors five times, or for patienceSeconds if the server is unreachable', async (context) => {
   const pause = context.mock.method(timers, 'setTimeout', async () => undefined);
   syncBuiltinESMExports();
   context.after(() => {

@@ -24,7 +24,7 @@ async function taken(offset: number, ...chunks: ReturnType<typeof chunk>[]): Pro
   return found;
 }
 
-test('a blob is delivered in whole pieces from the offset, regardless of chunk boundaries', async () => {
+test('a fetched blob is delivered in fixed-size pieces, regardless of how the network chunks it', async () => {
   const chunks = [chunk(0, 7), chunk(7, pieceBytes + 2), chunk(pieceBytes + 2, blob.length)];
   assert.deepEqual(await taken(0, ...chunks), [pieceBytes, 5]);
   assert.deepEqual(await taken(pieceBytes, chunk(pieceBytes, blob.length)), [5]);

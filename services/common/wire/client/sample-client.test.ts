@@ -126,7 +126,7 @@ test('samples may arrive as a mix of URLs and bytes', async () => {
   assert.deepEqual(told[0], { wantsBytes: false });
 });
 
-test('a sample fetch passes on wantsBytes, and cancels the call on a protocol violation', async () => {
+test('a sample fetch cancels its gRPC call on a protocol violation', async () => {
   const { client, told } = answering(aPart(3, 1, 'x'));
   await assert.rejects(fetchAll(client), { code: 'ProtocolViolation' });
   assert.deepEqual(told, [{ wantsBytes: true }, 'cancelled']);

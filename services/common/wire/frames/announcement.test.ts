@@ -26,7 +26,7 @@ test('NaN propagates through a vector sum', () => {
   assert.equal(vectors[0]?.[0], 1n);
 });
 
-test('an announcement round-trips, and is rejected if its length is wrong', () => {
+test("the message that precedes a step's gradients decodes only at its exact encoded length", () => {
   const sums = { acknowledgedSyncPoint: 1, count: 2n, weight: 3n, loss: -4n, machine: 2n ** 63n };
   const lists = { maxima: Uint32Array.of(5, 6, 7), statistics: BigInt64Array.of(-8n) };
   const announcement = { ...sums, ...lists, tensorSet: 'ab'.repeat(32) };
@@ -40,7 +40,7 @@ test('an announcement round-trips, and is rejected if its length is wrong', () =
   });
 });
 
-test('an announcement may fill a frame exactly, but not exceed it', () => {
+test("the message that precedes a step's gradients must fit in one network frame", () => {
   const tensors = (512 * 1024 - 80 - 8 * 1000) / 4;
   assert.deepEqual(
     [tensors, tensors + 1].map((count) => fitsAnnouncement({ tensors: count, statistics: 1000 })),

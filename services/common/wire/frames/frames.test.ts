@@ -74,14 +74,14 @@ test('the frame header layout matches docs/collective.md', () => {
   assert.equal(framed({}, true).toString('hex', 0, 44), [...who, ...what].join(''));
 });
 
-test('a 64-bit identity must have exactly 16 hex digits', () => {
+test('a 64-bit ID is parsed only from exactly 16 hex digits', () => {
   assert.equal(identity64('00000000000000fF', 'token'), 255n);
   for (const odd of ['ff', '00000000000000fg', '00000000000000ff0']) {
     assert.throws(() => identity64(odd, 'token'), { code: 'ProtocolViolation' });
   }
 });
 
-test('a shared-memory loan descriptor round-trips, even with a large offset', () => {
+test('a reference to a shared-memory buffer round-trips, even with a large offset', () => {
   const loan = { pid: 70_000, descriptor: 21, name: 0xffffffffffffffffn, position: 2 ** 40 + 4 };
   assert.deepEqual(decodeLoan(encodeLoan(loan)), loan);
   assert.throws(() => decodeLoan(encodeLoan({ ...loan, position: 6 })), /offset 6;.* multiple of 4/);
@@ -105,7 +105,7 @@ test('a NACK round-trips its list of missing chunks, and cannot request a NACK',
   });
 });
 
-test('NATS subjects are scoped to one job, generation and stage', () => {
+test('NATS subjects are scoped to one job, trainer group and stage', () => {
   const { everyone, member } = generationSubjects('job_1', 2, 3);
   assert.deepEqual([everyone, member(4)], ['thaw.job_1.2.3.all', 'thaw.job_1.2.3.to.4']);
   assert.throws(() => generationSubjects('a.b', 0, 0), { code: 'ProtocolViolation' });

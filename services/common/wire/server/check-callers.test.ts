@@ -22,7 +22,7 @@ function refusalFor(
 
 const reasonOf = (...given: Parameters<typeof refusalFor>) => refusalFor(...given)?.reason ?? null;
 
-test("without TLS, the job's token authorizes calls to protected methods, and unknown methods are denied", () => {
+test("without TLS, calls to protected gRPC methods require the job's token", () => {
   assert.deepEqual(
     [reasonOf({}), reasonOf({ token: 'other' }), reasonOf({ token: 'secret' })],
     ['token', 'token', null],
@@ -31,7 +31,7 @@ test("without TLS, the job's token authorizes calls to protected methods, and un
   assert.equal(reasonOf({}, { token: null }), null);
 });
 
-test("with TLS, the certificate's role and job authorize a call, and only some methods also need a token", () => {
+test('with TLS, gRPC calls are authorized by the role and job in the client certificate', () => {
   const secured = { isSecured: true };
   const trainer = { role: 'trainer', job: null } as const;
   assert.equal(reasonOf({ token: 'secret' }, secured), 'role');

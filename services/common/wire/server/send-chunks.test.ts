@@ -73,7 +73,7 @@ it('the blob server respects backpressure, and stops when the call is cancelled'
   assert.deepEqual([sent, call.eventNames()], [[1, 2], []]);
 });
 
-it("reports the blob's size to a caller that already has all of it", async () => {
+it("the blob server sends only the blob's size if the client already has every byte", async () => {
   const told: unknown[] = [];
   const call = { request: { offset: 10 }, write: (chunk: object) => told.push(chunk), end: () => told.push('end') };
   await sendChunks(call as unknown as FetchCall, {

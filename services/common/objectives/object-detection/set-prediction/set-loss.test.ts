@@ -28,7 +28,7 @@ describe('set prediction targets', () => {
     assert.deepEqual(targetsOf([{ ...strip(0, 8), isIgnored: true }]).flat(), Array(14).fill(0));
   });
 
-  it('use the nearest objects if there are more objects than queries', () => {
+  it('match only the nearest objects if there are more objects than queries', () => {
     assert.deepEqual(
       targetsOf([strip(3, 5), strip(4, 8), strip(0, 4)]).map((row) => row[2]),
       [0.25, 0.75],
@@ -45,7 +45,7 @@ describe('set prediction targets', () => {
   });
 });
 
-it('a decoded query has its best class other than "no object", and a box inside the image', () => {
+it('an object query decodes to its best real class and a box clipped to the image', () => {
   const output = Float32Array.of(-99, 0, 0, 0, 0.5, 0.5, 0.5);
   assert.deepEqual(decodeQueries(output, 1), [{ label: 1, score: 0.5, box: [0, 0.25, 0.25, 0.5] }]);
 });
