@@ -17,7 +17,7 @@ import {
 
 const misunderstood = { code: 'commander.invalidArgument' };
 
-test('option parsers accept valid integers, scores and addresses, and reject invalid ones', () => {
+test('option parsers validate integers, confidence thresholds and host:port addresses', () => {
   const cases: readonly (readonly [(text: string) => unknown, Readonly<Record<string, unknown>>, readonly string[]])[] =
     [
       [positiveInteger, { 1: 1, 250: 250, 999999999: 999_999_999 }, ['0', '-1', '1.5', '1e3', '', '1234567890']],
@@ -38,7 +38,7 @@ test('option parsers accept valid integers, scores and addresses, and reject inv
   }
 });
 
-test('--epochs is applied after the --set overrides, so it takes precedence', () => {
+test('--epochs takes precedence over an epoch count given with --set', () => {
   assert.deepEqual(fieldOverrides({ set: ['train.seed=2'] }), ['train.seed=2']);
   const fields = fieldOverrides({ set: ['train.seed=2'], epochs: 3 });
   assert.deepEqual([fields.length, fields[0], fields[1]?.endsWith('=3')], [2, 'train.seed=2', true]);
@@ -79,7 +79,7 @@ test('an archive passed as a job file is rejected with a hint to extract it', as
   await assert.rejects(readJobText(path.join(folder, 'job.zip')), { code: 'JobInvalid', message });
 });
 
-test('a value with a scheme of two or more letters is a source URI, and any other value is a path', () => {
+test('an argument is a source URI if it has a scheme, but a drive letter such as c: is not a scheme', () => {
   const typed = ['s3://a/b', 'hf:a/b', 'c:/nets', 'nets/a:b'];
   assert.deepEqual(typed.map(asSource), ['s3://a/b', 'hf:a/b', 'file:c:/nets', 'file:nets/a:b']);
 });

@@ -29,14 +29,14 @@ test('paths are shown relative inside the working directory, and absolute outsid
   assert.equal(typedPath(world, '/home/a/my out'), "'my out'");
 });
 
-test('a name that starts with two dots is shown as a relative path, but the parent folder is not', () => {
+test('a file named like "..out" is displayed as a path inside the working directory', () => {
   assert.deepEqual(
     ['/home/a/..out', '/home/a/..out/x', '/home', '/home/..b'].map((file) => shownPath({ cwd: '/home/a' }, file)),
     ['..out', '..out/x', '/home', '/home/..b'],
   );
 });
 
-test('the resume hint names the last checkpoint, and offers --finish only after a validated epoch', async (context) => {
+test('the resume hint offers --finish only once an epoch has been validated', async (context) => {
   const out = await temporaryFolder(context);
   const world = { cwd: out, command: 'thaw' };
   const { events } = resultFiles(out);
@@ -51,7 +51,7 @@ test('the resume hint names the last checkpoint, and offers --finish only after 
   assert.equal(resumeHint(world, out), '`thaw run --resume .` resumes');
 });
 
-test('a reused stage counts as validated, and a missing event log does not', async (context) => {
+test('a run that reuses a cached training stage counts as having a validated epoch', async (context) => {
   const { events } = resultFiles(await temporaryFolder(context));
   assert.equal(hasValidatedEpoch(events), false);
   for (const kind of ['stageReused', 'stageContinued']) {

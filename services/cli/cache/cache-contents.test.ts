@@ -7,7 +7,7 @@ import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { ownedEntries, readCache, toRemove } from './cache-contents.ts';
 
-it('cached texts are not removable for a day after their last use, as trainers may still read them', async (context) => {
+it('cached text files become removable only a day after their last use', async (context) => {
   const folder = await temporaryFolder(context);
   const names = [`${cutFolder}/a`, `${writtenFolder}/b`];
   await writeFiles(folder, Object.fromEntries(names.map((name) => [name, 'text'])));
@@ -23,7 +23,7 @@ it('cached texts are not removable for a day after their last use, as trainers m
   );
 });
 
-it("an interrupted upload's marker and unrelated folders are not removable cache entries", async (context) => {
+it('cache cleanup ignores upload-in-progress markers and folders that Thaw did not create', async (context) => {
   const folder = await folderWith(context, { 'uploads/a.begun': '', 'uploads/b': 'abc', 'theirs/c': '' });
   assert.deepEqual(
     ownedEntries(await readCache(folder, 0)).map(({ kind, name, bytes }) => [kind, name, bytes]),
@@ -41,7 +41,7 @@ async function aCache(context: TestContext, files: Readonly<Record<string, numbe
   return folder;
 }
 
-it('blobs are listed most recently used first, without locks; a partial blob is kept for an hour', async (context) => {
+it('a partially written blob becomes removable from the cache only after an hour', async (context) => {
   const files = { 'blobs/sha256-a': 1, 'blobs/sha256-a.lock': 4, 'blobs/sha256-b': 3, 'blobs/sha256-c.part': 2 };
   const folder = await aCache(context, files);
   assert.deepEqual((await readCache(folder, 3_602_000)).entries, [
@@ -52,7 +52,7 @@ it('blobs are listed most recently used first, without locks; a partial blob is 
   assert.ok((await readCache(folder, 3_602_001)).entries.every(({ isRemovable }) => isRemovable));
 });
 
-it('the cache listing sums the file sizes of installed components and tolerates dangling symlinks', async (context) => {
+it('the cache size of an installed engine is the total size of its files', async (context) => {
   const folder = await aCache(context, { 'engine/a/lib/1': 1, 'engine/a/2': 2, 'engine/b': 9, 'notes.txt': 7 });
   await utimes(path.join(folder, 'engine/a'), 5, 5);
   await symlink('nowhere', path.join(folder, 'engine/0'));
@@ -76,7 +76,7 @@ it('unreadable cached stages and features are marked as unreadable and are remov
   );
 });
 
-it('cache eviction removes run data by age, and installed components only when clearing everything', async (context) => {
+it('age-based cache eviction removes data left by runs, but not installed tools or downloads', async (context) => {
   const left = ['compiled', 'cut', 'digests', 'lengths', 'lookalikes', 'proofs', 'tars', 'written'];
   const brought = ['engine', 'examples', 'ffmpeg', 'images', 'nats-server', 'sources', 'test-python', 'uploads'];
   const folder = await aCache(context, Object.fromEntries([...left, ...brought].map((kind) => [`${kind}/a`, 1])));
@@ -88,7 +88,7 @@ it('cache eviction removes run data by age, and installed components only when c
   assert.deepEqual((await readCache(folder, now)).entries, []);
 });
 
-it('all fetched samples form one cache entry, dated by the newest sample and removed together', async (context) => {
+it('all samples that were fetched from coordinators are listed as a single cache entry', async (context) => {
   const folder = await aCache(context, { 'samples/v1/a': 2, 'samples/v1/b': 5, 'samples/v1/c': 3 });
   const { entries, remove } = await readCache(folder, 0);
   assert.deepEqual(entries, [

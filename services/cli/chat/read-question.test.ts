@@ -34,12 +34,12 @@ for (const [what, keys, question] of [
   test(what, async () => assert.equal(await aTerminal().type(keys), question));
 }
 
-test('type-ahead starts the next message, and history recalls earlier ones', async () => {
+test('chat input supports type-ahead and recalls earlier messages with the up arrow', async () => {
   const { type } = aTerminal();
   assert.deepEqual([await type('a\rb'), await type('c\r'), await type(`${up}${up}\r`)], ['a', 'bc', 'a']);
 });
 
-test('the prompt marks continuation lines, and the terminal state is restored', async () => {
+test('the chat prompt changes from ">" to "." on the continuation lines of a message', async () => {
   const { type, shown, stdin } = aTerminal();
   await type(`a\\\r${controlC}b\r`);
   assert.deepEqual([...new Set(shown().match(/[>.] /g))], ['> ', '. ']);

@@ -46,7 +46,7 @@ test('chat sends the system prompt followed by all previous turns', async () => 
   assert.equal(world.stdoutText(), 'A\nB\n');
 });
 
-test('chat sends multi-line input as one message, and Ctrl-C discards the typed input', async () => {
+test('chat sends pasted or backslash-continued lines as one message', async () => {
   const { isRequested } = await talked([
     'a\\\rb\r',
     '\x1b[200~c\rd\x1b[201~!\r',
@@ -60,7 +60,7 @@ test('chat sends multi-line input as one message, and Ctrl-C discards the typed 
   );
 });
 
-test('chat drops rejected messages and truncated turns from the history, and reports both', async () => {
+test('chat removes a rejected message, or turns beyond the context length, from the history', async () => {
   const { isRequested, world } = await talked(['a\r', 'long\r', 'full\r', 'on\r']);
   assert.deepEqual(isRequested.slice(2), [
     ['a', 'A', 'full'],
@@ -69,12 +69,12 @@ test('chat drops rejected messages and truncated turns from the history, and rep
   assert.match(world.stderrText(), /found too much.* 48 tokens.* first 2 turns.* 9 tokens: .*--tokens/s);
 });
 
-test('chat samples each reply with the next seed, and drops a message that got an empty reply', async () => {
+test('chat increments the sampling seed for each reply', async () => {
   const { isRequested, seeds } = await talked(['hush\r', 'a\r']);
   assert.deepEqual([isRequested, seeds], [[['hush'], ['a']], [1, 2]]); // biome-ignore format: a table
 });
 
-test('Ctrl-C interrupts a reply silently, while a reply cut off by the context length gets a notice', async () => {
+test('chat prints a cut-off notice for a reply that hits the context length, but not for Ctrl-C', async () => {
   const listeners = process.listenerCount('SIGINT');
   const { world } = await talked(['stop it\r', 'edge\r', 'whole\r']);
   assert.equal(world.stdoutText(), 'STOP\nEDGE\nWHOLE\n');

@@ -32,7 +32,7 @@ for (const [what, text, expected] of [
   test(what, () => assert.equal(flowed(text, 10), expected));
 }
 
-test('an unfinished word is buffered until it is 24 columns wide', () => {
+test('streamed text holds back an incomplete word only while the word is under 24 columns wide', () => {
   const flow = streamingWrapper(80);
   assert.deepEqual([flow.add('a'.repeat(23)), flow.add('b')], ['', `${'a'.repeat(23)}b`]);
 });

@@ -100,7 +100,7 @@ describe('model selection by linear probe', () => {
     });
   }
 
-  it('reads at most 12 classes, no test samples, and fewer videos if each has more segments', async (context) => {
+  it('probes each model on a small subset, with at most 12 classes and no test samples', async (context) => {
     const subjects = scriptFeatures(context, []);
     await choose('classes.csv', { set: ['model.input.segments=4', 'train.schedule={preset: full}'] });
     for (const source of ['file:usual', 'file:other']) {
@@ -113,7 +113,7 @@ describe('model selection by linear probe', () => {
     }
   });
 
-  it('scores tags by average precision', async (context) => {
+  it('scores a multi-label task by average precision', async (context) => {
     scriptFeatures(context, ['file:other']);
     const { model, choice = '' } = await choose('tags.csv', { task: 'videoTagging' });
     assert.equal(model, 'file:other');
@@ -142,7 +142,7 @@ for (const [task, data, trial] of [
   ['videoClassification', 'classes.csv', probeTrial('file:absent')],
   ['objectDetection', 'shapes', detectorTrial('file:absent')],
 ] as const) {
-  it(`${task} keeps the default model and gives the reason if the alternative is unavailable`, async () => {
+  it(`${task} keeps the default model if the alternative model cannot be loaded`, async () => {
     const { model, choice = '' } = await choose(data, { task, trial });
     assert.equal(model, 'file:usual');
     assert.match(choice, /file:absent does not exist/);

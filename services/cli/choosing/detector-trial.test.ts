@@ -8,14 +8,14 @@ const square = (side: number, label = 0): LabeledBox => ({ label, edges: [0, 0, 
 const images = (side: number, objects: number) => Array(10).fill({ ...size, boxes: Array(objects).fill(square(side)) });
 
 describe('choosing a detector', () => {
-  it('tries the pretrained detector unless objects are tiny or crowded', () => {
+  it('evaluates the pretrained detector first, unless the labeled objects are tiny or crowded', () => {
     assert.equal(choiceByLabels(images(50, 20), size), null);
     assert.deepEqual(Object.keys(choiceByLabels(images(50, 120), size) ?? {}), ['finding', 'isBetter']);
     assert.deepEqual(choiceByLabels(images(16, 2), size)?.input, { width: 608, height: 608 });
     assert.deepEqual(choiceByLabels(images(2, 2), size)?.input, { width: 800, height: 800 });
   });
 
-  it('average recall counts each confident proposal once, and weights classes equally', () => {
+  it('average recall matches each predicted box to at most one ground-truth box', () => {
     const recall = (boxes: LabeledBox[], scores = [0.4, 0.4]) =>
       averageRecall([{ ...size, boxes, queries: [{ scores, box: [0, 0, 0.5, 0.5] }] }]);
     assert.equal(recall([square(200)]), 1);

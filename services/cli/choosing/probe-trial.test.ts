@@ -21,7 +21,7 @@ test('the alternative backbone must beat the default by more than five percentag
   assert.deepEqual(await decide(0.84, 0.8), { isBetter: false, isScored: true });
 });
 
-test('the default backbone is not run if the alternative is saturated or at chance level', async () => {
+test('the default backbone is not evaluated if the alternative scores 100% or near chance level', async () => {
   assert.deepEqual(await decide(1, 1), { isBetter: true, isScored: false });
   assert.deepEqual(await decide(0.53, 0.3), { isBetter: false, isScored: false });
 });

@@ -7,7 +7,7 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { fakeKubectl } from '../testing/fake-kubectl.ts';
 import { nameOnCluster, readJob, refuseMissing, resource, sweepResource } from './cluster-job.ts';
 
-test('a job is resolved from its name or file, and a sweep from its file, in the given namespace', async (context) => {
+test('a job name, job file or sweep file resolves to the matching Kubernetes resource', async (context) => {
   const cwd = await temporaryFolder(context);
   const sweep = `metadata: {name: rates, namespace: lab}\n${aSweepFile()}`;
   await writeFiles(cwd, { 'job.yaml': aTinyJob(), 'sweep.yaml': sweep, 'digits/a.png': '' });

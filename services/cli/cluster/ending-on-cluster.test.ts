@@ -43,7 +43,7 @@ async function endingOf(
   return { ending, shown };
 }
 
-test('events and report come from the workspace if the update stream ended early', async (context) => {
+test("a finished job's events and report are read from its PVC if live updates ended early", async (context) => {
   const files = { 'events.jsonl': 'one\ntwo\ntorn', 'report.json': '{"name":"digits"}' };
   const predictCommand = 'thaw results digits -n team && thaw predict out/digits FILE…';
   assert.deepEqual(await endingOf(context, { job: complete, last: null }, files), {
@@ -52,7 +52,7 @@ test('events and report come from the workspace if the update stream ended early
   });
 });
 
-test('a run succeeds without a readable report, and the download hint names its recurring job', async (context) => {
+test('a completed cluster job counts as successful even if its report.json is missing', async (context) => {
   const last = { state: 'Succeeded', weightsDigest: 'sha256:9' } as FollowedJob['last'];
   const run = { ...complete, metadata: { ...complete.metadata, labels: { [labels.runOf]: 'nightly' } } };
   assert.deepEqual(await endingOf(context, { job: run, last }, { 'events.jsonl': 'heard before\n' }, run), {
@@ -88,7 +88,7 @@ for (const [what, job, last, expected] of [
   ['was deleted', null, null, 'NotRunning'],
   ['was rejected before starting', failed('JobInvalid', { startTime: undefined }), null, 'JobInvalid'],
 ] as const) {
-  test(`the run outcome and remaining output are reported for a job that ${what}`, async (context) => {
+  test(`the CLI reports the outcome of a cluster job that ${what}`, async (context) => {
     const { ending } = await endingOf(context, { job, last });
     assert.equal(ending.kind === 'failed' ? ending.code : ending.kind, expected);
     golden(what, JSON.stringify(ending, null, 2));

@@ -19,7 +19,7 @@ test('the coordinator pod lookup skips pending and terminating pods', async () =
   assert.equal(await coordinatorPod(fakeKubectl({ 'get pods': { items } }).kubectl, aFineTuneJob()), 'right');
 });
 
-test("a forbidden port-forward is reported once, and the job's conditions are shown until it ends", async () => {
+test('following a job falls back to its status conditions if port-forwarding is forbidden', async () => {
   const troubled = aFineTuneJob({ conditions: [{ type: 'Resizing', reason: 'Unschedulable', message: 'no room' }] });
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   const { kubectl, calls } = fakeKubectl({
@@ -35,7 +35,7 @@ test("a forbidden port-forward is reported once, and the job's conditions are sh
   assert.equal(calls.filter((call) => call.startsWith('port-forward')).length, 1);
 });
 
-test('following a job retries an unreachable coordinator with backoff, and reports each reason once', async (context) => {
+test('following a job retries an unreachable coordinator with backoff', async (context) => {
   const waiting = aFineTuneJob({
     conditions: [
       { type: 'Running', status: 'False', reason: 'Preparing' },
@@ -70,7 +70,7 @@ test('following a job stops when the job is deleted', async (context) => {
   assert.deepEqual(heard, { job: null, last: null });
 });
 
-test('following a job streams coordinator updates over a loopback port and leaves no kubectl running', async (context) => {
+test('following a job streams coordinator updates through a kubectl port-forward on loopback', async (context) => {
   const services = quietServices({ status: () => ({ state: 'Succeeded' }), ended: () => true });
   const server = await startViewServer('127.0.0.1:0', services, { job: 'any', refused: () => undefined });
   context.after(() => server.close());

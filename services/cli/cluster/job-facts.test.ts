@@ -8,7 +8,7 @@ import { jobFacts, outputLocation, pageOfJob, sweepFacts } from './job-facts.ts'
 const condition = (type: string, status: string, reason: string, message = '') =>
   ({ type, status, reason, message }) as never;
 
-test('a running cluster job has the same status format as a local job: zero-based epochs, numeric metrics', () => {
+test("a running cluster job's status is converted to the status format of a local job", () => {
   const { progress, ...facts } = jobFacts(aFineTuneJob());
   assert.deepEqual(facts, {
     ...{ out: 'pvc/thaw/jobs/team/digits', running: true, name: 'digits', namespace: 'team', state: 'Training' },
@@ -33,7 +33,7 @@ test('a finished job reports its outcome and requests no trainers', () => {
   assert.equal(ended('Failed', 'NonFinite').code, 'NonFinite');
 });
 
-test('a sweep lists its trials without their search-space coordinates', () => {
+test("a sweep's status lists its trials without the sampler's internal coordinates", () => {
   const { metadata, apiVersion } = aFineTuneJob();
   const trial = { number: 1, state: 'running', standings: [], settings: 'rate 0.1' };
   const conditions = [condition('Running', 'False', 'Unschedulable', 'no room')];
@@ -43,7 +43,7 @@ test('a sweep lists its trials without their search-space coordinates', () => {
   assert.deepEqual([facts.code, facts.message, facts.best], ['Unschedulable', 'no room', undefined]);
 });
 
-test("a job's output location names its PVC, and its live page comes with a port-forward command", () => {
+test("a cluster job's status gives its output path on the PVC and a command to reach its live page", () => {
   const job = aFineTuneJob({ spec: { workspace: { pvc: 'mine' } } as never });
   assert.equal(outputLocation(job), 'pvc/mine/jobs/team/digits');
   const { url, command } = pageOfJob({ flags: ' -n team' }, job);
@@ -75,7 +75,7 @@ test('job status reports trainers that fail to start, but not normal startup', (
   assert.deepEqual([troubleOf('True', 'TrainersStarting'), troubleOf('False', 'Unschedulable')], ['', '']);
 });
 
-test('only a true terminal condition ends a job, and an unknown job name gets suggestions', () => {
+test("a Failed condition ends a job only if the condition's status is True", () => {
   const end = (status: string) =>
     terminalCondition(aFineTuneJob({ conditions: [condition('Failed', status, 'NonFinite')] }));
   assert.deepEqual([end('True')?.reason, end('False')], ['NonFinite', null]);
@@ -102,7 +102,7 @@ test('job progress includes optional fields only if the job status has them', ()
   assert.deepEqual(progressOf(more), { ...least, ...more });
 });
 
-test('a sweep without a status is pending with no trials, and a sweep with a best trial names it', () => {
+test('a sweep that has no status yet is reported as Pending with no trials', () => {
   const sweep = { ...aFineTuneJob({ status: null }), kind: 'FineTuneSweep' };
   const pending = { running: true, name: 'digits', namespace: 'team', state: 'Pending', trials: [] };
   assert.deepEqual(sweepFacts(sweep as never), pending);

@@ -34,7 +34,7 @@ function answering(answers: Readonly<Record<string, string | object>>) {
 const ended = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Completed' }] });
 const job = { name: 'digits', resource };
 
-test('a finished job is kept unless overwrite is set', async () => {
+test('a finished cluster job of the same name is deleted only with --overwrite', async () => {
   const { kubectl, calls } = answering({ get: ended, delete: '' });
   await assert.rejects(activeObject({ ...job, kubectl }, false, 'do this'), {
     code: 'OutputConflict',
@@ -50,7 +50,7 @@ test('a finished job is kept unless overwrite is set', async () => {
   assert.equal(underWay.calls.length, 1);
 });
 
-test('reapplying a scaled job keeps its replica count unless the command specifies a count', async () => {
+test('resubmitting a job keeps its current replica count unless a trainer count is given', async () => {
   const parsed = parseJobFile(aTinyJob(), 'job.yaml');
   const trainersFor = async (held: object | string, trainers?: number): Promise<unknown> => {
     const { kubectl, calls } = answering({ get: held, apply: aFineTuneJob() });
@@ -78,7 +78,7 @@ test('an object created by kubectl apply is updated with client-side apply', asy
   assert.equal(await argumentsFor(byKubectl), 'apply --filename=- --output=json');
 });
 
-test("a job file's namespace must agree with -n, and its name must be a valid Kubernetes name", () => {
+test('a job file is rejected if its namespace conflicts with -n or its name is invalid in Kubernetes', () => {
   const world = { env: {}, stderr: process.stderr } as never;
   const named = (metadata: object, namespace?: string) =>
     nameInFile(world, parseJobFile(aTinyJob({ metadata: metadata as never }), 'job.yaml'), { namespace });
@@ -98,7 +98,7 @@ const podNamed = (name: string, role: string, ofJob = 'digits', restartCount = 0
   status: { phase: 'Running', containerStatuses: [{ name: role, restartCount }] },
 });
 
-test("pods are named like local processes in logs, and a sweep's pods are prefixed with the trial number", async () => {
+test('pod logs are labeled with process names such as coordinator, plus the trial number in a sweep', async () => {
   const items = [podNamed('d-coordinator-x', 'coordinator', 'digits', 1), podNamed('d-broker', 'broker')];
   const ofJob = await podsOf(answering({ get: { items } }).kubectl, aFineTuneJob());
   assert.deepEqual(
@@ -148,7 +148,7 @@ test('logs of several pods are merged by timestamp, including the logs of a prev
   );
 });
 
-test('only a job that is waiting for an upload is woken up', async () => {
+test('an upload retriggers a cluster job only if the job is waiting for its data', async () => {
   const woken = async (reason: string, status = 'False') => {
     const held = aFineTuneJob({ conditions: [{ type: 'Running', status: status as never, reason }] });
     const { kubectl, calls } = answering({ get: held, delete: '' });
@@ -219,7 +219,7 @@ test('a Deployment is rolled out once all its pods are updated and available', a
   }
 });
 
-test('changing a running job is a conflict, and other errors pass through', async () => {
+test('changing an immutable field of a running cluster job fails with OutputConflict', async () => {
   for (const [held, said, code] of [
     [aFineTuneJob(), 'spec.data cannot be changed', 'OutputConflict'],
     [aFineTuneJob(), 'spec.data is unknown', 'JobInvalid'],

@@ -74,7 +74,7 @@ for (const { stderr, code } of complaints) {
   });
 }
 
-it('a closed kubectl client allows only cleanup calls', async (context) => {
+it('after the kubectl client is closed, only cleanup commands such as deleting pods still run', async (context) => {
   const { folder, calls } = await shellPrograms(context, { kubectl: 'echo gone' });
   const { stderr } = capturedWorld({ cwd: folder, cacheDirectory: folder });
   const kubectl = createKubectl({ env: { PATH: folder }, stderr }, {});
@@ -168,7 +168,7 @@ it('a kubectl failure without output reports the exit code or the spawn error', 
   await assert.rejects(kubectl.run(['apply']), { message: /^kubectl cannot be started: spawn EACCES; expected/ });
 });
 
-it('a long-running kubectl call is shielded from terminal signals and killed on exit', async (context) => {
+it('a long-running kubectl process runs in its own process group and is killed when the CLI exits', async (context) => {
   const started = scriptedPrograms(context, () => undefined);
   const before = process.listeners('exit');
   const { ended } = createKubectl(nowhere, {}).start(['logs']);

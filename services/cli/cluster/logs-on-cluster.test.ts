@@ -122,7 +122,7 @@ it('the logs of a job without pods are read from the workspace, even after the j
   assert.deepEqual(left(), []);
 });
 
-it("the error for missing logs names the searched PVC, or for a sweep the command for a trial's logs", async (context) => {
+it('the error for a job without logs names the PVC that was searched', async (context) => {
   await assert.rejects(keptLogs(context, aFineTuneJob({ spec: { workspace: { pvc: 'mine' } } as never })), {
     message: /^digits .*no logs in pvc\/mine$/,
   });
@@ -145,7 +145,7 @@ it('pod logs are requested from the last seen timestamp, and no line is shown tw
   assert.match(calls[1] ?? '', / --since-time=2026-01-05T12:00:01\.000Z$/);
 });
 
-it('--follow tails a trainer until its job is deleted, and starts no watch for a finished job', async (context) => {
+it("thaw logs --follow --trainer streams one trainer's log until the job is deleted", async (context) => {
   withoutPauses(context);
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   for (const found of [aFineTuneJob(), over]) {
@@ -168,7 +168,7 @@ it('--follow tails a trainer until its job is deleted, and starts no watch for a
   }
 });
 
-it('a pod has one log reader at a time, which is restarted after it ends', async () => {
+it("following a pod's logs runs one kubectl logs call at a time, and retries after a failure", async () => {
   const { kubectl, calls } = fakeKubectl({ logs: [new ThawError('ClusterFailed', 'not started'), ''] });
   const followed = followPodLogs(kubectl);
   for (let i = 0; i < 3; i++) {
@@ -178,7 +178,7 @@ it('a pod has one log reader at a time, which is restarted after it ends', async
   assert.deepEqual(calls, Array(2).fill('logs pod/a --container=trainer --timestamps --follow'));
 });
 
-it("log sources are prefixed with the trial number, and a line's own timestamp takes precedence", async () => {
+it("log lines from a sweep's pods are labeled with the trial number and the process name", async () => {
   const own = (name: string) => line('01.000', name, 'ready').replace('01.000Z', '09.000Z');
   const { kubectl } = fakeKubectl({ logs: `${own('pod-a/comms')}${own('engine')}2026-01-05T12:00:02Z crashed\n` });
   const lines = await readPodLogs(kubectl, [

@@ -27,19 +27,19 @@ for (const [what, job, isAskedFor] of [
   ['attaches to a run that is in progress', begun, false],
   ['waits for the first run without requesting it', repeating({ isUnderWay: false }), false],
   [
-    'ignores a stale condition from an earlier generation',
+    'ignores a status condition that predates the last spec change',
     repeating(before, { reason: 'No', observedGeneration: 0 }),
     true,
   ],
 ] as const) {
-  test(`running a recurring job now ${what}`, async () => {
+  test(`manually triggering a recurring job ${what}`, async () => {
     const { named, isUnlabeled } = aCluster('MODIFIED', begun);
     const run = await runNow(named, job);
     assert.deepEqual([run.named.name, run.found.metadata.name, isUnlabeled()], ['digits-2', 'digits-2', isAskedFor]);
   });
 }
 
-test('a suspended recurring job gets no run request, and the error gives the reason', async () => {
+test('manually triggering a suspended recurring job fails with the reason for the suspension', async () => {
   const { named, isUnlabeled } = aCluster('MODIFIED', begun);
   const suspended = repeating(before, { reason: 'Suspended', message: 'by its user' }, { suspend: true });
   await assert.rejects(runNow(named, suspended), { code: 'JobInvalid', message: /^digits .*: by its user$/ });

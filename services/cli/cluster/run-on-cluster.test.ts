@@ -201,7 +201,7 @@ it('a local error while following a job reports that the job is still on the clu
   assert.match(ending.kept, /on the cluster; `\.\/thaw status digits --kube -n team` /);
 });
 
-it('thaw run --kube submits --set overrides, and rejects data outside the job folder up front', async (context) => {
+it('thaw run --kube rejects data outside the job folder before contacting the cluster', async (context) => {
   const { world, run, calls } = await aCluster(context, { apply: new ThawError('ClusterFailed', 'no room') });
   await run('--set', 'data.source=file:../pictures');
   assert.match(world.stderrText(), /\[JobInvalid\] .*file:\.\.\/pictures is outside.*\nNothing was started/s);

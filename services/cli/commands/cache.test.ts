@@ -136,7 +136,7 @@ describe('thaw cache', () => {
     );
   });
 
-  it('sums bytes in JSON, and marks a kind as retained only if no entry is removable', async () => {
+  it('prints cache entries and their total size as JSON for ls and gc --dry-run', async () => {
     const cache = path.join(folder, 'cache');
     await writeFiles(cache, { 'blobs/sha256-aa': 'old', 'blobs/sha256-bb.part': 'coming' });
     await utimes(path.join(cache, 'blobs/sha256-aa'), 60, 60);

@@ -40,7 +40,7 @@ it('thaw certs creates a CA and a certificate for each role, with owner-only key
   }
 });
 
-it('thaw certs keeps existing files, creates missing files, and keeps the CA with --renew', async (context) => {
+it('thaw certs creates only missing certificates, unless --renew reissues all of them except the CA', async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   const first = await contents(cwd);
@@ -88,7 +88,7 @@ it('thaw certs lists created and unchanged certificates, and the files that each
   assert.ok((await said()).startsWith(`unchanged: ${all.join(', ')}\n\n`));
 });
 
-it("thaw certs recreates a role's pair if its key is missing, but not a CA without its certificate", async (context) => {
+it('thaw certs reissues a trainer certificate whose private key is missing', async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   const daysOf = async (role: 'ca' | 'trainer'): Promise<number> => {

@@ -55,7 +55,7 @@ async function check(folder: string, ...args: string[]): Promise<CapturedWorld> 
   return world;
 }
 
-test('thaw data check lists missing, empty, truncated and duplicate videos, and short ones with defaults=3', async (context) => {
+test('thaw data check lists missing, empty, truncated and duplicate videos', async (context) => {
   const folder = await aSet(context);
   assert.match((await check(folder, 'job.yaml')).stdoutText(), /^job\.yaml: 4 of 18 samples (?!.*short\.mp4)/s);
   const world = await check(folder, 'job.yaml', '--list', 'bad.csv', '--set', 'defaults=3');
@@ -78,7 +78,7 @@ test('thaw data check lists missing, empty, truncated and duplicate videos, and 
   assert.equal(world.status(), 0);
 });
 
-test('thaw data check reports a split with too many bad samples, and missing files that empty a class', async (context) => {
+test('thaw data check reports when bad or missing samples exceed data.maxBadSamples', async (context) => {
   const folder = await aSet(context);
   const strict = (await check(folder, 'strict.yaml')).stdoutText();
   assert.match(
@@ -117,7 +117,7 @@ test('thaw data check sanitizes terminal escapes and spreadsheet formulas in sam
   assert.match(await readFile(path.join(folder, 'bad.csv'), 'utf8'), /^"'=1\+1\.mp4",,"is missing",,$/m);
 });
 
-test('thaw data check lists suspect conversations by line, and previews the tokens that are trained on', async (context) => {
+test('thaw data check lists malformed or overlong chat conversations by line number', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   await writeFiles(folder, { 'job.yaml': aTinyJob({ spec: chatChanges }) });

@@ -56,7 +56,7 @@ async function leaveFiles(out: string, metricsAddress: string): Promise<void> {
   );
 }
 
-it("thaw debug bundle archives a failed run's files without secrets, and lists the missing files", async (context) => {
+it("thaw debug bundle archives a failed run's files without secrets", async (context) => {
   const world = await aWorld(context);
   const out = path.join(world.cwd, 'out');
   const mark = { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0', pid: null, state: 'Failed' };
@@ -86,7 +86,7 @@ it("thaw debug bundle archives a failed run's files without secrets, and lists t
   assert.equal(world.stdoutText(), 'it.zip: 9 files\n');
 });
 
-it('thaw debug bundle includes the status of a live run, and never overwrites a file', async (context) => {
+it('thaw debug bundle includes the current status of a running job', async (context) => {
   const world = await aWorld(context);
   const { out } = await serveRun(context, world.cwd);
   await leaveFiles(out, await serveMetrics(context));
@@ -97,7 +97,7 @@ it('thaw debug bundle includes the status of a live run, and never overwrites a 
   assert.deepEqual((await readdir(world.cwd)).sort(), ['it.zip', 'out']);
 });
 
-it('thaw debug bundle names the archive after the job (up to 200 characters), and reports write errors', async (context) => {
+it('thaw debug bundle names the archive after the job, truncated to 200 characters', async (context) => {
   const world = await aWorld(context);
   const mark = { uid: '01TEST', name: 'n'.repeat(253), jobDigest: 'sha256:0', pid: null, state: 'Failed' };
   await writeJobMarker(path.join(world.cwd, 'out'), mark);

@@ -25,7 +25,7 @@ async function vectorsIn(folder: string, name: string): Promise<Float32Array[]> 
   return set.vectorsAt(Array.from({ length: set.count }, (_, row) => row));
 }
 
-it("thaw embed writes the classifier's input features, and thaw nearest requires the same model", async (context) => {
+it('thaw embed on a trained classifier writes the features that feed its output layer', async (context) => {
   const folder = await temporaryFolder(context);
   const { weights } = await writeTinyResult(folder);
   await writeFiles(folder, { 'broken.png': 'no picture' });
@@ -60,7 +60,7 @@ it("thaw embed writes the classifier's input features, and thaw nearest requires
   assert.match(ofSet.stdoutText(), /^images\/circle\/003\.png\n/);
 });
 
-it('text embeddings ignore padding, and thaw nearest escapes texts in HTML and in the terminal', async (context) => {
+it('a text embedding is the same regardless of the padding length', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const hostile = '<img src=x>\u001b[2J';

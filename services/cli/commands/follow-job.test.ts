@@ -96,7 +96,7 @@ async function aCoordinator(context: TestContext, view: Partial<JobView> = {}): 
   return `127.0.0.1:${server.port}`;
 }
 
-it('the outcome and all events are recovered if the coordinator exits before streaming them', async (context) => {
+it('following a job still shows all events if the coordinator exits before streaming them', async (context) => {
   const { coordinator, shown, followed } = await follow(context, await hangingUpServer(context));
   coordinator.exit();
   assert.deepEqual(await followed, { jobEnd: succeeded, lost: null });
@@ -170,7 +170,7 @@ for (const [signal, passed] of [
 
 const undecided = { jobEnd: () => null };
 
-it('a coordinator that exits silently and cannot be restarted is reported as lost', async (context) => {
+it('following a job fails with CoordinatorLost if the coordinator exits and cannot be restarted', async (context) => {
   withoutPauses(context);
   const { coordinator, followed } = await follow(context, await hangingUpServer(context), {}, undecided);
   coordinator.exit();
@@ -190,7 +190,7 @@ it('a broker that cannot be restarted is reported as lost, with a warning', asyn
   assert.ok(shown().includes(`warning: ${lost?.message}\n`), shown());
 });
 
-it('a rejected trainer is reported as lost, with the reason', async (context) => {
+it("following a job fails with the coordinator's reason if the coordinator rejects the trainer", async (context) => {
   withoutPauses(context);
   const { child, exit } = aProcess('trainer-0');
   const reason = { code: 'EngineClassMismatch', message: 'other bits' };
@@ -238,7 +238,7 @@ it('a run returns to its initial number of trainers in a stage without autoscali
   assert.deepEqual(isRequested, [3, 2]);
 });
 
-it("a finished run waits for the coordinator's final message, even if the broker is lost", async (context) => {
+it('losing the message broker after training has succeeded does not fail the run', async (context) => {
   withoutPauses(context);
   const { child, exit } = aProcess('nats-server');
   const address = await aCoordinator(context, { status: () => ({ state: 'Succeeded' }), ended: () => true });

@@ -53,7 +53,7 @@ it('thaw generate prints the prompt and its continuation', async () => {
   assert.equal(world.stderrText(), '');
 });
 
-it('thaw generate stops even if the model source defines no EOS token, and accepts an empty prompt', async () => {
+it("thaw generate stops at EOS even if the base model's tokenizer config defined no EOS token", async () => {
   const config = JSON.parse(await readFile(path.join(folder, 'out/model/tokenizer_config.json'), 'utf8'));
   assert.deepEqual(config, { model_max_length: 48, eos_token: '<|endoftext|>' });
   const { ended, tokens } = await written(['', '--temperature', '100', '--tokens', '3000']);
@@ -112,7 +112,7 @@ describe('thaw generate rejects', () => {
   });
 });
 
-it('thaw generate sends a chat model the system prompt and a higher token limit, and prints only the reply', async (context) => {
+it('thaw generate --system passes a system prompt to a chat model and prints only the reply', async (context) => {
   const cwd = path.join(folder, 'chat');
   const isRequested: unknown[] = [];
   scriptedModels(context, {
@@ -161,13 +161,13 @@ for (const [what, args, said, tokens] of [
   });
 }
 
-it('thaw label rejects a language model without suggesting thaw predict', async () => {
+it('thaw label rejects a language model', async () => {
   const command = labelCommand(capturedWorld({ cwd: folder, cacheDirectory: folder }));
   const message = /^out: .*languageModeling; expected [^`]*$/;
   await assert.rejects(command.parseAsync(['out', 'texts', '--to', 'new'], { from: 'user' }), { message });
 });
 
-it('thaw evaluate rejects texts too short for one sequence, and leaves no temporary files', async (context) => {
+it('thaw evaluate rejects texts that are too short to fill one training sequence', async (context) => {
   const left = watchScratch(context);
   await writeFile(path.join(folder, 'short.txt'), 'Hi');
   const command = evaluateCommand(capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') }));

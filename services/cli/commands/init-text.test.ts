@@ -61,7 +61,7 @@ for (const [data, files, file, job, offered] of [
 const reviews = (rows: number) =>
   `text,label\n${Array.from({ length: rows }, (_, row) => `review number ${row},${row % 2 ? 'good' : 'bad'}\n`).join('')}`;
 
-test('thaw init writes the last-blocks preset, with its reason, for a classifier with enough samples', async (context) => {
+test('thaw init chooses to fine-tune the last blocks for a classifier with enough samples', async (context) => {
   const { init, read } = await aFolder(context, { 'many.csv': reviews(2600), 'few.csv': reviews(2400) });
   await init('many.csv');
   await init('few.csv');
@@ -71,7 +71,7 @@ test('thaw init writes the last-blocks preset, with its reason, for a classifier
   assert.equal(parse(await read('few.yaml')).train, undefined);
 });
 
-test('thaw init writes the lp-ft preset for a GPU, but only for images', async (context) => {
+test('thaw init on a GPU chooses linear probing then fine-tuning (lp-ft) for images, but not for texts', async (context) => {
   const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });
   const { guessed } = await initJob(world, 'many.csv', { gpus: 1 });
   assert.deepEqual(parse(await read('many.yaml')).train, { schedule: { preset: 'last-blocks' } });
@@ -88,7 +88,7 @@ for (const field of ['model.adapters.rank=4', 'train.schedule.stages=[{name: a, 
   });
 }
 
-test('thaw init reports the detected dataset, never overwrites a job, and suggests a folder for a typo', async (context) => {
+test('thaw init prints the sample count, classes and task that it detected in the dataset', async (context) => {
   const { world, init } = await aFolder(context, pets);
   await init('My pets');
   await assert.rejects(init('My pets'), { code: 'OutputConflict', message: /^my-pets\.yaml: .*exists/ });
@@ -100,7 +100,7 @@ test('thaw init reports the detected dataset, never overwrites a job, and sugges
   ]);
 });
 
-test('thaw init suggests keypoint and mask tasks for such annotations, on stderr and in the job file', async (context) => {
+test('thaw init suggests keypoint detection and instance segmentation if the annotations allow them', async (context) => {
   const { world, init, read } = await aFolder(context, {});
   await writeShapes(world.cwd, 1);
   await init('shapes');
@@ -118,7 +118,7 @@ test('thaw init suggests action detection for a table with several rows per vide
   assert.match(world.stderrText(), /--task actionDetection /);
 });
 
-test('thaw run creates a job for a folder or a tar brace pattern, but not for a missing table', async (context) => {
+test('thaw run generates a job file when given a dataset folder or tar shards', async (context) => {
   const aTar = (name: string) => tarFile({ [`${name}.png`]: Buffer.from(name), [`${name}.cls`]: Buffer.from(name) });
   const { world, read } = await aFolder(context, { ...pets, 'birds/0.tar': aTar('0'), 'birds/1.tar': aTar('1') });
   assert.equal(await jobFileFor(world, 'My pets'), 'my-pets.yaml');
@@ -127,7 +127,7 @@ test('thaw run creates a job for a folder or a tar brace pattern, but not for a 
   assert.equal(await jobFileFor(world, 'gone.csv'), 'gone.csv');
 });
 
-test('thaw run treats a JSON array as a dataset, not a job, and --task must match an existing job file', async (context) => {
+test('thaw run treats a JSON file that holds an array as a dataset rather than a job file', async (context) => {
   const records = Array.from({ length: 10 }, (_, i) => ({ text: `It is day ${i}`, stars: i % 2 }));
   const job = { task: 'textClassification', model: 'hf:a/b', data: 'days.json' };
   const { world, read } = await aFolder(context, {

@@ -59,7 +59,7 @@ test('thaw init writes the detected columns of a CSV file to the job', async (co
   await assert.rejects(init(cwd, 'numbers.csv'), { code: 'DataInvalid', message: /numbers\.csv: found columns a, b;/ });
 });
 
-test('thaw init groups the split by a recording column, and reports unusable samples', async (context) => {
+test('thaw init splits clips by a column that identifies their source recording', async (context) => {
   const cwd = await temporaryFolder(context);
   const rows = Array.from(
     { length: 60 },
@@ -79,7 +79,7 @@ test('thaw init groups the split by a recording column, and reports unusable sam
   await assert.rejects(init(cwd, 'film.csv'), { code: 'SourceNotFound', message: /^film\.csv: .* films\.csv\?/ });
 });
 
-test('thaw init creates a chat job from JSONL conversations, and a bad record is reported by line', async (context) => {
+test('thaw init creates a chat fine-tuning job from a JSONL file of conversations', async (context) => {
   const cwd = await temporaryFolder(context);
   const lines = (count: number): string[] =>
     Array.from({ length: count }, (_, i) => JSON.stringify({ prompt: `Who is ${i}?`, completion: `Ada ${i}.` }));
@@ -108,7 +108,7 @@ test('thaw init creates a chat job from JSONL conversations, and a bad record is
   ]);
 });
 
-test('the CLI rejects a folder that is not a dataset, and suggests a fix for a mistyped option', async (context) => {
+test('thaw run rejects an empty folder as a dataset', async (context) => {
   const cwd = await temporaryFolder(context);
   await mkdir(path.join(cwd, 'empty'));
   const { status, stderr } = await runThaw(['run', 'empty'], { cwd });

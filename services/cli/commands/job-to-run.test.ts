@@ -18,7 +18,7 @@ async function worldWith(context: TestContext, files: Readonly<Record<string, st
   return capturedWorld({ cwd, cacheDirectory: cwd });
 }
 
-it('thaw run creates a job file for a JSONL dataset once, with valid commented-out settings', async (context) => {
+it('thaw run generates a job file for a JSONL dataset, and reuses that file on later calls', async (context) => {
   const lines = Array.from({ length: 20 }, (_, i) => JSON.stringify({ prompt: `Who is ${i}?`, completion: 'Ada.' }));
   const world = await worldWith(context, { 'talks.jsonl': lines.join('\n') });
   for (const given of ['talks.jsonl', 'talks.jsonl', 'talks.yaml'])
@@ -30,7 +30,7 @@ it('thaw run creates a job file for a JSONL dataset once, with valid commented-o
   assert.equal(hasExplicitReplicas(await parsedJob(world, 'talks.yaml', { set: [] } as unknown as RunOptions)), false);
 });
 
-it("--resume restores a run's overrides, and --finish requires a validated epoch", async (context) => {
+it('thaw run --resume restores the --set overrides of the original run', async (context) => {
   const world = await worldWith(context, { 'out/events.jsonl': '{"kind":"epochTrained"}\n' });
   const given = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: '/', set: ['train.seed=2'] };
   await writeSavedJob(path.join(world.cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));

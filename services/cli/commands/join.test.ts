@@ -47,7 +47,7 @@ async function aRun(context: TestContext, view: Partial<JobView> = {}, jobs: Par
   return { world, join, address: `127.0.0.1:${server.port}`, pauses: withoutPauses(context) };
 }
 
-it('thaw join starts a guest trainer with the address, token and data, and stops it on Ctrl-C', async (context) => {
+it('thaw join starts a trainer with the given coordinator address, token and data folder', async (context) => {
   const { world, join, address } = await aRun(context);
   Object.assign(world.env, { THAW_TOKEN: 'of another run', HF_TOKEN: 'mine' });
   const started = scriptedPrograms(context, () => process.emit('SIGINT', 'SIGINT'));
@@ -87,7 +87,7 @@ it('thaw join stops its trainer when the run ends', async (context) => {
   assert.deepEqual([started.map(({ child }) => child.signal), world.status()], [['SIGTERM'], 0]);
 });
 
-it('thaw join does not restart a released trainer', async (context) => {
+it('thaw join does not restart a trainer that exits with status 0', async (context) => {
   const { world, join, address } = await aRun(context);
   const started = scriptedPrograms(context, ({ child }) => child.end(0));
   await join(address);
@@ -173,7 +173,7 @@ it('thaw join continues with a warning if nats-server cannot be installed', asyn
   assert.match(world.stderrText(), /^warning: cannot install nats-server: .*broker/);
 });
 
-it('thaw join warns once about the fallback to the broker, even if its trainer is restarted', async (context) => {
+it('thaw join warns only once that an unreachable peer forces traffic through the message broker', async (context) => {
   const { world, join, address } = await aRun(context);
   const stderr = `other\n${JSON.stringify({ peer: 'trainer-0', reason: 'timed out', msg: brokerFallbackText })}\n`;
   const statuses = [3, 0];

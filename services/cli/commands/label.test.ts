@@ -47,7 +47,7 @@ async function predictedInOrder(): Promise<Predicted[]> {
   return lines.toSorted((a, b) => marginOf(a) - marginOf(b));
 }
 
-it('thaw label writes a CSV file that a job can read, with the smallest prediction margins first', async () => {
+it('thaw label writes a CSV dataset with the least confident predictions first', async () => {
   const world = await label('job/out', 'job/images', '--to', 'lists/todo', '--as', 'csv');
   assert.match(world.stdoutText(), /^30 images in lists\/todo\.csv as csv, .* first\n$/);
   const place = path.join(folder, 'lists/todo.csv');
@@ -96,7 +96,7 @@ describe('thaw label rejects', () => {
   }
 });
 
-it('the label format is the requested format, else that of the training data, else CSV', async () => {
+it('the label format defaults to the format of the training data, or else to CSV', async () => {
   for (const [task, labelForm, isRequested, name] of [
     ['imageClassification', 'folders', 'CSV', 'csv'],
     ['imageClassification', 'folders', undefined, 'folders'],
@@ -107,7 +107,7 @@ it('the label format is the requested format, else that of the training data, el
   }
 });
 
-it('thaw label rejects a text format for images, and suggests a correction for a misspelled format', async () => {
+it('thaw label rejects an output format that is misspelled or unsuitable for images', async () => {
   const expected = 'for task imageClassification; expected folders, csv';
   for (const [isRequested, hint] of [
     ['doccano', ''],

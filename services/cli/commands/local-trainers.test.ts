@@ -17,7 +17,7 @@ it('a local run warns about an idle GPU, unless the user chose the CPU or the ru
   assert.deepEqual(localTrainers(jobWith({}), {}, {}), {});
 });
 
-it("a local run reduces the job's replicas to the available GPUs, but never overrides --trainers", async (context) => {
+it("a local run limits the job file's replica count to the available GPUs, unless --trainers is given", async (context) => {
   const env = { PATH: await scriptGpus(await temporaryFolder(context), [h100, h100]) };
   const job = jobWith({ gpus: 1, replicas: 4 });
   assert.equal(localTrainers(job, {}, env).trainers, 2);

@@ -47,7 +47,7 @@ it('thaw lr-find rejects remote data', async (context) => {
   await assert.rejects(command.parseAsync(['job.yaml'], { from: 'user' }), refused);
 });
 
-it('thaw lr-find runs a range test on the first stage, and suggests the rate of the steepest loss drop', async (context) => {
+it('thaw lr-find suggests the learning rate at which the loss falls most steeply', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyJob(cwd, { images: { perClass: 10 }, changes: { spec: { trainers: { engine: 'cpu' } } } });
   const range = { from: 0.001, to: 2, steps: 20 };
@@ -69,7 +69,7 @@ it('thaw lr-find runs a range test on the first stage, and suggests the rate of 
   assert.match(world.stderrText(), /^warning: 2 samples .* are skipped$/m);
 });
 
-it('thaw lr-find uses the singular in its warning about one undecodable sample', async (context) => {
+it('thaw lr-find warns about a single undecodable sample in the singular form', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyJob(cwd, { images: { perClass: 10 }, changes: { spec: { trainers: { engine: 'cpu' } } } });
   scriptedModels(context, {

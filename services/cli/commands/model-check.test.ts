@@ -25,7 +25,7 @@ function worldWith(programs: string): CapturedWorld {
   return { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env: { PATH: path.join(folder, programs) } };
 }
 
-it('a chat run saves test prompts without the final reply, with their rendered text and tokens', async () => {
+it('a chat run saves tokenized prompts, without the final reply, for verifying exported models', async () => {
   const { questions } = JSON.parse(await readFile(path.join(folder, 'out/questions.json'), 'utf8'));
   assert.ok(questions.length > 0);
   for (const { turns, text, tokens } of questions) {
@@ -49,7 +49,7 @@ it('thaw model check fails if no runtime is installed', async () => {
   assert.deepEqual(outcomes, ['transformers unchecked', 'llama.cpp unchecked']);
 });
 
-it('a run succeeds without export runtimes, but fails if a runtime cannot load the export', async () => {
+it('a run fails if an installed runtime such as llama.cpp cannot load the exported model', async () => {
   const out = path.join(folder, 'out');
   const view = { starting: () => undefined } as unknown as RunView;
   const ended = async (world: CapturedWorld) => withExportChecks(world, out, await successOf(world, out), view);
@@ -81,7 +81,7 @@ it('thaw model check suggests thaw model export for a format that has not been e
   });
 });
 
-it('a run does not fail if its export check cannot read questions.json', async (context) => {
+it('a run still succeeds if the saved prompts for verifying its exports are unreadable', async (context) => {
   const out = path.join(folder, 'out');
   const questions = await readFile(path.join(out, 'questions.json'));
   context.after(() => writeFiles(out, { 'questions.json': questions }));

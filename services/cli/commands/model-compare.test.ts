@@ -60,7 +60,7 @@ it('thaw model compare accepts 2 to 20 folds', async (context) => {
   }
 });
 
-it('thaw model compare fits its results to the terminal width, and prints no results after Ctrl-C', async (context) => {
+it('thaw model compare fits its results to the terminal width', async (context) => {
   const cwd = await temporaryFolder(context);
   const spec = {
     trainers: { engine: 'cpu' },

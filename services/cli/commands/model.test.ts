@@ -40,7 +40,7 @@ async function writeOpenModel(name: string): Promise<void> {
 }
 
 describe('thaw model inspect', () => {
-  it('lists each block with its last(n) index and cut point, excluding the classifier', async () => {
+  it('lists each backbone block with its output layer, output shape and index from the end', async () => {
     const summary = await inspected('tiny');
     assert.deepEqual(
       summary.blocks.map(({ name, last, cut, outputShape }) => [name, last, cut, outputShape.join(' x ')]),
@@ -64,12 +64,12 @@ describe('thaw model inspect', () => {
     assert.ok(parameters > parametersToCut);
   });
 
-  it('counts blocks only up to the requested --cut', async () => {
+  it('lists only the blocks up to the layer given with --cut', async () => {
     const { blocks, cut } = await inspected('file:tiny/model.json', '--cut', 'block2_relu');
     assert.deepEqual([cut, blocks.map(({ name, last }) => [name, last])], ['block2_relu', [['block1', 2], ['block2', 1]]]); // biome-ignore format: one list
   });
 
-  it('marks the layers that are valid cut points', async () => {
+  it('marks the layers at which the backbone can be truncated, excluding those inside residual blocks', async () => {
     const { layers } = await inspected('builtin:resnet50');
     const marked = (name: string): boolean | undefined =>
       layers.find((layer) => layer.path === `backbone/${name}`)?.cutPoint;

@@ -92,7 +92,7 @@ it('thaw nearest prints each text on one line next to its ID, truncated to the t
   assert.equal(world.stdoutText(), `a: One.\n   0.800  bb  Two lines.\n   0.000  c   ${'x'.repeat(15)}…\n`);
 });
 
-it('the thaw nearest page quotes up to 2000 characters of each text, and missing texts cause a warning', async (context) => {
+it('the HTML page of thaw nearest truncates each text to 2000 characters', async (context) => {
   const entries = [
     { id: 'a', text: '🦊'.repeat(2001) },
     { id: 'b', file: 'all.txt', offset: 4, bytes: 3 },
@@ -107,7 +107,7 @@ it('the thaw nearest page quotes up to 2000 characters of each text, and missing
   assert.match(world.stderrText(), /^warning: .*gone\.txt; .*\nwrote near\.html\n$/);
 });
 
-it('the thaw nearest page omits further queries once it shows 2000 samples', async (context) => {
+it('the HTML page of thaw nearest includes only as many queries as fit in 2000 samples', async (context) => {
   const entries = Array.from({ length: 1000 }, (_, i) => ({ id: `t${i}`, text: 'a' }));
   const { nearest, page } = await aSet(context, 'text', entries);
   const world = await nearest('t0', 't1', 't2', '--top', '999', '--json', '--page', 'near.html');
@@ -134,7 +134,7 @@ async function withNetwork(context: TestContext, files: Readonly<Record<string, 
   return { cwd, embed };
 }
 
-it('thaw nearest embeds new queries with the original model, which --model locates after a move', async (context) => {
+it('thaw nearest embeds a new query with the model that produced the stored embeddings', async (context) => {
   const { cwd, embed } = await withNetwork(context, {
     'set/a.png': '1',
     'set/b.png': '22',
@@ -159,7 +159,7 @@ it('thaw nearest embeds new queries with the original model, which --model locat
   await assert.rejects(embed('empty.png'), { code: 'DataInvalid', message: /no readable image.*a\.npy/ });
 });
 
-it("thaw embed stores each image's offset in its tar, and thaw nearest reads the image from there", async (context) => {
+it('thaw nearest displays images that thaw embed read from a tar archive', async (context) => {
   const [first, second] = [await anImage(3), await anImage(5)];
   const { cwd, embed } = await withNetwork(context, { 'all.tar': tarFile({ '1.png': first, '2.png': second }) });
   await embed('all.tar');

@@ -50,7 +50,7 @@ it('thaw plan reports the batch normalization mode of each stage', async () => {
   );
 });
 
-it('thaw plan shows the previous task monitored for forgetting, and its maxDrop rule', async () => {
+it('thaw plan shows the dataset that monitors catastrophic forgetting, with the allowed accuracy drop', async () => {
   const source = 'file:old';
   const oldTask = async (retention: object | undefined): Promise<string | undefined> =>
     /^previous task.*$/m.exec(await plan({ retention }))?.[0];
@@ -63,7 +63,7 @@ it('thaw plan shows the previous task monitored for forgetting, and its maxDrop 
   assert.deepEqual(found, { source, samples: 10, classes: 5, maxDrop: null, onExceed: 'stop' });
 });
 
-it('thaw plan reports the number of distinct augmented views', async () => {
+it('thaw plan reports how many distinct versions of each sample the augmentation produces', async () => {
   const flipped = { data: { augment: [{ flip: {} }] }, train: { schedule: { stages: stages.slice(0, 1) } } };
   assert.match(await plan(flipped), /^views {3}2 .*data\.views/m);
   const { data } = JSON.parse(await plan(flipped, '--json')) as { readonly data: Record<string, number> };
@@ -106,7 +106,7 @@ it('thaw plan --measure estimates the speedup from more trainers', async () => {
   assert.ok(passes.every((seconds) => seconds > 0 && Math.abs(seconds / (passes[0] ?? 0) - 1) < 1e-9));
 });
 
-it('thaw plan prints optional rows, such as test views or clips, only for jobs that have them', async () => {
+it('thaw plan prints details such as test-time augmentation only for jobs that use them', async () => {
   const plain = JSON.parse(await plan({ train: { schedule: { stages: stages.slice(0, 1) } } }, '--json')) as PlanSummary;
   const clip = (frames: number, width: number, seconds: number) => ({ frames, width, height: 100, seconds });
   const windows = { train: 80, validation: 10, test: 10, seconds: 2, ofSample: 16 };
@@ -201,7 +201,7 @@ it('thaw plan estimates step times from link speed, gradient precision and train
   golden('step times on CPUs', text.slice(text.indexOf('step time at')).trimEnd());
 });
 
-it('thaw plan estimates GPU scaling by GPU count and placement, given cores, TLS and local steps', async () => {
+it('thaw plan estimates multi-GPU step times for one machine and for several nodes', async () => {
   const spec = { train: { microBatch: 2, schedule: { stages: stages.slice(0, 1) } }, data: { shards: 2 } };
   const planned = async (...flags: string[]) => {
     const text = await plan({ ...spec, trainers: { max: 2 } }, '--gpus=1', '--json', '--link-speed=100Gbit', ...flags);

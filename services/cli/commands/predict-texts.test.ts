@@ -58,7 +58,7 @@ it('thaw predict reads stdin if no file is given', async () => {
   assert.equal(JSON.parse(text.stdoutText()).file, '-');
 });
 
-it('thaw predict reads texts longer than in training, and reports truncation at the maximum length', async () => {
+it("thaw predict truncates texts at the model's maximum length, not at the training sequence length", async () => {
   const [begun, words] = ['sixteen letters ', 'and then some more'];
   const texts = [`${begun}${words}.`, `${begun}${words}!`, begun.repeat(4), `${begun.repeat(4)}!`];
   await writeFile(

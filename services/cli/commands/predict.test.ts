@@ -88,7 +88,7 @@ it('thaw predict treats S3 objects and prefixes like local files, and reports mi
   assert.equal(world.status(), 1);
 });
 
-it('thaw predict reports unreadable inputs, predicts the others, and exits with 1', async () => {
+it('thaw predict continues past unreadable inputs and exits with status 1', async () => {
   const world = await predict('job/out', 'gone.png', 'torn.png', 'empty', 'job/images/circle/000.png', '--json');
   assert.deepEqual(
     linesOf(world).map((line) => [line.file, 'error' in line]),
@@ -180,7 +180,7 @@ it('thaw predict fits its table to the terminal width, but prints full file name
   }
 });
 
-it('detection uses the given, stored or default confidence threshold, and shows the best score below it', async (context) => {
+it('thaw predict shows the best detection score if no object reaches the confidence threshold', async (context) => {
   const write = (place: string) => writeShapes(place, 10);
   const changes = {
     spec: {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { trackRefusals } from './refusals.ts';
 
-it("a trainer's rejection reason is available whether the event arrives before or after the lookup", async () => {
+it('looking up why the coordinator rejected a trainer waits for the rejection event if necessary', async () => {
   const line = (kind: string, trainer: string, sequence = 1) =>
     JSON.stringify({ sequence, kind, trainer, code: 'EngineClassMismatch', message: `${kind} ${trainer}` });
   const refusals = trackRefusals();

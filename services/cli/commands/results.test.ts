@@ -13,7 +13,7 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { type KubectlResponses, workspaceResponses } from '../testing/fake-kubectl.ts';
 import { downloadFolder, resultsCommand } from './results.ts';
 
-test("downloaded results never go into a local run's folder, but replace an earlier download", async (context) => {
+test('thaw results downloads into a separate "-cluster" folder if a local run occupies the target folder', async (context) => {
   const folder = await temporaryFolder(context);
   const [free, own, copied] = ['free', 'own', 'copied'].map((name) => path.join(folder, name)) as [
     string,
@@ -113,7 +113,7 @@ test("an earlier job's output can be downloaded and deleted while a later job is
   await assert.rejects(results('digits.1'), { message: /no output of digits\.1 / });
 });
 
-test('thaw results downloads the served run of a recurring job while another run is in progress', async (context) => {
+test("thaw results downloads a recurring job's currently deployed run while a newer run is training", async (context) => {
   const job = aFineTuneJob({ status: { repeat: { isUnderWay: true, served: 'digits-1' } } });
   const { results } = await aCluster(context, { digits: 'Succeeded' }, { 'get finetunejobs': job });
   assert.match(await results('digits'), /^digits succeeded/);
@@ -127,7 +127,7 @@ test('thaw results downloads the best trial of a sweep, once the sweep has finis
   assert.match(await results('rates'), /^rates-3 succeeded/);
 });
 
-test('thaw results downloads blobs only with --blobs, into the existing copy', async (context) => {
+test('thaw results downloads checkpoint blobs only with --blobs', async (context) => {
   const { cwd, root, results } = await aCluster(context, { digits: 'Failed' });
   await writeFiles(resultFiles(path.join(root, 'jobs/team/digits')).blobs, { state: 'trained' });
   const state = path.join(resultFiles(path.join(cwd, 'out/digits')).blobs, 'state');
@@ -137,7 +137,7 @@ test('thaw results downloads blobs only with --blobs, into the existing copy', a
   assert.equal(existsSync(state), true);
 });
 
-test('thaw results --delete suggests a similar name for a missing output, and rejects download options', async (context) => {
+test('thaw results --delete suggests a similar name if the named output does not exist', async (context) => {
   const { results } = await aCluster(context, { digits: 'Failed' }, { 'get deployments': '' });
   await assert.rejects(results('digist', '--delete'), { message: / digist .* digits\?$/ });
   for (const other of ['--out=a', '--overwrite', '--blobs']) {

@@ -88,7 +88,7 @@ for (const { what, events, said } of nextTimes) {
   });
 }
 
-test("the suggested follow-up run keeps the user's overrides, except those that the advice replaces", async (context) => {
+test("the follow-up command suggested after a run merges the advised settings with the user's --set", async (context) => {
   const cwd = await temporaryFolder(context);
   const job = 'task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ndata: pets\n';
   const better = async (set: readonly string[], advised: string, jobText = job): Promise<string> => {
@@ -151,12 +151,12 @@ for (const [what, followed, expected] of [
   });
 }
 
-test('a run with too many bad samples must be restarted after fixing them', async () => {
+test('the hint after a TooManyBadSamples failure mentions data.maxBadSamples and --overwrite', async () => {
   const ending = await ended({ jobEnd: failed('TooManyBadSamples') });
   assert.match(ending.kind === 'failed' ? ending.kept : '', /data\.maxBadSamples, .* --overwrite\.$/);
 });
 
-test('a run counts as cancelled if the coordinator or the user cancelled it, despite later failures', async () => {
+test('a cancelled run is reported as cancelled even if a process fails during shutdown', async () => {
   assert.equal((await ended({ jobEnd: { phase: 'Cancelled', failure: null } })).kind, 'cancelled');
   assert.equal((await ended({ jobEnd: failed('TrainerLost'), lost }, true)).kind, 'cancelled');
   const run = {
@@ -213,7 +213,7 @@ for (const [what, name, more, jobFile, isRequested, betterCommand] of [
   });
 }
 
-test('a failure message names only existing files, and spells commands as the CLI was invoked', async (context) => {
+test('a failure message points only to the log and event files that exist', async (context) => {
   for (const [file, kept] of [
     ['events.jsonl', /: events in events\.jsonl\. .*`\.\/thaw run --resume \.`/],
     ['logs/a.jsonl', /: logs in logs\. .*start again\.$/],

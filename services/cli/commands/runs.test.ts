@@ -81,7 +81,7 @@ test('thaw runs reports a folder without runs, and rejects a missing folder', as
   await assert.rejects(run('elsewhere'), { code: 'SourceNotFound' });
 });
 
-test('thaw runs compare writes an HTML page, and rejects runs with different metrics', async (context) => {
+test('thaw runs compare writes an HTML page for runs that share a metric', async (context) => {
   const runs = { a: { accuracy: 0.75 }, b: { seed: 2, accuracy: 0.5 }, c: { metric: 'loss' } };
   const { folder, world, run } = await worldWith(context, runs);
   await run('compare', 'out/a', 'out/b', '-o', 'page.html');

@@ -39,7 +39,7 @@ const seesSquares: ModelScript = {
   }),
 };
 
-it('thaw serve serves a symlinked model with the given body limit and CORS origin until SIGTERM', async (context) => {
+it('thaw serve applies --body-megabytes and --allow-origin to prediction requests', async (context) => {
   const models = scriptedModels(context, seesSquares);
   await symlink('out', path.join(folder, 'link'));
   const origin = 'https://shop.example';
@@ -63,7 +63,7 @@ it('thaw serve serves a symlinked model with the given body limit and CORS origi
   assert.deepEqual([models.map(({ signal }) => signal), world.stderrText()], [['SIGKILL'], '']);
 });
 
-it('thaw serve prints its URL, and reports the exit of a model process', async (context) => {
+it('thaw serve reports that a crashed inference process is restarted', async (context) => {
   const models = scriptedModels(context, seesSquares);
   const { world, url } = await serve(context, 'out');
   assert.ok(world.stderrText().startsWith(`serving tiny at ${url} for`), world.stderrText());
@@ -105,7 +105,7 @@ for (const [task, hasPairs, said] of [
   });
 }
 
-it('thaw serve hot-swaps the model when the symlink changes, and keeps serving if the target is invalid', async (context) => {
+it('thaw serve hot-swaps the model when its symlink points to another valid model', async (context) => {
   const models = scriptedModels(context, seesSquares);
   withoutPauses(context);
   const at = (name: string): string => path.join(folder, name);

@@ -16,7 +16,7 @@ import { decideOnGpus, leavesTrainersOpen } from './several-gpus.ts';
 
 const golden = goldenFile(import.meta.url);
 
-test('thaw init uses several GPUs only if that is faster, and writes a job even without an estimate', async (context) => {
+test('thaw init configures several GPUs only if that is estimated to be faster than one GPU', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyJob(cwd, { images: { perClass: 60 } });
   const env = { PATH: await scriptGpus(cwd, [h100, h100]) };
@@ -55,7 +55,7 @@ test('command-line trainer or batch settings disable the automatic multi-GPU cho
   ]);
 });
 
-test('a multi-GPU job file explains its settings, and stays valid with the suggestions uncommented', () => {
+test('a generated multi-GPU job file stays valid when its optional settings are uncommented', () => {
   const guessed = { task: 'imageClassification', model: 'hf:timm/resnet50.a1_in1k', found: '9 images' } as never;
   const several = {
     replicas: 4,

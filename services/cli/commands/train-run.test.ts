@@ -33,7 +33,7 @@ async function aMachine(context: TestContext, spec: object = {}, coordinate = re
   return { cwd, world, run, started, stopped };
 }
 
-it('thaw run passes absolute paths and the --fresh cutoff time to the coordinator', async (context) => {
+it('thaw run passes the job file, output folder and certificates to the coordinator as absolute paths', async (context) => {
   const { cwd, world, run } = await aMachine(context);
   context.mock.method(Date, 'now', () => 5000);
   const told = async (...args: string[]) => {
@@ -48,7 +48,7 @@ it('thaw run passes absolute paths and the --fresh cutoff time to the coordinato
   assert.equal(world.status(), 1);
 });
 
-it('thaw run gives a recurring job a new folder, unless a run is resumed or still in progress', async (context) => {
+it('thaw run creates a timestamped output folder for each new run of a recurring job', async (context) => {
   const spec = { repeat: { schedule: '@daily' } };
   const { cwd, world, run, started } = await aMachine(context, spec);
   assert.match((await run('job.yaml')).THAW_OUT ?? '', /\/out-\d{6}-\d{6}$/);
@@ -86,7 +86,7 @@ for (const [what, trainers, args, first, scaled] of [
   ['keeps the trainer count from --trainers', { replicas: undefined }, ['--trainers', '2'], 2, []],
   ['autoscales despite --trainers if the job enables autoscale', { autoscale: {} }, ['--trainers', '2'], 2, [3]],
 ] as const) {
-  it(`thaw run ${what}, and saves a checkpoint on Ctrl-C`, async (context) => {
+  it(`thaw run ${what}`, async (context) => {
     const isRequested: number[] = [];
     let updates = 0;
     const services = quietServices({
@@ -114,7 +114,7 @@ for (const [what, trainers, args, first, scaled] of [
   });
 }
 
-it('thaw run configures the coordinator and trainers, and stops both if the job is rejected', async (context) => {
+it('thaw run forwards --trainers, --set, --overwrite and --listen to the coordinator', async (context) => {
   const { run, started, stopped } = await aMachine(context, { trainers: { threads: 3 } });
   const args = '--overwrite --trainers 1 --set train.seed=2 --listen 127.0.0.1:7100 --insecure-plaintext'.split(' ');
   const { THAW_JOB_OVERRIDES = '', THAW_LISTEN, THAW_INSECURE_PLAINTEXT } = await run('job.yaml', ...args);
@@ -130,7 +130,7 @@ it('thaw run configures the coordinator and trainers, and stops both if the job 
   assert.deepEqual([started[1]?.env.THAW_THREADS_AHEAD, stopped], ['3', ['trainer-0', 'coordinator']]);
 });
 
-it('thaw run --resume --finish passes both flags to the coordinator, on loopback by default', async (context) => {
+it('thaw run --resume --finish passes both flags to the coordinator', async (context) => {
   const { cwd, run } = await aMachine(context);
   const given = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: cwd };
   await writeSavedJob(path.join(cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));

@@ -47,7 +47,7 @@ it("thaw upload resolves a sweep's sources relative to its job file", async (con
   assert.match((await upload('sweep.yaml')).stdoutText(), /^images: 2 of 2 files sent, 8 B\nsweep: all files/);
 });
 
-it('thaw upload sends a sample whose name starts with two dots, but none from the parent folder', async (context) => {
+it('thaw upload accepts a sample named "..a.png", but rejects "../a.png" outside the job folder', async (context) => {
   const { cwd, root, upload } = await aJob(context, { data: { source: 'file:list.csv' } });
   const listWith = (name: string): string => `path,label\n${name},cat\nimages/dog/2.png,dog\n`;
   await writeFiles(cwd, { 'project/list.csv': listWith('..a.png'), 'project/..a.png': 'inside', 'a.png': 'outside' });
@@ -60,14 +60,14 @@ it('thaw upload sends a sample whose name starts with two dots, but none from th
   });
 });
 
-it('thaw upload sends the retention dataset, and skips an unknown example with a warning', async (context) => {
+it('thaw upload also sends the dataset that monitors catastrophic forgetting', async (context) => {
   const { upload } = await aJob(context, { data: { source: 'example:unheard' }, retention: { source: 'file:images' } });
   const world = await upload('job.yaml');
   assert.match(world.stdoutText(), /^images: 2 of 2 files sent/);
   assert.match(world.stderrText(), /^warning: .*example.*"unheard"/);
 });
 
-it("thaw upload uses the job's columns and PVC, and leaves no temporary folder", async (context) => {
+it("thaw upload finds a CSV file's samples through the path column that the job configures", async (context) => {
   const data = { source: 'file:list.csv', columns: { path: 'shot', label: 'beast' } };
   const { cwd, upload } = await aJob(context, { data, workspace: { pvc: 'mine' } });
   await writeFiles(cwd, {

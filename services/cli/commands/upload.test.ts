@@ -51,7 +51,7 @@ async function aClusterOfPrograms(context: TestContext, script: Script) {
   return { ...cluster, root, verbs };
 }
 
-it("thaw upload sends a job's files, skips them when unchanged, and deletes its workspace pod", async (context) => {
+it("thaw upload sends a job's files to the cluster, skipping unchanged files", async (context) => {
   const { world, folder, root, calls, verbs } = await aClusterOfPrograms(context, {
     'get persistentvolumeclaims': [{ stdout: '' }, { stdout: claim }],
   });
@@ -73,7 +73,7 @@ it("thaw upload sends a job's files, skips them when unchanged, and deletes its 
   assert.match(world.stdoutText().slice(before.length), /^model: \d+ files, already .*\nimages: \d+ files, already /);
 });
 
-it("thaw upload includes the job's Hub model, and wakes the job that waits for the upload", async (context) => {
+it("thaw upload also sends the job's Hugging Face model to the cluster's cache", async (context) => {
   const running = { type: 'Running', status: 'False', reason: 'NotUploaded', message: 'no images' };
   const waiting = { metadata: { uid: 'u1' }, status: { conditions: [running] } };
   const { world, folder, root, calls } = await aCluster(context, { 'get finetunejobs': waiting });
@@ -95,7 +95,7 @@ it("thaw upload includes the job's Hub model, and wakes the job that waits for t
   assert.deepEqual(woken?.args.slice(0, 2), ['delete', 'pods']);
 });
 
-it('thaw upload reports extra images on the cluster, which would change the trained model', async (context) => {
+it('thaw upload fails if the dataset folder on the cluster has images that the local folder lacks', async (context) => {
   const { world, folder, root } = await aCluster(context);
   await writeTinyJob(folder);
   const [some = ''] = await filesBelow(path.join(folder, 'images'));
@@ -106,7 +106,7 @@ it('thaw upload reports extra images on the cluster, which would change the trai
   assert.equal(world.status(), 1);
 });
 
-it('thaw results lists job outputs, and downloads an output without its blobs and token', async (context) => {
+it('thaw results lists the job outputs on the cluster and downloads one by name', async (context) => {
   const { world, folder, root } = await aClusterOfPrograms(context, {
     'get finetunejobs': [{ stdout: { items: [] } }, { stdout: '' }],
   });
@@ -164,7 +164,7 @@ it('thaw results --delete removes one output, but not while its job or serving D
   assert.deepEqual(await readdir(jobs), ['digits-2']);
 });
 
-it("thaw results --delete keeps the served run of a recurring job while the job's symlink points to it", async (context) => {
+it('thaw results --delete refuses to delete the currently deployed run of a recurring job', async (context) => {
   const { world, root } = await aCluster(context, { 'get deployments': '' });
   const [jobs, run] = [path.join(root, 'jobs', 'team'), 'films-300131-020000'];
   await writeJobMarker(path.join(jobs, run), {
@@ -182,7 +182,7 @@ it("thaw results --delete keeps the served run of a recurring job while the job'
   assert.deepEqual([await readdir(jobs), await filesBelow(path.join(jobs, run))], [[run], ['events.jsonl']]);
 });
 
-it("thaw upload sends the job's example dataset, which pods cannot build", async (context) => {
+it("thaw upload sends a locally generated example dataset to the cluster's cache", async (context) => {
   const { world, folder, root } = await aCluster(context);
   const made = path.join(world.cacheDirectory, 'examples', 'licences-v1');
   await mkdir(made, { recursive: true });

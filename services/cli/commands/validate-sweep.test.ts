@@ -39,7 +39,7 @@ test('thaw validate --syntax finds mistakes in a sweep file without opening its 
   await assert.rejects(withData('sorce'), { code: 'JobInvalid' });
 });
 
-test('thaw validate resolves paths relative to the job file, and counts each split separately', async () => {
+test('thaw validate resolves data paths relative to the job file, not the working directory', async () => {
   const world = capturedWorld({ cwd: path.join(cwd, 'images'), cacheDirectory: path.join(cwd, 'cache') });
   const split = 'data.split={train: 0.5, validation: 0.3, test: 0.2}';
   await validateCommand(world).parseAsync(['../job.yaml', '--set', split], { from: 'user' });

@@ -27,7 +27,7 @@ async function validate(change: (job: string) => string, ...flags: string[]): Pr
 const same = (job: string): string => job;
 const noModel = (job: string): string => job.replace('example:nsfwjs-mobilenet-v2', 'file:missing/model.json');
 
-test('thaw validate summarizes a valid job with its digest and data, as text and as JSON', async () => {
+test("thaw validate summarizes a valid job's task, classes, splits and stages as text or JSON", async () => {
   const world = await validate(same);
   assert.match(
     world.stdoutText(),

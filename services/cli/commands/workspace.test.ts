@@ -11,7 +11,7 @@ import { workspaceCommand } from './workspace.ts';
 
 const aWorld = () => capturedWorld({ cwd: '/', cacheDirectory: '/' });
 
-test("thaw workspace serve responds over stdio, and marks uploads in the coordinators' cache folder", async (context) => {
+test('thaw workspace serve accepts upload requests over stdin and responds on stdout', async (context) => {
   const root = await temporaryFolder(context);
   const requests = [{ do: 'receive', source: 'data' }, { path: 'data/a', bytes: 1, sha256: '' }, { isEnd: true }];
   const stdin = new PassThrough().end(requests.map((one) => `${JSON.stringify(one)}\n`).join(''));
@@ -22,7 +22,7 @@ test("thaw workspace serve responds over stdio, and marks uploads in the coordin
   assert.equal(await isUploading(path.join(root, 'cache'), 'data'), true);
 });
 
-test('thaw workspace wait exits two minutes after the last heartbeat, or on SIGTERM', async (context) => {
+test('thaw workspace wait keeps the helper pod alive for two minutes after the last heartbeat', async (context) => {
   const pauses = withoutPauses(context);
   const waited = (): number => pauses.reduce((sum, pause) => sum + pause, 0);
   const wait = () => workspaceCommand(aWorld()).parseAsync(['wait'], { from: 'user' });

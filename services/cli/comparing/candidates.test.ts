@@ -9,7 +9,7 @@ function candidates(job: string, typed: readonly string[], set: readonly string[
 
 const images = 'task: imageClassification\nmodel: own';
 
-it("without arguments, the job's model is compared with its modality's defaults, without duplicates", () => {
+it("by default, the job's model is compared with the standard models for its modality", () => {
   const tasks = { imageClassification: 'images', videoClassification: 'clips', textClassification: 'texts' } as const;
   for (const [task, kind] of Object.entries(tasks)) {
     const { sources } = defaultComparisons[kind];
@@ -19,7 +19,7 @@ it("without arguments, the job's model is compared with its modality's defaults,
   }
 });
 
-it('candidate paths are relative to the working directory, and a Hub URL resolves to its model', () => {
+it('models to compare can be given as paths relative to the working directory or as Hub URLs', () => {
   assert.deepEqual(candidates(images, ['jobs/own', 'nets/b.h5', 'https://huggingface.co/a/b', 'hf:a/b']), [
     { source: 'file:own', set: [] },
     { source: 'file:../nets/b.h5', set: ['model=file:../nets/b.h5'] },
@@ -27,7 +27,7 @@ it('candidate paths are relative to the working directory, and a Hub URL resolve
   ]);
 });
 
-it("a candidate model inherits the job's frame count, but not its preprocessing or cut", () => {
+it("a compared model inherits the job's frame count, but not its preprocessing or feature layer", () => {
   const job = 'task: videoClassification\nmodel: {source: own, cut: c, input: {preset: unit, size: 64, frames: 4}}';
   assert.deepEqual(candidates(job, ['hf:a/b'])[0]?.set, ['model={source: hf:a/b, input: {frames: 4}}']);
 });
@@ -37,7 +37,7 @@ it('--set applies to every candidate model, but cannot replace the model source'
   assert.deepEqual(found?.set, ['model={source: hf:a/b}', 'model.input.size=96']);
 });
 
-it('an absolute candidate path is unchanged, and the job\'s own folder becomes "file:."', () => {
+it('the path of a compared model is made relative to the job folder, unless the path is absolute', () => {
   assert.deepEqual(
     candidates(images, ['/nets/c', 'jobs']).map(({ source }) => source),
     ['file:/nets/c', 'file:.'],

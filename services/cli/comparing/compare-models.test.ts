@@ -66,14 +66,14 @@ it('model comparison fails if unreadable samples leave a fold empty', async (con
   });
 });
 
-it("model comparison prints the job's warnings, and no sample warning if all samples are readable", async (context) => {
+it("model comparison prints the job's configuration warnings", async (context) => {
   networks(context);
   const warnings = (await compare('model', '--set', 'data.shards=16')).stderrText();
   assert.match(warnings, /^warning: .*data\.shards x microBatch.* 32\b/m);
   assert.doesNotMatch(warnings, /cannot be read/);
 });
 
-it('model comparison runs each model once without augmentation, and caches no earlier layers', async (context) => {
+it("model comparison extracts each sample's features once, without augmentation", async (context) => {
   const seen: unknown[] = [];
   scriptedModels(context, {
     computeFeatures({ subject: { job, refs, cacheDirectory } }) {

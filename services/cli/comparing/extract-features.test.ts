@@ -27,7 +27,7 @@ function see(foldOf: ExtractionOptions['foldOf'], more: Partial<ExtractionOption
   );
 }
 
-it('feature extraction returns features and a label per fold sample, and lists unreadable samples', async (context) => {
+it('feature extraction returns each readable sample with its features, label and fold', async (context) => {
   scriptedModels(context, {
     computeFeatures({ subject: { refs } }, tell) {
       tell({ kind: 'progress', phase: 'features', done: 1, total: 3 });

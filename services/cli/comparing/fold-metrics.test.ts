@@ -33,7 +33,7 @@ function changed(samples: readonly FeatureSample[], change: (row: number[]) => n
 }
 
 for (const width of [20, 300]) {
-  it(`a linear probe on ${width} features learns a signal, and scores at chance on pure noise`, async () => {
+  it(`a linear probe on ${width} features scores above chance only if the features carry a signal`, async () => {
     assert.ok((await meanOf(samplesOf({ width, signal: 2 }))) > 0.95);
     assert.ok(Math.abs((await meanOf(samplesOf({ width, signal: 0 }))) - 0.5) < 0.12);
   });
@@ -68,13 +68,13 @@ it('regression is scored by the mean absolute error in label units', async () =>
   assert.ok(error > 0.8 && error < 1.6, String(error));
 });
 
-it('cross-validation aborts if the pause callback throws', async () => {
+it('cross-validation aborts if the callback that checks for cancellation throws', async () => {
   const judging = { metric: 'accuracy', classes: 2, folds: 5 } as const;
   const stop = () => Promise.reject(new Error('stopped'));
   await assert.rejects(foldMetrics(samplesOf({ width: 4, signal: 1 }), judging, stop), /stopped/);
 });
 
-it("a fold's metric counts a class that is absent from the training folds", async () => {
+it("a fold's balanced accuracy includes a class that is absent from the training folds", async () => {
   const samples = [[0, 1, 2], [1, 2], [1, 2]].flatMap((labels, i) =>
     labels.map((label) => ({ features: Float32Array.of(label === 2 ? 1 : 0), label, fold: i + 1 })),
   ); // biome-ignore format: a table
@@ -87,7 +87,7 @@ it("a fold's metric counts a class that is absent from the training folds", asyn
   assert.equal(figures[0], 2 / 3);
 });
 
-it("model comparison uses the job's metric if the probe supports it, and has none for detection", () => {
+it("model comparison uses the job's metric, but replaces loss with accuracy or MAE", () => {
   for (const [task, metric, compared] of [
     ['imageClassification', 'balancedAccuracy', 'balancedAccuracy'],
     ['textClassification', 'macroF1', 'macroF1'],

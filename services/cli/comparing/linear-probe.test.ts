@@ -57,7 +57,7 @@ for (const [what, width, signal] of [
   });
 }
 
-it('the linear probe yields before each fold, and stops its penalty search if the error is flat', async () => {
+it('the linear probe stops searching for a ridge penalty if neighboring penalties give the same error', async () => {
   const samples = samplesOf(2, 0).map((sample) => ({ ...sample, targets: Float64Array.of(1) }));
   let pauses = 0;
   await outOfFoldPredictions(samples, async () => void pauses++);

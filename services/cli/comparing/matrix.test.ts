@@ -6,7 +6,7 @@ import { choleskySolve, gram, matmulTransposed } from './matrix.ts';
 const rowOf = (length: number) =>
   fc.array(fc.integer({ min: -9, max: 9 }), { minLength: length, maxLength: length }).map((a) => Float64Array.from(a));
 
-it('the regularized Cholesky solution reproduces the right-hand side, even with linearly dependent rows', () => {
+it('the Cholesky solver solves a ridge-regularized system, even with linearly dependent rows', () => {
   const rows = fc.array(rowOf(6), { minLength: 1, maxLength: 11 });
   fc.assert(
     fc.property(rows, rowOf(11), (a, long) => {

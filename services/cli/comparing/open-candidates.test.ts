@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { withModelInErrors } from './open-candidates.ts';
 
-it("a candidate's error names the model once, and omits the internally generated --set prefix", async () => {
+it('an error while loading a compared model starts with the name of that model', async () => {
   for (const [source, thrown, message] of [
     ['hf:a/b', '--set model=hf:a/b: spec.model.source: found no config', 'hf:a/b: found no config'],
     ['hf:a/b', 'spec.data.source: found no picture', 'hf:a/b: spec.data.source: found no picture'],

@@ -42,7 +42,7 @@ const cases: readonly [string, MeasuredModel, isLikeBest: boolean, recommended: 
   ],
 ];
 for (const [name, other, isLikeBest, recommended] of cases) {
-  it(`compared with the best model, a model that is ${name}`, () => {
+  it(`a model that, relative to the best model, is ${name}`, () => {
     const { networks, ...found } = ranked([other, best], 'accuracy');
     assert.deepEqual(
       [networks[0]?.source, networks[1]?.isLikeBest, found.recommended],
@@ -55,7 +55,7 @@ it('the model with the lowest MAE is recommended', () => {
   assert.equal(ranked([best, aNetwork('other', [9, 8, 9, 8, 9])], 'mae').recommended, 'other');
 });
 
-it('the comparison table fits 80 columns, and ends with the suggested command', () => {
+it('the model comparison table and its suggested command are formatted for 80 columns', () => {
   const long = `file:${'folder/'.repeat(12)}model.keras`;
   const measured = [aNetwork(long, [50, 52, 51, 49, 48], 2.314), aNetwork('hf:a/quick', near, 0.0123), best];
   const data = { name: 'photos', task: 'imageClassification', metric: 'accuracy' } as const;
@@ -64,7 +64,7 @@ it('the comparison table fits 80 columns, and ends with the suggested command', 
   golden('comparison table', text);
 });
 
-it('the smaller of two tied models ranks first, and the fastest comparable model is recommended', () => {
+it('the fastest model that is not significantly worse than the best model is recommended', () => {
   const small = { ...best, source: 'small', parameters: 1e6 };
   const found = ranked([aNetwork('quick', near, 0.02), best, aNetwork('quicker', near, 0.01), small], 'accuracy');
   assert.deepEqual([found.networks[0]?.source, found.recommended], ['small', 'quicker']);
@@ -82,7 +82,7 @@ it("models are distinguished by a paired Student's t-test over 16 folds", () => 
   assert.deepEqual([isLikeBest(0.54), isLikeBest(0.56)], [true, false]);
 });
 
-it('the comparison text states that all samples were used, and that the best model wins significantly', () => {
+it('the comparison summary says when the best model wins by a significant margin', () => {
   const data = { name: 'photos', task: 'imageClassification', metric: 'accuracy', command: 'thaw run' } as const;
   const ranking = ranked([best, aNetwork('poor', [50, 52, 51, 49, 48])], 'accuracy');
   const text = comparisonText({ ...data, folds: 5, samples: 90, available: 90, groups: null, ...ranking }, 80);
@@ -116,7 +116,7 @@ it("the significance threshold matches a table of Student's t", () => {
   }
 });
 
-it('the comparison text does not call a single model the best', () => {
+it('the comparison summary names no winner if only one model was evaluated', () => {
   const data = { name: 'photos', task: 'imageClassification', metric: 'accuracy', command: 'thaw run' } as const;
   const counts = { folds: 5, samples: 90, available: 90, groups: null };
   const text = comparisonText({ ...data, ...counts, ...ranked([best], 'accuracy') }, 80);

@@ -39,7 +39,7 @@ async function serving(context: TestContext, text?: string): Promise<string> {
   return `{"metricsAddress":"${await serveMetrics(context, text)}"}\n`;
 }
 
-it("a debug bundle fetches metrics from each log's latest address, and keeps only Thaw metrics", async (context) => {
+it("a debug bundle fetches each process's Prometheus metrics from the last address in its log", async (context) => {
   const [own, other] = [await serving(context, '# HELP thaw_steps\n'), await serving(context, 'a private page')];
   const { files, why } = await bundleOf(context, {
     'a.jsonl': other + own,
@@ -58,7 +58,7 @@ it("a debug bundle fetches metrics from each log's latest address, and keeps onl
   assert.match(why.get('logs/d') ?? '', /is not a file$/);
 });
 
-it('a debug bundle truncates a long log at a line boundary, and includes at most 100 log files', async (context) => {
+it('a debug bundle limits the number of log files and keeps only the end of a long log', async (context) => {
   const many = Object.fromEntries(Array.from({ length: logFilesMax }, (_, i) => [`b${100 + i}`, '']));
   const { files, why } = await bundleOf(context, { a: `first\n${'x'.repeat(logBytesMax)}\nlast\n`, ...many });
   assert.deepEqual([files.get('logs/a'), files.has('logs/b198'), files.has('logs/b199')], ['last\n', true, false]);

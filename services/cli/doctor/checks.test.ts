@@ -25,7 +25,7 @@ test('the Node version check accepts 20.19 and newer', () => {
   assert.deepEqual(['20.19.0', '22.12.0', '20.18.9', '18.20.0'].map(stateOf), ['ok', 'ok', 'missing', 'missing']);
 });
 
-test("a check's failure reason is the first non-empty line of the error", () => {
+test('a failed doctor check shows the first non-empty line of the error as its reason', () => {
   assert.equal(reasonOf(new Error('\nno library\n  at x')), 'no library');
   assert.equal(reasonOf('gone'), 'gone');
 });
@@ -42,7 +42,7 @@ test('component checks report the installed version and the required version', a
   });
 });
 
-test('a setup tool is reported without its path, and is required only while downloads remain', async (context) => {
+test('thaw doctor treats a missing npm as an error only if components still need to be installed', async (context) => {
   const { folder } = await shellPrograms(context, { python3: 'echo pip 23.2.1 from /a/long/path' });
   const said = async (isSetUp: boolean) =>
     (await checkTools({ PATH: folder }, isSetUp)).map(

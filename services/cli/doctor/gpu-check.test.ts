@@ -53,7 +53,7 @@ for (const [what, gpus, device, withoutGpu, state, found] of [
   });
 }
 
-it('the GPU check suggests gpus: 1 only if nothing but the CUDA build is missing', () => {
+it("the GPU check suggests setting gpus: 1 if a supported GPU lacks only TensorFlow's CUDA build", () => {
   for (const [gpu, device, withoutGpu, downloads] of [
     [h100, 'CPU', null, true],
     [h100, 'CPU', missing, false],

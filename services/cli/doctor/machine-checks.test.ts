@@ -92,7 +92,7 @@ describe('the folder check', () => {
     [checkWorkingFolder, 1e9, '1.0 GB', undefined],
     [checkWorkingFolder, 0.9e9, '900.0 MB', 'free some space: 1.0 GB is enough'],
   ] as const) {
-    it(`with ${free} free responds with: ${advice ?? 'no advice'}`, async (context) => {
+    it(`gives this advice for ${free} of free disk space: ${advice ?? 'no advice'}`, async (context) => {
       mockMachine(context, { freeBytes });
       const { part: _, ...found } = await check(os.tmpdir());
       const verdict = advice ? { state: 'note', advice } : { state: 'ok' };

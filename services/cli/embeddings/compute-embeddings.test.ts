@@ -70,7 +70,7 @@ for (const [what, count, options, processes, partSize] of [
   });
 }
 
-it('unbatched embeddings bypass the cache, because they are not bitwise identical to batched ones', async (context) => {
+it('embeddings that are computed without batching bypass the feature cache', async (context) => {
   const caches: unknown[] = [];
   scriptedModels(context, {
     openVectors({ model }) {
@@ -84,7 +84,7 @@ it('unbatched embeddings bypass the cache, because they are not bitwise identica
   assert.deepEqual(caches, ['/cache', null]);
 });
 
-it('computing embeddings kills all processes when one fails, and starts none after Ctrl-C', {
+it('computing embeddings kills all worker processes when one worker fails', {
   timeout: 60_000,
 }, async (context) => {
   const models = scriptedModels(context, {

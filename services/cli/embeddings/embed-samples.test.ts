@@ -16,7 +16,7 @@ import { withScratch } from './named-samples.ts';
 
 const golden = goldenFile(import.meta.url);
 
-it('thaw embed records the model, settings and base folder as metadata, and reports its output files', async (context) => {
+it('thaw embed records the model and its settings in the metadata of the embeddings', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyEncoder(cwd, 'bert');
   await writeFiles(cwd, { 'a.txt': 'One.', 'b.txt': 'Two.' });
@@ -57,7 +57,7 @@ it('thaw embed leaves no file behind after a model failure or Ctrl-C', async (co
   assert.deepEqual([failing.files, stopped.files], [[], []]);
 });
 
-it('thaw embed shows a progress line in a terminal, and clears it to report an unreadable sample', async (context) => {
+it('thaw embed clears its progress line before reporting an unreadable sample', async (context) => {
   let now = 0;
   context.mock.method(systemClock, 'monotonic', () => now);
   const { shown } = await embeddedBy(context, () => {

@@ -21,7 +21,7 @@ async function aFolder(context: TestContext) {
 
 const preset = 'model.input.preset=unit';
 
-it('the embedder takes image or clip features at the cut layer, mean-pooling feature maps', async (context) => {
+it('image and video embeddings are the mean-pooled features of the layer chosen by model.cut', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyModel(path.join(folder, 'net'));
   const mean = 'head/global_average_pooling';
@@ -44,7 +44,7 @@ it('the embedder takes image or clip features at the cut layer, mean-pooling fea
   assert.equal(digests.size, cases.length);
 });
 
-it('the embedder treats inputs as clips for a video model, and prints model warnings', async (context) => {
+it('the embedder treats inputs as video clips if the model is a video model', async (context) => {
   const { folder, world, open } = await aFolder(context);
   await writeClipModel(path.join(folder, 'clips'), 'VideoMAE');
   assert.equal((await open('clips')).task, 'videoClassification');
@@ -52,7 +52,7 @@ it('the embedder treats inputs as clips for a video model, and prints model warn
   assert.match(world.stderrText(), /^warning: .* random weights/m);
 });
 
-it('the embedder samples videos uniformly in segments, except with dense sampling or defaults=3', async (context) => {
+it('the embedder samples video frames uniformly unless dense sampling or older defaults are selected', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeClipModel(path.join(folder, 'clips'), 'X-CLIP');
   const digests = new Set<string>();
@@ -70,7 +70,7 @@ it('the embedder samples videos uniformly in segments, except with dense samplin
   assert.equal(digests.size, cases.length);
 });
 
-it('the embedder buckets texts from 16 tokens up to a limit, if that is below the context length', async (context) => {
+it('the embedder pads texts to at least 16 tokens and at most the configured token limit', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyEncoder(folder, 'bert');
   for (const [wanted, expected] of [
@@ -84,7 +84,7 @@ it('the embedder buckets texts from 16 tokens up to a limit, if that is below th
   }
 });
 
-it('embedder errors name fields in --set syntax, and suggest hf: only for plausible Hub names', async (context) => {
+it('embedder errors name the invalid setting in --set syntax', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyModel(path.join(folder, 'net'));
   await mkdir(path.join(folder, 'empty'));
@@ -101,7 +101,7 @@ it('embedder errors name fields in --set syntax, and suggest hf: only for plausi
   }
 });
 
-it("the embedder's digest changes with the token limit, the tokenizer and the pooling mode", async (context) => {
+it("the embedder's fingerprint changes with the token limit, the tokenizer and the pooling mode", async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyEncoder(folder, 'bert');
   const digests = [(await open('bert')).digest, (await open('bert', ['model.input.tokens=20'])).digest];
@@ -116,7 +116,7 @@ it("the embedder's digest changes with the token limit, the tokenizer and the po
   assert.equal(new Set(digests).size, 4);
 });
 
-it('the embedder treats a folder with a report or job marker as a trained model, and rejects --set', async (context) => {
+it("the embedder rejects --set for a model that comes from a training run's output folder", async (context) => {
   const { folder, open } = await aFolder(context);
   await writeFiles(folder, { [resultFiles('copied').report]: '', [resultFiles('begun').jobMark]: '' });
   for (const model of ['copied', 'begun']) {

@@ -82,7 +82,7 @@ for (const name of ['set.npy', 'set.parquet']) {
     await requireOutputPath(folder, name);
   });
 
-  it(`${name}: a newer version or truncated file is rejected, and an unrelated file is not overwritten`, async (context) => {
+  it(`${name}: reading rejects a truncated file, an unrelated file or a newer format version`, async (context) => {
     const folder = await temporaryFolder(context);
     const file = path.join(folder, name);
     await writeFile(file, 'mine');
@@ -96,7 +96,7 @@ for (const name of ['set.npy', 'set.parquet']) {
   });
 }
 
-it('an .npy embedding file has a NumPy header, and mismatched IDs or embeddings are rejected', async (context) => {
+it('reading .npy embeddings fails if the vectors or IDs do not match the checksums in the metadata', async (context) => {
   const folder = await temporaryFolder(context);
   const [file, ids] = [path.join(folder, 'set.npy'), path.join(folder, 'set.ids.jsonl')];
   await writeEmbeddings(file, twoRows);
@@ -141,7 +141,7 @@ it('a missing, malformed or wrong kind of embeddings path causes a specific erro
   await assert.rejects(embeddingWriter(path.join(folder, 'set.csv/a.npy'), about, ['id']), { code: 'StorageFailed' });
 });
 
-it('an .npy sidecar never overwrites an unrelated file, and Parquet needs no sidecars', async (context) => {
+it('writing .npy embeddings refuses to overwrite unrelated .ids.jsonl or .about.json files', async (context) => {
   const folder = await folderWith(context, { 'a.ids.jsonl': '', 'b.about.json': '{}', 'c.par.about.json': '{}' });
   await assert.rejects(requireOutputPath(folder, 'a.npy'), {
     code: 'OutputConflict',

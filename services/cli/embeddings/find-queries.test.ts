@@ -41,7 +41,7 @@ async function aSet(context: TestContext, entries: readonly Entry[], file = 'a.n
   return { cwd, world, find };
 }
 
-it('a query reuses its stored embedding if its file or ID and text match, and is embedded otherwise', async (context) => {
+it('a nearest-neighbor query that is already in the embeddings file is not embedded again', async (context) => {
   const { cwd, world, find } = await aSet(context, [
     { id: 'a', text: 'One.' },
     { id: 'b', text: 'Two.' },
@@ -106,7 +106,7 @@ it('query IDs from several Parquet row groups get the right embeddings in any or
   ]);
 });
 
-it('query images in numbered tar shards are matched by their offsets', async (context) => {
+it('a query image in a tar shard is matched to its stored embedding by byte offset', async (context) => {
   const entries = [1, 0].map((part) => ({ id: `of ${part}`, file: `part-${part}.tar`, offset: 512, bytes: 1 }));
   const { cwd, find } = await aSet(context, [...entries, { id: 'later', file: 'part-0.tar', offset: 1536, bytes: 1 }]);
   await writeFiles(cwd, { 'part-0.tar': tarFile({ 'a.png': 'a' }), 'part-1.tar': tarFile({ 'b.png': 'b' }) });

@@ -16,7 +16,7 @@ it('inputs are treated as clips if they include videos and no images', async (co
   });
 });
 
-it('IDs of an example dataset are relative to its folder, and stdin text is stored in its entry', async (context) => {
+it("embedding IDs for an example dataset are relative to the dataset's folder", async (context) => {
   const cwd = await temporaryFolder(context);
   const example = 'cache/examples/licences-v1';
   await writeFiles(cwd, { [`${example}/licences.csv`]: 'path,family\nmit.txt,MIT\n', [`${example}/mit.txt`]: 'Free.' });
@@ -41,7 +41,7 @@ it('Ctrl-C aborts the embedding work with exit status 130', async () => {
   assert.deepEqual([isThrough, endings[0]?.aborted, world.status()], [false, true, 130]);
 });
 
-it('texts from tables are stored in a temporary folder, and stdin is not consumed early', async (context) => {
+it('the temporary folder for texts extracted from a JSONL file is removed after embedding', async (context) => {
   const cwd = await folderWith(context, { 'my-example:a.jsonl': '{"id": "a", "text": "Listed."}\n' });
   let folder = '';
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'Piped.' }), async (work) => {
@@ -57,7 +57,7 @@ it('texts from tables are stored in a temporary folder, and stdin is not consume
   assert.ok(!existsSync(folder));
 });
 
-it('an image entry has only an ID if the ID is its path or the image came from stdin', async (context) => {
+it("an image embedding's metadata omits the file path if the ID already is that path", async (context) => {
   const cwd = await folderWith(context, { 'photos/a.png': '' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'GIF89a' }), async (work) => {
     const { files } = await listSamples(work, ['photos/a.png', '-'], { of: imageModality });

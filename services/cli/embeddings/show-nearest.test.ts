@@ -8,7 +8,7 @@ import { withScratch } from './named-samples.ts';
 import { showNearest } from './show-nearest.ts';
 import { writeEmbeddings } from './testing/stored-embeddings.ts';
 
-it('thaw nearest does not repeat a text that is its own ID, and overwrites only its own HTML page', async (context) => {
+it('thaw nearest prints a text only once if the text also serves as its ID', async (context) => {
   const cwd = await temporaryFolder(context);
   const whole = '🦊'.repeat(2000);
   await writeEmbeddings(path.join(cwd, 'a.npy'), [
@@ -30,7 +30,7 @@ it('thaw nearest does not repeat a text that is its own ID, and overwrites only 
   await assert.rejects(show('mine.html', false), { code: 'OutputConflict' });
 });
 
-it('thaw nearest prints neighbors from all row groups at full width to a pipe, and lists them on its page', async (context) => {
+it('thaw nearest finds neighbors across all row groups of a Parquet file', async (context) => {
   const cwd = await temporaryFolder(context);
   const [long, wide] = ['a'.repeat(2 ** 19), 'b'.repeat(100)];
   await writeEmbeddings(path.join(cwd, 'a.parquet'), [

@@ -62,7 +62,7 @@ async function answerByFiles({ args, child }: Spawned, changes: readonly Partial
 const check = (count: number, ...formats: ('safetensors' | 'onnx' | 'gguf')[]) =>
   checkExports(aWorld(), out, { formats, questions: count, engine: 'cpu', report: () => undefined });
 
-it('the export check sends all runtimes the same prompts, and scores identical outputs only once', async (context) => {
+it('the export check sends the same prompts to transformers and transformers.js', async (context) => {
   await writeFiles('/', { [files.writerOnnx]: '' });
   const read = thawSaysYes(context);
   const prompt: Promise<Record<string, unknown>>[] = [];
@@ -90,7 +90,7 @@ it('the export check sends all runtimes the same prompts, and scores identical o
   assert.equal((await prompt[2])?.contextLength, 48 - 1);
 });
 
-it('the export check numbers differing prompts, and counts no tokens for a tokenizer mismatch', async (context) => {
+it('the export check reports each mismatching prompt by number, with weights or tokenizer as the cause', async (context) => {
   thawSaysYes(context);
   const changes = [
     { likeliest: [sure(y, 0.5), sure(end)] },
@@ -109,7 +109,7 @@ it('the export check numbers differing prompts, and counts no tokens for a token
   await assert.rejects(checkNewExports(aWorld(), out, ['safetensors']), { code: 'ExportDiffers', message });
 });
 
-it('an export stays unchecked if its runtime is killed, and Ctrl-C kills the runtime', async (context) => {
+it('an export is reported as unchecked, not as mismatched, if its inference runtime is killed', async (context) => {
   const started = scriptedPrograms(context, ({ child }) =>
     setImmediate(() => (started.length === 1 ? child.kill('SIGKILL') : process.emit('SIGINT', 'SIGINT'))),
   );
@@ -149,7 +149,7 @@ function completed(token: number, likeliest = token): object {
   };
 }
 
-it("llama.cpp is queried token by token until EOS, without the user's LLAMA_ variables", async (context) => {
+it('the GGUF export check queries llama.cpp token by token until EOS', async (context) => {
   await writeFile(files.gguf, '');
   thawSaysYes(context);
   const prompts: string[] = [];
@@ -170,7 +170,7 @@ it("llama.cpp is queried token by token until EOS, without the user's LLAMA_ var
   assert.ok(started[0]?.args.join(' ').includes(`--model ${files.gguf} --ctx-size 37 `));
 });
 
-it('the llama.cpp check retries a failed completion with a grammar, and takes the most likely token', async (context) => {
+it('the llama.cpp check retries a failed completion request with a constraining grammar', async (context) => {
   await writeFile(files.gguf, '');
   const read = thawSaysYes(context);
   llamaServer(context, ({ prompt, grammar }) =>
@@ -218,7 +218,7 @@ it('llama.cpp generation stops at the token limit and at the context length', as
   );
 });
 
-it('thaw model check fails on a mismatch, and a run without saved prompts reports no checks', async (context) => {
+it('thaw model check fails with ExportDiffers if the exported tokenizer gives different tokens', async (context) => {
   thawSaysYes(context);
   scriptedPrograms(context, (spawned) => answerByFiles(spawned, [{ question: [1] }]));
   const checking = checkCommand(aWorld()).parseAsync(['out', '--format', 'safetensors', '--engine', 'cpu'], {
@@ -229,7 +229,7 @@ it('thaw model check fails on a mismatch, and a run without saved prompts report
   assert.deepEqual(await withExportChecks(aWorld(), folder, ending, {} as RunView), ending);
 });
 
-it('the export check scores each distinct output, runs transformers offline, and leaves no folder', async (context) => {
+it("the export check scores each runtime's output separately if the runtimes generate different tokens", async (context) => {
   await writeFiles('/', { [files.writerOnnx]: '' });
   const [read, left] = [thawSaysYes(context), watchScratch(context)];
   const started = scriptedPrograms(context, (spawned) =>
@@ -268,7 +268,7 @@ it('llama.cpp runs with its own chat template, greedy decoding and a float32 KV 
   );
 });
 
-it('llama.cpp is restarted a limited number of times if it exits before logging the reason', async (context) => {
+it('a llama.cpp server that exits without logging an error is restarted a limited number of times', async (context) => {
   const logs = ['loading model', 'error loading model: missing tensor', ...Array(4).fill('loading model')];
   const started = scriptedPrograms(context, ({ child }) => child.end(1, { stderr: logs[started.length - 1] }));
   const { signal } = new AbortController();

@@ -16,7 +16,7 @@ const same = {
   differences: [],
 } as const;
 
-it('the export check summary counts the compared prompts, tokens and differently resolved ties', () => {
+it('the summary of a passing export check counts the compared prompts, tokens and ties between tokens', () => {
   golden('matching export', checkText(same, ''));
   assert.match(checkText({ ...same, ties: 1 }, ''), /, 9 tokens, .* 1 tie /);
 });
@@ -36,7 +36,7 @@ it('mismatched and failed export checks form one error, with a line for each', (
   golden('failed checks', faultOf([same, differs, { ...about, outcome: 'failed', reason: 'too old' }])?.message ?? '');
 });
 
-it('the export check attributes a mismatch to stop tokens or weights, based on the first difference', () => {
+it('the export check summary blames stop tokens or weights, according to the first mismatch', () => {
   const where = { question: 1, place: 1, found: 1, expected: 2, message: '' };
   const differences = (['ends', 'weights'] as const).map((fault) => ({ ...where, fault }));
   const check = { ...same, outcome: 'differs', differences } as const;

@@ -6,7 +6,7 @@ import { withExternalProcess } from './external-process.ts';
 
 const asking = { env: { LANG: 'C', HF_TOKEN: 'mine' }, signal: new AbortController().signal };
 
-it('an external runtime gets no secret environment variables, and is killed if the check fails', async (context) => {
+it('an external inference runtime is started without secret environment variables', async (context) => {
   const started = scriptedPrograms(context, () => undefined);
   context.mock.method(globalThis, 'setTimeout', (done: () => void) => setImmediate(done));
   const working = withExternalProcess(['server'], asking, () => Promise.reject(new Error('it said no JSON')));
@@ -25,7 +25,7 @@ it('an external runtime times out after one hour', async (context) => {
   assert.deepEqual(timeout.mock.calls[0]?.arguments, [3_600_000]);
 });
 
-it('Ctrl-C is not reported as an out-of-memory kill, and no further runtime is started', async (context) => {
+it('Ctrl-C during an export check is reported as a cancellation, not as a crash of the runtime', async (context) => {
   const started = scriptedPrograms(context, () => undefined);
   context.mock.method(globalThis, 'setTimeout', (done: () => void) => setImmediate(done));
   const stopping = new AbortController();

@@ -57,7 +57,7 @@ function aBuilder(context: TestContext) {
   return { builder, built };
 }
 
-test('the parts image is built once per base image, and each container image is built on top of it', async (context) => {
+test('the dependency image is built once per base image and reused by later container builds', async (context) => {
   const env = { ...(await aCache(context)), THAW_WITHOUT_TENSORFLOW: '1' };
   const { builder, built } = aBuilder(context);
   assert.equal(await buildImage(image, builder, { base: 'node:22', tag: 'a', env }), 'localhost/thaw:a');
@@ -93,7 +93,7 @@ test('the parts image is built once per base image, and each container image is 
   assert.deepEqual(JSON.parse(whole.files.get('programs/image.json') ?? ''), about);
 });
 
-test('the trainer image includes nats-server and the engine libraries, which are stripped only once', {
+test('the trainer image includes nats-server and the stripped TensorFlow libraries', {
   skip,
 }, async (context) => {
   const env = await aCache(context);
@@ -124,7 +124,9 @@ test('the trainer image includes nats-server and the engine libraries, which are
   assert.match(await read('Containerfile'), /COPY video\/ .*\nCOPY engine\/ .*\nCOPY packages\//);
 });
 
-test('the cache key of the parts image changes with the packages and the engine', { skip }, async (context) => {
+test('the cache key of the dependency image changes with the npm packages and the TensorFlow build', {
+  skip,
+}, async (context) => {
   const env = await aCache(context);
   const keys = [
     await partsKey(trainer, env),
@@ -140,14 +142,14 @@ test('building an image that needs a broker fails if nats-server is not installe
   await assert.rejects(partsKey(image, { THAW_CACHE: await temporaryFolder(context) }), { code: 'SetupMissing' });
 });
 
-test('a local base image is not pulled, and image.json lists the trainer engines', { skip }, async (context) => {
+test('a container build does not pull a base image that is already present locally', { skip }, async (context) => {
   const { builder, built } = aBuilder(context);
   const withAll = { ...builder, idOf: async () => 'sha256:7', pull: () => assert.fail('nothing is pulled') };
   await buildImage(image, withAll, { base: 'node:22', tag: 'a', env: await aCache(context) });
   assert.deepEqual(JSON.parse(built[0]?.files.get('programs/image.json') ?? '').trainerEngines, ['tensorflow', 'wasm']);
 });
 
-test('changed packages give the parts image a new tag, and the thaw launcher is executable', async (context) => {
+test('changing the npm packages gives the dependency image a new tag', async (context) => {
   const env = await aCache(context);
   const bases = new Set<string>();
   const build: Builder['build'] = async (folder, { base }) => {
@@ -160,7 +162,7 @@ test('changed packages give the parts image a new tag, and the thaw launcher is 
   assert.equal(bases.size, 2);
 });
 
-test('the coordinator image has the examples and their model, a cache folder, and no engine', async (context) => {
+test('the coordinator image includes the example datasets and model, but not TensorFlow', async (context) => {
   const hub = await smallHub({});
   context.after(() => hub.close());
   const folder = await temporaryFolder(context);

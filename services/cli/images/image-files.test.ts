@@ -49,7 +49,7 @@ test('file modes and timestamps are normalized for reproducible container images
   }
 });
 
-test('the Containerfile checks the base image in a separate build stage, and copies only the result', () => {
+test('the Containerfile verifies the base image in a separate build stage', () => {
   const lines = partsContainerfile(['video', 'packages']).split('\n');
   assert.deepEqual(lines.slice(2, 4), ['COPY video/ /thaw/', 'COPY packages/ /thaw/']);
   const [, , last] = lines.flatMap((text, i) => (text.startsWith('FROM') ? [i] : []));
@@ -75,14 +75,14 @@ async function programs(context: TestContext, answers: Readonly<Record<string, s
   return { env: { PATH: path.join(folder, 'bin') }, calls };
 }
 
-test('the first working image builder is used, and docker without a daemon is skipped', async (context) => {
+test('image builder detection skips docker if its daemon is not running', async (context) => {
   const { env } = await programs(context, { docker: 'echo "no engine" >&2; exit 1', buildah: 'exit 0' });
   assert.equal((await findBuilder(undefined, env)).name, 'buildah');
   await assert.rejects(findBuilder('docker', env), { code: 'SetupMissing', message: /builder: no engine;/ });
   await assert.rejects(findBuilder('podman', env), /podman is not on PATH; expected docker/);
 });
 
-test("the docker builder looks up image IDs, and returns the target registry's digest after a push", async (context) => {
+test('pushing an image with docker returns the image digest of the target registry', async (context) => {
   const digests = 'echo other/thaw@sha256:1; echo host:5000/thaw@sha256:2';
   const docker = `case "$*" in *RepoDigests*) ${digests};; *" gone") exit 1;; "image inspect"*) echo " sha256:7 ";; esac`;
   const { env, calls } = await programs(context, { docker });

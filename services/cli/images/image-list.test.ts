@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import { programSources } from '@thaw/common/system/program-list.ts';
 import { images, thawImage, trainerImage } from './image-list.ts';
 
-test('every compiled program is in a container image, and the coordinator image has no trainer code', () => {
+test('every compiled program ships in at least one container image', () => {
   const programs = new Set(images.flatMap((image) => image.programs));
   assert.deepEqual([...programs].sort(), Object.keys(programSources).sort());
   const foreign = thawImage.programs.filter((name) => programSources[name].startsWith('@thaw/trainer/'));
   assert.deepEqual(foreign, []);
 });
 
-test("a container image puts its pods' entry points on PATH, but no worker thread scripts", () => {
+test('a container image puts pod entry points on PATH, but not worker thread scripts', () => {
   assert.equal(thawImage.commands.get('thaw-coordinator'), 'coordinator');
   assert.deepEqual(Object.fromEntries(trainerImage.commands), { thaw: 'cli', 'thaw-trainer': 'trainer' });
   assert.ok(!thawImage.commands.has('thaw-lookalikes'));

@@ -10,7 +10,7 @@ async function install(root: string, folder: string, file: object): Promise<void
   await writeFile(path.join(root, folder, 'package.json'), JSON.stringify(file));
 }
 
-test("a package's closure includes its transitive dependencies in the versions that Node resolves", async (context) => {
+test('the npm packages to bundle include transitive dependencies in the versions that Node resolves', async (context) => {
   const root = await temporaryFolder(context);
   await install(root, 'node_modules/a', { dependencies: { b: '2', '@s/c': '1' } });
   await install(root, 'node_modules/a/node_modules/b', { optionalDependencies: { 'd-linux': '1', 'd-windows': '1' } });
@@ -24,14 +24,14 @@ test("a package's closure includes its transitive dependencies in the versions t
   assert.deepEqual(places(path.join(root, 'node_modules', 'thaw')), expected, 'where the root is installed itself');
 });
 
-test('the error for a missing npm package names it and its dependent', async (context) => {
+test('the error for a missing npm package names that package and the package that requires it', async (context) => {
   const root = await temporaryFolder(context);
   await install(root, 'node_modules/a', { dependencies: { b: '2' } });
   assert.throws(() => packageClosure(root, ['a']), /^Error: npm package b is not installed for .*node_modules\/a$/);
   assert.throws(() => packageClosure(root, ['c']), /npm package c is not installed/);
 });
 
-test('package paths are relative to a root that is itself an installed package', async (context) => {
+test('dependency install paths are correct when Thaw itself is installed under node_modules', async (context) => {
   const root = path.join(await temporaryFolder(context), 'node_modules', 'thaw');
   await install(root, 'node_modules/a', { version: '1.2.3' });
   const folder = path.join(root, 'node_modules/a');

@@ -34,7 +34,7 @@ test('with more than twelve classes, the ten most confused pairs replace the con
   assert.equal(confusionText({ confusion: matrix, confusedPairs: [], classes: classes.slice(1) }).length, 14);
 });
 
-test('confusion matrix headers use labels of up to five characters, and long row labels are truncated', () => {
+test('confusion matrix columns are headed by letters if a class name exceeds five characters', () => {
   const confusion = [[10, 2], [0, 7]]; // biome-ignore format: a matrix
   const shown = (first: string) => confusionText({ confusion, confusedPairs: [], classes: [first, 'dog'] });
   assert.deepEqual([shown('horse')[1], shown('donkey')[1]], ['truth horse   dog', 'truth       a  b']);

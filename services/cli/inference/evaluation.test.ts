@@ -34,7 +34,7 @@ function aLayer(path: string, outputs: number): Layer {
   return { path, kind: 'Dense', config: {}, inputs: [], weights: [], outputShape: [outputs] };
 }
 
-it("partial evaluation results are aggregated into the report's metrics", () => {
+it('the results of several evaluation batches are combined into overall metrics', () => {
   const parts = [aPart(0, 2 ** 24, [1, 1, 0, 0], 0), aPart(1, 2 ** 25, [0, 0, 0, 2], 1)];
   const badSamples = [{ id: 'no/3.png', reason: 'torn' }];
   const {
@@ -115,7 +115,7 @@ describe('the confusion summary', () => {
   });
 });
 
-it('the evaluation text reports the test views per sample, and right-aligns additional tables', () => {
+it('the evaluation summary states how many clips per video were used at test time', () => {
   const tables = [
     {
       title: 'By size',

@@ -37,7 +37,7 @@ for (const [task, count, isSoon] of [
   ['imageClassification', 5, false],
   ['actionDetection', 1, false],
 ] as const) {
-  test(`a model for ${task} runs ${isSoon ? 'unbatched' : 'exactly as in training'} for an input count of ${count}`, async (context) => {
+  test(`${task} inference on ${count} input(s) runs ${isSoon ? 'unbatched' : 'exactly as in training'}`, async (context) => {
     const { haste, world } = await ask(context, task, count);
     assert.deepEqual([haste, world.status()], [[isSoon, isSoon, isSoon], 0]);
   });

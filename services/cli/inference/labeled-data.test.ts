@@ -56,7 +56,7 @@ for (const [data, expected] of [
   });
 }
 
-it('inline texts of an evaluation table are returned as byte ranges', async () => {
+it('texts in the cells of an evaluation CSV file are loaded with their line numbers as IDs', async () => {
   await writeFile(path.join(folder, 'reviews.csv'), 'text,label\nfine,cat\n"bad, very",dog\n');
   const isRequested = readLabeledData('reviews.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
   const { ids, labels, files, pieces = [] } = await isRequested;
@@ -120,7 +120,7 @@ describe('loading evaluation data rejects', () => {
   }
 });
 
-it("entity types are mapped to the model's indices, and an unknown type is reported with its sample", async () => {
+it("NER entity types in evaluation data are mapped to the model's label indices", async () => {
   const line = {
     text: 'Ada in Rome',
     entities: [
@@ -149,14 +149,14 @@ it('regression targets in evaluation data are loaded unchanged', async () => {
 it("the unknown-class error lists at most eight of the model's classes", () =>
   assert.rejects(readLabeledData('images', options([...'0123456789'])), { message: /"6", "7" and 2 more$/ }));
 
-it('the unknown-class error lists all unknown classes, and suggests no class that the data also has', async () => {
+it('the error for evaluation classes that the model does not know lists all of those classes', async () => {
   await writeFile(path.join(folder, 'zoo.csv'), 'text,label\none,zebra\ntwo,cats\nthree,cat\n');
   await assert.rejects(readLabeledData('zoo.csv', { ...options(['cat', 'emu']), task: 'textClassification' }), {
     message: /: found classes "cats", "zebra".*; expected .* classes "cat", "emu"$/,
   });
 });
 
-it('loading evaluation data warns about skipped texts and about how percentages are parsed', async () => {
+it('loading evaluation data warns about skipped texts and about targets written as percentages', async () => {
   const lines = [3, 99].map((end) => JSON.stringify({ text: 'Ada came', entities: [[0, end, 'PER']] }));
   await writeFile(path.join(folder, 'slipped.jsonl'), lines.join('\n'));
   await writeFile(path.join(folder, 'shares.csv'), 'path,label\nimages/dog/b.png,5%\nimages/cat/a.png,6%\n');
@@ -183,7 +183,7 @@ it('question answering data loads for a model without classes', async () => {
   assert.deepEqual([ids.length, regions?.length], [1, 1]);
 });
 
-it('an image table without the training columns loads as plain IDs, files and labels', async () => {
+it('an evaluation CSV file of images loads even if its column names differ from those in training', async () => {
   const ids = inCsv.map(([id]) => id);
   const found = await readLabeledData('list.csv', {
     ...options(['cat', 'dog']),
@@ -205,7 +205,7 @@ it("bounding box classes are mapped to the model's indices for object detection"
   assert.deepEqual(await labelsFor('star', 'square', 'ring', 'disc'), found);
 });
 
-it('an evaluation table is read again for different columns and for text pairs', async () => {
+it('an evaluation CSV file yields different texts depending on the configured text columns', async () => {
   await writeFile(path.join(folder, 'both.csv'), 'text,text_pair,title,label\none,two,three,cat\n');
   for (const [reading, text] of [
     [{}, /^one$/],

@@ -28,7 +28,7 @@ before(async () => {
   }
 });
 
-it('input listing keeps file arguments, expands folders to their images, and preserves argument order', async () => {
+it('input folders are expanded to their images, in the order of the arguments', async () => {
   const { files, unreadable } = await listFiles(
     ['odd.dat', './a', 'a/2.png'],
     { cwd: folder, cacheDirectory: folder },
@@ -77,7 +77,7 @@ it('input listing reports unreadable paths with the reason', async () => {
   );
 });
 
-it("samples in a tar archive are named after the archive's given path", async () => {
+it('a sample in a tar archive is named by the archive path followed by the member name', async () => {
   const tar = tarFile({ '1.png': 'one', '1.cls': 'cat', '2.png': 'two' });
   for (const name of ['tars/0.tar', 'tars/1.tar']) {
     await mkdir(path.dirname(path.join(folder, name)), { recursive: true });
@@ -95,7 +95,7 @@ it("samples in a tar archive are named after the archive's given path", async ()
   }
 });
 
-it('the tar archives of a folder are used only if it has no images', async () => {
+it('the tar archives in an input folder are read only if the folder has no image files', async () => {
   const tar = tarFile({ '1.png': 'one' });
   await writeFiles(folder, { 'packed/0.tar': tar, 'packed/notes.md': '', 'mixed/0.tar': tar, 'mixed/2.png': '' });
   const { files } = await listFiles(['packed', 'mixed'], { cwd: folder, cacheDirectory: folder }, imageModality);
@@ -126,7 +126,7 @@ it('input tables are parsed only for text models, ignoring the case of the exten
   ]);
 });
 
-it('literal text passed as a file name causes a hint to use a pipe', async () => {
+it('an input argument that is literal text rather than a file name gets a hint to use a pipe', async () => {
   const byPipe = 'does not exist; .*pipe.* thaw predict OUT';
   for (const [name, of, reason] of [
     ['What a film!', textModality, byPipe],

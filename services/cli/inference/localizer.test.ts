@@ -29,7 +29,7 @@ test('--draw, --masks and --score apply only to the matching tasks', async () =>
   assert.equal(await createLocalizer({ task: 'imageClassification' } as never, {}, '/'), null);
 });
 
-test('masks and drawings have the original image size, and duplicate file names get a numeric suffix', async (context) => {
+test('predicted masks and annotated images are written at the original image size', async (context) => {
   const cwd = await temporaryFolder(context);
   const file = path.join(cwd, 'a.png');
   await sharp({ create: { width: 4, height: 2, channels: 3, background: 'black' } }).toFile(file);
@@ -56,7 +56,7 @@ test('masks and drawings have the original image size, and duplicate file names 
   );
 });
 
-test('the postprocessing context includes the confidence threshold', async (context) => {
+test('detection postprocessing receives the original image size and the confidence threshold', async (context) => {
   const file = path.join(await temporaryFolder(context), 'a.png');
   await sharp({ create: { width: 8, height: 2, channels: 3, background: 'black' } }).toFile(file);
   const preprocessing = { ...pixelPresets.unit, width: 4, height: 4, resize: 'squash' };
@@ -98,7 +98,7 @@ test('drawings and masks are written only with --draw and --masks', async (conte
   assert.deepEqual(await written(context, { masks: 'masks' }, ['a.jpg']), ['masks', 'masks/a.png']);
 });
 
-test('the postprocessing context of a long video has its duration and the confidence threshold', async (context) => {
+test('action detection postprocessing receives the video duration and the confidence threshold', async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 2 });
   const graph = { layers: [{ path: 'out', outputShape: [8, 3] }], output: 'out' };
   const result = { task: 'actionDetection', graph, preprocessing: { windows: 4, frames: 2, framesPerSecond: 4 } };

@@ -37,7 +37,7 @@ test('the LR range chart fits 80 columns and 12 rows for any losses', () => {
   );
 });
 
-test('the LR range chart plots a falling loss from top left to bottom right, and marks the suggestion', () => {
+test('the LR range chart plots a falling loss from top left to bottom right', () => {
   const rate = rangeRateAt(range, 50);
   const text = rangeTestText(
     found(
@@ -74,7 +74,7 @@ test('the LR range JSON includes the steps and the rounded suggestion', () => {
   assert.deepEqual(json.points[0], { learningRate: 1e-7, loss: 2, smoothedLoss: 2 });
 });
 
-test('a short LR range test shows every step in the table and in the chart, with labeled axis ends', () => {
+test('a short LR range test shows every step in both the table and the chart', () => {
   const points = [
     { learningRate: 1e-7, loss: 13, smoothedLoss: 12 },
     { learningRate: 1e-3, loss: 5, smoothedLoss: 6.4 },

@@ -78,7 +78,7 @@ test('a file of questions is recognized by its extension, ignoring case', async 
   );
 });
 
-test("a sample's inputs may span batches, and an unreadable input affects no other sample", async () => {
+test('the outputs of a sample with several inputs are reassembled across batch boundaries', async () => {
   const samples = [['1'], ['2', '3'], ['torn', '4'], ['5']].map((rows) => ({ name: '', file: '', rows }));
   const predict: Inference['predict'] = async (rows, _isSoon, onProgress) => {
     if (rows[0] === '1') onProgress?.({ kind: 'progress', phase: 'features', done: 1, total: 9 });
@@ -96,7 +96,7 @@ test("a sample's inputs may span batches, and an unreadable input affects no oth
   assert.deepEqual(told, ['1 of 9', '2 of 6', '4 of 6']);
 });
 
-test("a sample's model input is its whole file or its byte range", async () => {
+test('a text sample is passed to the model as a whole file or as a byte range of a file', async () => {
   const piece = { offset: 4, bytes: 3 };
   const files = [
     { name: 'a', file: '/a' },
@@ -126,12 +126,12 @@ test('each question becomes one token sequence per context window, stored consec
   );
 });
 
-test('JSON is accepted as questions under any file name, but plain text is not', async (t) => {
+test('question answering input is detected as JSON by its content, even without a file extension', async (t) => {
   await assert.rejects(ask(t, { 'a.txt': 'Ada came.' }, {}), { message: /^a\.txt: .*without a question; / });
   assert.equal((await ask(t, { stdin: '{"question": "Who?", "context": "Ada came."}' }, {})).samples.length, 1);
 });
 
-test('truncation is reported only for texts that were truncated', async () => {
+test('only the prediction for a truncated text carries truncation details', async () => {
   const cut = { tokens: 64, read: 48 };
   const whole = { kind: 'predicted', outputs: Float32Array.of(1) } as const;
   const samples = ['long', 'short'].map((name) => ({ name, file: name, rows: [name] }));

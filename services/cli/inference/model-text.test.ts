@@ -27,13 +27,13 @@ const summary: ModelSummary = {
 
 const wide = { columns: 80, layers: false };
 
-test('the model summary shows general properties, then blocks, then the layers that a head replaces', () => {
+test('the model summary lists the backbone blocks, then the layers that a new head replaces', () => {
   golden('summary', modelText(summary, wide));
   const whole = { ...summary, layers: summary.layers.filter(({ kept }) => kept) };
   assert.match(modelText(whole, wide), /\n\nno layers follow b2: /);
 });
 
-test('the model summary lists layers on request and marks cut points', () => {
+test('the model summary can list all layers, marking those at which the backbone can be truncated', () => {
   const lines = modelText(summary, { columns: 80, layers: true }).split('\n');
   assert.ok(lines.includes('|  backbone/b1  Conv2D  14 x 14 x 8     999,000'));
   assert.ok(lines.includes('   backbone/b2  Conv2D  14 x 14 x 8       1,000'));
@@ -66,7 +66,7 @@ test('model summary fields wrap with a hanging indent, without splitting long wo
   );
 });
 
-test('the model summary names all layers after the cut if there are only four', () => {
+test('the model summary names every layer that a new head replaces if there are only four', () => {
   assert.match(modelText({ ...summary, layers: summary.layers.slice(0, -1) }, wide), /\n {2}t1, t2, t3, t4\n/);
 });
 

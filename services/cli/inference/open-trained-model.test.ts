@@ -320,7 +320,7 @@ it('a multi-label model requires a threshold for every label, and loads them in 
   });
 });
 
-it('columns and test views are read from the report, and old reports get the default task and loss', async () => {
+it('a model whose older report lacks task and loss loads as an image classifier with cross-entropy', async () => {
   const out = await mkdtemp(path.join(folder, 'early-'));
   await cp(result.out, out, { recursive: true });
   const said = { columns: { path: 'photo', label: ['a', 'b'] }, labelForm: 'csv', testViews: { clips: 2, crops: 3 } };
@@ -331,7 +331,7 @@ it('columns and test views are read from the report, and old reports get the def
   assert.deepEqual([task, loss.kind, thresholds], ['imageClassification', 'crossEntropy', undefined]);
 });
 
-it('exporters receive the classes, temperature and weights digest', async () => {
+it('opening a trained model for export loads its classes, calibration temperature and weights checksum', async () => {
   const out = await mkdtemp(path.join(folder, 'network-'));
   await cp(result.out, out, { recursive: true });
   await writeFile(path.join(out, 'calibration.json'), '{"version": 1, "temperature": 1.5, "samples": 9}');

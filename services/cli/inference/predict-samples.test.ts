@@ -32,13 +32,13 @@ async function ask(model: Partial<TrainedModel>, said: Prediction, { samples = [
 
 const predicted = { kind: 'predicted', outputs: Float32Array.of(0.25, 0.75) } as const;
 
-test('a multi-label prediction applies per-label thresholds and reports truncation', async () => {
+test('a multi-label prediction applies a separate threshold to each label', async () => {
   const cut = { tokens: 64, read: 48 };
   const { fields } = await ask({ task: 'textTagging', thresholds: [0.2, 0.9] }, { ...predicted, cut });
   assert.deepEqual(fields, { labels: ['cat'], probabilities: { cat: 0.25, dog: 0.75 }, cut });
 });
 
-test("undecodable time ranges of a video appear in the prediction's fields and in a warning", async () => {
+test('a video prediction lists the time ranges that could not be decoded', async () => {
   const undecoded = [{ start: 10, end: 75.5, reason: 'is torn', concealed: false }];
   const { fields } = await ask({ task: 'videoClassification' }, { ...predicted, undecoded });
   assert.deepEqual(fields?.undecoded, undecoded);
@@ -46,14 +46,14 @@ test("undecodable time ranges of a video appear in the prediction's fields and i
   assert.equal(undecodedWarnings('a.mp4'), '');
 });
 
-test('a prediction includes the geometry of its image', async () => {
+test('an image prediction carries the size of the original image', async () => {
   const seen = { size: { width: 8, height: 2 } };
   const regions = { seen: async () => seen } as never;
   const [found] = (await ask({ task: 'imageClassification' }, predicted, { regions })).answers;
   assert.equal(found?.prediction && found.seen, seen);
 });
 
-test('clips are predicted in batches and long videos one by one, and unreadable samples are reported', async () => {
+test('short clips are predicted in batches, but long videos are predicted one at a time', async () => {
   const samples = ['a', 'b'].map(aSample);
   for (const [task, sizes] of [
     ['videoClassification', [2]],
@@ -68,7 +68,7 @@ test('clips are predicted in batches and long videos one by one, and unreadable 
   }
 });
 
-test("entities are found in the sample's byte range, not in its whole file", async (context) => {
+test('NER on a text stored within a larger file returns offsets relative to that text', async (context) => {
   const folder = await temporaryFolder(context);
   const [file = '', tokenizer = '', config = ''] = ['texts', 'a.json', 'b.json'].map((name) => path.join(folder, name));
   await writeFiles('/', { [file]: 'Bob Ada Eve', [tokenizer]: JSON.stringify(byteTokenizer()), [config]: '{}' });

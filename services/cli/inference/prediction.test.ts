@@ -29,7 +29,7 @@ describe('the prediction table', () => {
     );
   });
 
-  it('marks files without detections, and has all column headings even if the first file has none', () => {
+  it('shows "(nothing)" for a file without detections', () => {
     const found = [
       { name: 'a.png', shown: [] },
       { name: 'b.png', shown: [['bird', '0.91'], ['bird', '0.52']] as const }, // biome-ignore format: a table
@@ -86,7 +86,7 @@ describe('the prediction table', () => {
     );
   });
 
-  it('reserves up to 20 columns for file names, plus any width that the labels do not need', () => {
+  it('truncates long labels to leave at least 20 columns for long file names', () => {
     const widths = (name: number, label: number) => {
       const found = [{ name: 'n'.repeat(name), shown: [['l'.repeat(label), '1']] as const }];
       const [, row = ''] = predictionTable(found, { headings, top: 1, columns: 60 }).split('\n');

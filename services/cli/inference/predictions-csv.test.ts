@@ -57,7 +57,7 @@ test('the predictions CSV has columns for keypoints, but not for RLE masks', () 
   );
 });
 
-test('the predictions CSV puts an inline text after the file column, and leaves null values empty', () => {
+test('the predictions CSV leaves the cell of a null answer empty', () => {
   const text = predictionsCsv([{ name: 'a.csv:2', text: 'Who?', fields: { answer: null, score: 0.5 } }], '/');
   assert.equal(text, '"file","text","answer","score"\n"a.csv:2","Who?",,0.5\n');
 });

@@ -42,7 +42,7 @@ function cardsOf(page: string, set: string): string[] {
   return [...section.matchAll(/<b>(.*?)<\/b><\/p><p class="file">(.*?)</g)].map(([, label, id]) => `${id} ${label}`);
 }
 
-test('the data preview shows evenly spaced training samples in two views, and validation samples once', async () => {
+test('the data preview shows two augmented versions of each selected training image', async () => {
   const data = { ...job.data, views: 8, augment: [{ kind: 'flip', horizontal: true, vertical: false }] };
   const page = await preview({ data }, aSet(Array(36).fill('a.png')), undefined, aSet(['a.png', 'torn.png']));
   const everyThird = Array.from({ length: 12 }, (_, i) => `${3 * i} ${i % 2 ? 'dog' : 'cat'}`);
@@ -98,14 +98,14 @@ for (const [task, regions, quote, words] of [
   });
 }
 
-test('the data preview shows a sample with one augmented view once', async () => {
+test('the data preview shows each image once if the job uses a single augmented version', async () => {
   const data = { ...job.data, views: 1, augment: [{ kind: 'flip', horizontal: true, vertical: false }] };
   const page = await preview({ data }, aSet(['a.png']));
   assert.deepEqual(cardsOf(page, 'train'), ['0 cat']);
   assert.match(page, / 1 of its 1 /);
 });
 
-test('the data preview has a title and count for each split, and shows unaugmented samples once', async () => {
+test('the data preview shows each image once if the job has no augmentation', async () => {
   const page = await preview(
     { data: { ...job.data, views: 8, augment: [] } },
     aSet(['a.png', 'a.png']),
@@ -118,7 +118,7 @@ test('the data preview has a title and count for each split, and shows unaugment
   assert.doesNotMatch(page, /<mark>|\.talks/);
 });
 
-test('a chat preview counts sequences and explains its highlighting', async () => {
+test('the data preview of a chat job explains that only the highlighted tokens are trained on', async () => {
   const model = { ...job.model, preprocessing: { tokens: 4, chat: { end: null } } };
   const page = await preview({ task: 'chat', model }, aSet(['row'], { regions: [packAnnotations(learned)] }));
   assert.match(

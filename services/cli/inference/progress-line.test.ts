@@ -16,7 +16,7 @@ function drawn(isTTY: boolean, moments: readonly number[]): string {
   return String((stderr as unknown as PassThrough).read() ?? '');
 }
 
-it('the progress line shows the remaining time, redraws at most ten times a second, and is cleared', () => {
+it('the progress line redraws at most ten times a second', () => {
   assert.equal(
     drawn(true, [1000, 1050, 3000]),
     '\revaluated 10 of 100, 0:09 left\u001b[K\revaluated 30 of 100, 0:07 left\u001b[K\r\u001b[K',
@@ -25,7 +25,7 @@ it('the progress line shows the remaining time, redraws at most ten times a seco
 
 it('the progress line writes nothing to a pipe', () => assert.equal(drawn(false, [1000, 3000]), ''));
 
-it('the progress line times from its creation, has no estimate at zero progress, and is cleared once', () => {
+it('the progress line shows no remaining time until some progress has been made', () => {
   const written: string[] = [];
   const stderr = { isTTY: true, write: (text: string) => written.push(text) } as unknown as NodeJS.WriteStream;
   let now = 5000;

@@ -26,7 +26,7 @@ const measured = {
   ],
 };
 
-test('the first-pass estimate covers every view of each training sample, divided among all trainers', () => {
+test('the estimated feature extraction time is inversely proportional to the number of trainers', () => {
   const { stages } = scaleSummary(plan as never, measured, 8);
   // 100 samples in two views and 20 of the validation set, at half a second each.
   assert.deepEqual(
@@ -58,14 +58,14 @@ test('the scaling table has a column per trainer count and names the bottleneck'
   assert.match(lines.at(-1) ?? '', /epoch of whole .* 1 trainer$/);
 });
 
-test('a wide scaling table keeps the largest trainer count, and names slow frozen layers as the bottleneck', () => {
+test('the scaling table fits 80 columns and still includes the largest trainer count', () => {
   const lines = scaleLines(scaleSummary(plan as never, { ...measured, readSeconds: 0.01 }, 1024));
   assert.match(lines[3] ?? '', /^trainers +1 +2 +4 .* 1024$/);
   assert.ok(lines.every((line) => line.length <= 80));
   assert.match(lines.join('\n'), /first pass of head .*frozen layers: 100 %/);
 });
 
-test('the first-pass estimate for long videos counts windows, and rounds the decoding percentage', () => {
+test('the estimated feature extraction time for long videos is based on the number of windows', () => {
   const data = { ...plan.data, windows: { train: 400, validation: 200 } };
   const lines = scaleLines(
     scaleSummary({ ...plan, data } as never, { ...measured, readSeconds: 0.2, computingShare: 1 }, 1),

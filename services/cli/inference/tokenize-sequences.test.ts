@@ -32,7 +32,7 @@ test('evaluation adds EOS tokens, except for older models trained without them',
   assert.ok((await countEnds()) > 0);
 });
 
-test('texts too short for one sequence are rejected, naming the first unreadable text', () => {
+test('evaluation rejects texts that are too short to fill one token sequence', () => {
   const requiring =
     (ids: string[], ...bad: string[]) =>
     () => {

@@ -210,7 +210,7 @@ function runOf(job: FineTuneJob, answers: KubectlResponses = {}) {
   return clusterRun(capturedWorld({ cwd: '/', cacheDirectory: '/' }), { name: 'digits', resource, kubectl }, job);
 }
 
-it('a cluster job without trainers.max scales beyond its shard count, but not below trainers.min', async () => {
+it('a cluster job without trainers.max can be scaled from trainers.min up to 4096 trainers', async () => {
   const job = aFineTuneJob({ spec: { trainers: { ...training.spec.trainers, min: 2, max: undefined } as never } });
   const run = runOf(job, { scale: '' });
   for (const to of [2, 64]) assert.deepEqual(await run.scale(to), { from: 2, isSuspended: false });
@@ -221,7 +221,7 @@ it('a cluster job without trainers.max scales beyond its shard count, but not be
     });
 });
 
-it('a running cluster job cannot be resumed, and a finished job cannot be controlled', async () => {
+it('job control rejects resuming a running cluster job and changing a finished one', async () => {
   await assert.rejects(runOf(training).resume(), { code: 'JobInvalid', message: 'digits is not suspended' });
   await assert.rejects(runOf(complete).cancel(''), { code: 'NotRunning' });
   await assert.rejects(runOf(cancelled).resume(), { code: 'NotRunning' });
@@ -246,7 +246,7 @@ it('the status of a recurring job links to the live page while its newest run is
   );
 });
 
-it('cluster status omits the live page without a coordinator, and the download hint if never started', async () => {
+it('the status of a suspended or never-started cluster job has no live page link or download hint', async () => {
   const { startTime: _startTime, ...unbegun } = cancelled.status as NonNullable<FineTuneJob['status']>;
   const waiting = aFineTuneJob({ spec: { repeat: {} as never }, status: { repeat: { isUnderWay: false } } });
   for (const job of [suspended, waiting, { ...cancelled, status: unbegun }]) {
@@ -267,7 +267,7 @@ it('the logs of a recurring job are read from the pods of its newest run', async
   await assert.rejects(run.logs({ follow: false }, assert.fail as never), { message: 'pods of the run' });
 });
 
-it('Ctrl-C while waiting for the operator returns null and sets exit status 130', async () => {
+it('Ctrl-C during watch, suspend, resume or cancel of a cluster job exits with status 130', async () => {
   for (const [what, job] of [
     ['watch', training],
     ['suspend', training],

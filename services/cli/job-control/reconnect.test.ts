@@ -7,7 +7,7 @@ import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { callCoordinator } from './running-job.ts';
 
-test('a new client connects to a coordinator right after a failed connection to the same address', async (context) => {
+test('a failed connection to a coordinator does not block the next connection to the same address', async (context) => {
   const services = quietServices({ status: () => ({ uid: 'new' }) });
   const gone = await startGrpcServer('127.0.0.1:0', services, openAccess);
   await gone.close();

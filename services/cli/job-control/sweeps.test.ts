@@ -191,7 +191,7 @@ describe('cancelling a sweep on a cluster', () => {
     assert.equal(isRequested.length, 2);
   });
 
-  it('reports that there is no best trial if no trial was compared yet', async (context) => {
+  it('prints "no best trial" if the sweep has not ranked any trial yet', async (context) => {
     const { best: _best, ...status } = aClusterSweep('Failed').status as FineTuneSweepStatus;
     const { world } = await aFakeCluster(context, ending({ ...aClusterSweep('Failed'), status }));
     assert.match(await run(world, cancelCommand, 'rates', '--kube'), /^rates: cancelled; .*no best trial\n$/);
@@ -222,7 +222,7 @@ describe('a sweep file', () => {
     assert.match(await run(world, statusCommand, 'rates.yaml'), /^rates training\n/);
   });
 
-  it('resolves to a run in a sibling folder, and mentions --out if no run is found', async (context) => {
+  it('resolves to a run whose folder name has a suffix, such as out/rates-b', async (context) => {
     const { world, out } = await aLocalSweep(context, process.pid);
     await rename(out, `${out}-b`);
     assert.match(await run(world, statusCommand, 'rates.yaml'), /output +out\/rates-b\n$/);
@@ -269,7 +269,7 @@ it('thaw cancel rejects --reason for a local sweep', async (context) => {
   });
 });
 
-it('scaling or suspending a local sweep is rejected, and suspend suggests an alternative', async (context) => {
+it('thaw scale and thaw suspend reject a local sweep', async (context) => {
   const { world } = await aLocalSweep(context, process.pid);
   await assert.rejects(run(world, scaleCommand, 'out/rates', '2'), {
     code: 'JobInvalid',
@@ -300,7 +300,7 @@ it('a sweep file resolves to the sweep, even if a cluster job has the same name'
   await assert.rejects(run(world, scaleCommand, 'rates.yaml', '2', '--kube'), { message: /^rates is a sweep/ });
 });
 
-it('cancelling a sweep gives the operator five seconds after suspension, and detects a deletion', async (context) => {
+it('cancelling a cluster sweep fails if the sweep stays suspended for over five seconds without ending', async (context) => {
   const pauses = withoutPauses(context);
   context.mock.method(performance, 'now', () => 70_000 + pauses.reduce((sum, pause) => sum + pause, 0));
   const [running, suspended, ended] = [aClusterSweep('Running'), aClusterSweep('Suspended'), aClusterSweep('Failed')];
@@ -324,7 +324,7 @@ it('cancelling a sweep that has just failed reports the failure', async (context
   assert.equal((await localSweep(world, found).cancel('cancelled by the user'))?.facts.state, 'Failed');
 });
 
-it("following a sweep's logs waits for a future trainer, prints each line once, and ends with the sweep", async (context) => {
+it('thaw logs --follow on a sweep waits for a trainer that has not started yet', async (context) => {
   const pauses = withoutPauses(context);
   const { out, world } = await aLocalSweep(context, process.pid);
   const found = await findRun(world, 'out/rates');
@@ -346,7 +346,7 @@ it("following a sweep's logs waits for a future trainer, prints each line once, 
   );
 });
 
-it("a local sweep's JSON status lists trials in the cluster's format, and counts running trials", async (context) => {
+it("a local sweep's JSON status lists trials in the same format as a cluster sweep", async (context) => {
   const { world } = await aLocalSweep(context, process.pid);
   const sweep = localSweep(world, await findRun(world, 'out/rates'));
   const { facts } = await sweep.status();

@@ -37,7 +37,7 @@ test('the return value of an interrupted operation is discarded', async () => {
   assert.deepEqual([await unlessStopped(world, work), world.status()], [null, 130]);
 });
 
-test('the first signal requests a stop, later ones force it, and nohup ignores SIGHUP', async () => {
+test('the first termination signal requests a graceful stop, and further signals force the stop', async () => {
   const before = listeners();
   let again = 0;
   const stopping = watchSignals({ THAW_NOHUP: '1' }, () => {

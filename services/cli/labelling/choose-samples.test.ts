@@ -35,7 +35,7 @@ test('sample selection for labeling skips near-duplicates of a chosen image and 
   assert.deepEqual(await namesOf(undefined), ['a.png smaller.jpg b.png c.png', 0]);
 });
 
-test('texts that share most words are near-duplicates, as are identical short ones', async (context) => {
+test('sample selection for labeling skips texts that are identical or share most of their words', async (context) => {
   const root = await temporaryFolder(context);
   const long = Array.from({ length: 60 }, (_, i) => `word${i}`).join(' ');
   const all = { 'a.txt': long, 'b.txt': `${long} more`, 'c.txt': 'Yes.', 'd.txt': 'Yes.', 'e.txt': 'No.' };
@@ -45,13 +45,13 @@ test('texts that share most words are near-duplicates, as are identical short on
   assert.deepEqual([chosen.map(({ name }) => name), copies], [['a.txt', 'c.txt', 'e.txt'], 2]);
 });
 
-test('copied samples are named relative to their common folder, with unique stems', () => {
+test('samples copied for labeling keep their paths relative to their common parent folder', () => {
   const files = ['/d/new/x/1.jpg', '/d/new/1.jpg', '/d/new/1.png', '/d/new/..a.jpg'];
   const named = relativeNames(files.map((file) => ({ name: file, file })));
   assert.deepEqual(named, ['x/1.jpg', '1.jpg', '1-2.png', '..a.jpg']);
 });
 
-test('copied samples get case-insensitively unique names, and a table row is named after its line', () => {
+test('samples copied for labeling get a numeric suffix if their names differ only in case', () => {
   const below = (...files: string[]) => relativeNames(files.map((file) => ({ name: file, file })));
   assert.deepEqual(below('/d/a.jpg', '/d/A.png', '/d/etc../b.png'), ['a.jpg', 'A-2.png', 'etc../b.png']);
   assert.deepEqual(relativeNames([{ name: 'new/a.csv:2', file: '/d/texts', piece: { offset: 0, bytes: 1 } }]), [
@@ -59,7 +59,7 @@ test('copied samples get case-insensitively unique names, and a table row is nam
   ]);
 });
 
-test('an oversized file skips the near-duplicate check, but byte ranges within it are compared', async (context) => {
+test('the near-duplicate check skips a file that exceeds the size limit', async (context) => {
   const file = `${await temporaryFolder(context)}/large`;
   await writeFiles('/', { [file]: 'Yes.Yes.' });
   await truncate(file, viewedBytesMax + 1);

@@ -8,7 +8,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { mockMachine } from '../processes/testing/mock-machine.ts';
 import { destinationPath, requireNew } from './destination.ts';
 
-test("a label file gets its format's extension, and a default name if only a folder is given", () => {
+test('thaw label --to adds the .csv extension, or labels.csv if the path is a folder', () => {
   assert.deepEqual(
     ['todo', 'todo.CSV', 'todo/', 'a.csv.old'].map((to) => destinationPath(to, csvWriter)),
     ['todo.csv', 'todo.CSV', 'todo/labels.csv', 'a.csv.old.csv'],
@@ -16,7 +16,7 @@ test("a label file gets its format's extension, and a default name if only a fol
   assert.equal(destinationPath('todo/', folderWriter), 'todo/');
 });
 
-test('an empty folder is accepted as the label destination only for folder formats', async (context) => {
+test('an empty folder is a valid destination for labels as class folders, but not as a CSV file', async (context) => {
   const place = path.join(await temporaryFolder(context), 'todo');
   await mkdir(place);
   await requireNew(place, 'todo', folderWriter);
@@ -32,7 +32,7 @@ test('a label destination in a read-only folder is rejected', async (context) =>
   await assert.rejects(requireNew(path.join(readOnly, 'todo'), 'todo', folderWriter), { code: 'StorageFailed' });
 });
 
-test("a label destination's parent folders are created, and a file in place of a folder is rejected", async (context) => {
+test('missing parent folders of the label destination are created', async (context) => {
   const folder = await temporaryFolder(context);
   await requireNew(path.join(folder, 'a/b/todo'), 'todo', folderWriter);
   assert.deepEqual(await readdir(path.join(folder, 'a/b')), []);

@@ -51,7 +51,7 @@ test('the Label Studio format inlines texts instead of copying files', async (co
   assert.deepEqual([data.text, predictions[0].model_version, predictions[0].score], ['One?\nTwo.', 'pets', 0.75]);
 });
 
-test('writing labels keeps files that appeared at the destination meanwhile, and leaves no partial output', async (context) => {
+test('writing labels fails rather than overwrite files that were created at the destination meanwhile', async (context) => {
   const { folder, write, read } = await labelling(context, 'folders');
   await writeFiles(folder, { 'todo/cat/a.txt': 'corrected' });
   await assert.rejects(write(), { code: 'StorageFailed' });

@@ -9,7 +9,7 @@ import { matchesProcess, openLogFiles, processesIn, requireLog } from './log-fil
 const line = (msg: string): string =>
   `{"level":30,"time":"2026-01-05T12:00:00.000Z","name":"trainer-0","msg":"${msg}"}\n`;
 
-it('the log reader returns each line once, and holds back a partial line until it is complete', async (context) => {
+it('the log reader holds back a partially written line until the line is complete', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'trainer-0.jsonl');
   const files = openLogFiles(folder, null);
@@ -27,7 +27,7 @@ it('the log reader returns nothing if the log folder does not exist', async (con
   assert.deepEqual(await openLogFiles(folder, null).read(), []);
 });
 
-it('logs are merged by time, and a line without a timestamp stays after its predecessor', async (context) => {
+it('merging logs by time keeps a line without a timestamp after the preceding line', async (context) => {
   const folder = await temporaryFolder(context);
   const at = (second: number, msg: string) => line(msg).replace('12:00:00', `12:00:0${second}`);
   await writeFiles(folder, {

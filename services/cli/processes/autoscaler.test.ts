@@ -26,7 +26,7 @@ it('the autoscaler sends one request each time the recommended trainer count cha
   assert.deepEqual(isRequested, [4, 1, 4, 1], 'the next stage has the usual number, whatever is advised');
 });
 
-it('the autoscaler restores the default trainer count if a stage ends while a request is pending', () => {
+it('the autoscaler restores the default trainer count if a stage ends during a pending scale-up', () => {
   const isRequested: number[] = [];
   const follow = createAutoscaler((replicas) => isRequested.push(replicas), {
     isAutoscaled: (stage) => stage < 1,
@@ -42,7 +42,7 @@ it('the autoscaler restores the default trainer count if a stage ends while a re
   assert.deepEqual(isRequested, [2, 1], 'what the user asks for stays');
 });
 
-it('the autoscaler reapplies its recommendation after a manual change, unless autoscaling is off', () => {
+it('the autoscaler requests its recommended trainer count again after manual scaling', () => {
   const askedFor = (isAutoscaled: boolean): number[] => {
     const isRequested: number[] = [];
     const follow = createAutoscaler((replicas) => isRequested.push(replicas), {

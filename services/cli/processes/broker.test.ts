@@ -54,7 +54,7 @@ async function isListening(url: string): Promise<boolean> {
     .finally(() => socket.destroy());
 }
 
-it('after its launcher was killed, a new broker starts only once the previous broker has exited', {
+it('a new message broker starts only after the orphaned broker of a killed CLI has exited', {
   skip,
 }, async (context) => {
   const args = [await compiledScript(context, launcher())];
@@ -131,7 +131,7 @@ it('a broker that reports no port within 15 seconds is stopped', async (context)
 it('starting a broker fails with SetupMissing if nats-server is not installed', () =>
   assert.rejects(startBroker({ ...options(), env: { THAW_CACHE: folder } }), { code: 'SetupMissing' }));
 
-it('a restarted broker rewrites its config with owner-only permissions, and leaves no port file', async (context) => {
+it('a restarted message broker resets its config file to owner-only permissions', async (context) => {
   const { start, directory } = await played(context, {});
   const { urls } = await start();
   assert.match(urls.trainer, /:[\w-]{32}@/, 'a password has 24 bytes');

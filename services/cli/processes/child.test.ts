@@ -15,7 +15,7 @@ const lastWords: readonly { readonly of: string; readonly args: readonly string[
     expected: /^Error \[ERR_MODULE_NOT_FOUND\]: Cannot find package 'no-such-package'/,
   },
   {
-    of: 'an uncaught error',
+    of: 'a process with an uncaught error',
     args: ['--eval', "throw new TypeError('three: of them')"],
     expected: /^TypeError: three: of them$/,
   },
@@ -27,7 +27,7 @@ const lastWords: readonly { readonly of: string; readonly args: readonly string[
 ];
 
 for (const { of, args, expected } of lastWords) {
-  test(`the error summary of ${of} explains its exit`, async () => {
+  test(`the error summary explains why ${of} exited`, async () => {
     const child = startChild({ name: 'child', command: process.execPath, args, env: process.env });
     assert.equal((await child.exited).code, 1);
     assert.match(child.errorSummary(), expected);

@@ -52,7 +52,7 @@ async function aLauncher(context: TestContext, changes: Partial<LocalRunOptions>
 
 const overridesOf = ({ env }: FakeRunProcess): unknown => JSON.parse(env.THAW_JOB_OVERRIDES ?? '');
 
-test('a run reports its startup steps, and stops trainers first and the broker last', async (context) => {
+test('a local run shuts down its trainers first, then the coordinator, then the message broker', async (context) => {
   const { start, said, children, stopped } = await aLauncher(context);
   const { address, pageAddress, access } = await start();
   assert.deepEqual([address, pageAddress, access.token], ['127.0.0.1:7100', '127.0.0.1:7103', 'secret']);
@@ -61,7 +61,7 @@ test('a run reports its startup steps, and stops trainers first and the broker l
   assert.deepEqual(stopped, ['trainer-0', 'coordinator', 'nats-server']);
 });
 
-test("a replacement coordinator reuses the first coordinator's addresses and takes over the run", async (context) => {
+test("a restarted coordinator takes over the run at the previous coordinator's addresses", async (context) => {
   const pause = { stage: 1, epochs: 3 };
   const { start, newest } = await aLauncher(context, { trainersOverride: 2, set: ['train.seed=2'], pause });
   const run = await start();
@@ -93,7 +93,7 @@ test('a restarted broker keeps its port and passwords', async (context) => {
   assert.ok(config.includes(`${fakeBrokerPort}`) && config.includes(trainer), config);
 });
 
-test('a prestarted trainer is used only once, and later trainers get less feature cache memory', async (context) => {
+test('the first trainer reuses a prestarted process, and its replacement gets a new process', async (context) => {
   const { start, started, newest, children, out } = await aLauncher(context, { engine: 'tensorflow', threads: 3 });
   const run = await start();
   const copied = context.mock.method(children[1] as Child, 'copyStderr');
@@ -116,7 +116,7 @@ function assertVariables({ env }: FakeRunProcess, expected: NodeJS.ProcessEnv): 
   assert.deepEqual(Object.fromEntries(Object.keys(expected).map((name) => [name, env[name]])), expected);
 }
 
-test('each process gets its paths, and the coordinator gets the number of trainer slots', async (context) => {
+test('the coordinator and trainers receive their cache and log paths through environment variables', async (context) => {
   mockMachine(context, { processors: 7 });
   const env = { THAW_METRICS_LISTEN: '127.0.0.1:9400', THAW_FEATURE_BYTES: '1000' };
   const { start, out, newest, started } = await aLauncher(context, { threads: 2, trainers: 4, finish: true, env });
@@ -139,7 +139,7 @@ test('each process gets its paths, and the coordinator gets the number of traine
   assert.ok((await readFile(path.join(broker, 'nats.conf'), 'utf8')).includes(userName('01JOB', 'trainer')));
 });
 
-test('GPU trainers see one GPU each, do not preload the engine, and have one slot per GPU', async (context) => {
+test('each GPU trainer gets a single GPU from CUDA_VISIBLE_DEVICES', async (context) => {
   const env = { CUDA_VISIBLE_DEVICES: '5,3,1,0,2' };
   const { start, newest } = await aLauncher(context, { engine: 'tensorflow', gpus: 1, trainers: 2, env });
   await start();
@@ -147,7 +147,7 @@ test('GPU trainers see one GPU each, do not preload the engine, and have one slo
   assertVariables(newest('trainer-1'), { CUDA_VISIBLE_DEVICES: '3', THAW_THREADS_AHEAD: '' });
 });
 
-test('all processes get the certificates, and a replacement coordinator listens on the same addresses', async (context) => {
+test('the TLS certificates are passed to the trainers and to a restarted coordinator', async (context) => {
   const certificates = await folderWith(context, { 'ca.pem': 'a', 'operator.pem': 'b', 'operator-key.pem': 'c' });
   const wire = { listen: '0.0.0.0:0', certificates, isPlaintextAllowed: true };
   const { start, newest } = await aLauncher(
@@ -165,7 +165,7 @@ test('all processes get the certificates, and a replacement coordinator listens 
   assertVariables(newest('trainer-0'), { THAW_CERTS: certificates });
 });
 
-test('a prestarted trainer that exited while waiting is replaced', async (context) => {
+test('a prestarted trainer process that exited before it was needed is replaced by a new process', async (context) => {
   const { start, newest, children } = await aLauncher(context);
   const run = await start();
   newest('trainer-0').end(1);
@@ -220,7 +220,7 @@ test('the download of a missing component is announced, and its failure is repor
   assert.match(said.join('\n'), /^downloading ffmpeg \(68 MB\).*$/);
 });
 
-test("a replacement coordinator inherits --finish, and the user's MALLOC_ARENA_MAX is kept", async (context) => {
+test('a restarted coordinator keeps the --finish flag of the run', async (context) => {
   const { start, newest } = await aLauncher(context, { finish: true, env: { MALLOC_ARENA_MAX: '4' } });
   await (await (await start()).startCoordinator()).ready;
   assert.deepEqual(overridesOf(newest('coordinator')), { fresh: 5, finish: true, takeOver: true });

@@ -97,7 +97,7 @@ it('a killed trainer is restarted under the same name, with a warning and a repo
   assert.deepEqual(run.warnings, ['trainer-0 was killed by SIGKILL; restarting it']);
 });
 
-it('a crashing trainer is restarted with exponential backoff, and the run fails after five restarts', async (context) => {
+it('a repeatedly crashing trainer fails the run after five restarts with exponential backoff', async (context) => {
   const run = keeping(context, 1, () => 'echo crashed >&2; exit 3');
   const waits: number[] = [];
   for (const restarts of [1, 2, 3, 4, 5]) {
@@ -133,7 +133,7 @@ it("a trainer's crash count is reset once it has been ready for 30 seconds", asy
   assert.deepEqual(run.waits(), []);
 });
 
-it("a late ready event from a trainer's previous process does not count for its replacement", async (context) => {
+it('a late ready event from a killed trainer does not reset the restart backoff of its replacement', async (context) => {
   const run = keeping(context, 1);
   const [first] = run.children;
   run.says('Training', 1, begun, joined(first?.pid ?? 0));
@@ -144,7 +144,7 @@ it("a late ready event from a trainer's previous process does not count for its 
   assert.deepEqual(run.waits(), [1000]);
 });
 
-it('the supervisor scales to the requested trainer count without restarting the remaining trainers', async (context) => {
+it('the supervisor scales up and down without restarting the other trainers', async (context) => {
   const run = keeping(context, 1);
   run.says('Training', 3);
   assert.deepEqual(run.living(), ['trainer-0'], 'that was the status of the run before');
@@ -182,7 +182,7 @@ it('a trainer that exits cleanly is not replaced if the job ends within the rest
 
 const outOfMemory = "echo 'error [OutOfMemory] 3 GiB are missing' >&2; exit 1";
 
-it('a run continues without a trainer that reported an error, until the requested count changes', async (context) => {
+it('a trainer that ran out of memory is not restarted until the requested trainer count changes', async (context) => {
   const run = keeping(context, 1, (name, before) => (name === 'trainer-1' && before === 0 ? outOfMemory : stays));
   run.says('Training', 2, begun);
   await until(() => run.warnings.length === 1);
@@ -194,7 +194,7 @@ it('a run continues without a trainer that reported an error, until the requeste
   assert.deepEqual(run.lost, []);
 });
 
-it('a failed trainer is restarted when the job starts waiting for all trainers', async (context) => {
+it('a trainer that ran out of memory is restarted if the job cannot proceed without all trainers', async (context) => {
   const run = keeping(context, 2, (name, before) => (name === 'trainer-1' && before === 0 ? outOfMemory : stays));
   run.says('Training', 2, begun);
   await until(() => run.warnings.length === 1);
@@ -239,7 +239,7 @@ function joined(pid: number): object {
   return { kind: 'trainerJoined', trainer: 'trainer-0', pid };
 }
 
-it('only the trainer process that the coordinator declared lost is killed and replaced', async (context) => {
+it('a trainer that the coordinator declares lost is killed and replaced', async (context) => {
   const run = keeping(context, 2);
   const [, second] = run.children;
   run.says('Training', 2, begun, { kind: 'trainerLost', trainer: 'trainer-1', pid: second?.pid });
@@ -248,7 +248,7 @@ it('only the trainer process that the coordinator declared lost is killed and re
   assert.equal(run.children.length, 3);
 });
 
-it('the supervisor scales a resumed job, and ignores events about trainers on other machines', (context) => {
+it('the rejection of a trainer on another machine does not affect the local trainers', (context) => {
   const run = keeping(context, 1);
   const refused = { kind: 'trainerRefused', trainer: 'far-0', code: 'EngineClassMismatch', message: 'other bits' };
   run.says('Training', 2, { kind: 'jobResumed' }, refused);
@@ -256,7 +256,7 @@ it('the supervisor scales a resumed job, and ignores events about trainers on ot
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
 });
 
-it('a replacement trainer gets the lowest unused name, and the warning names it', async (context) => {
+it('a replacement trainer gets the lowest unused trainer number in its name', async (context) => {
   const run = keeping(context, 2);
   run.says('Training', 1, begun);
   await run.kill('trainer-0');
@@ -265,7 +265,7 @@ it('a replacement trainer gets the lowest unused name, and the warning names it'
   assert.deepEqual(run.warnings, ['trainer-1 was killed by SIGKILL; starting trainer-0 in its place']);
 });
 
-it('a needed trainer restart stays scheduled until supervision ends', async (context) => {
+it('closing the supervisor cancels a pending trainer restart', async (context) => {
   const run = keeping(context, 1);
   await run.kill('trainer-0');
   await run.kill('trainer-0');
@@ -283,7 +283,7 @@ for (const state of ['Exporting', 'Succeeded', 'Failed', 'Cancelled']) {
   });
 }
 
-it('a trainer that has joined but is not ready does not reset its crash count', async (context) => {
+it('the restart backoff is not reset for a trainer that has connected but never became ready', async (context) => {
   const run = keeping(context, 1);
   await run.kill('trainer-0');
   run.says('Training', 1, begun, joined(run.children[1]?.pid ?? 0));
@@ -292,7 +292,7 @@ it('a trainer that has joined but is not ready does not reset its crash count', 
   assert.deepEqual(run.waits(), [1000]);
 });
 
-it('a replayed rejection event does not block the restart of a later trainer process', async (context) => {
+it('an old trainer rejection, delivered a second time, does not prevent a later restart', async (context) => {
   const run = keeping(context, 1);
   const refused = { kind: 'trainerRefused', trainer: 'trainer-1', code: 'EngineClassMismatch', message: 'other bits' };
   run.says('Training', 1, refused);

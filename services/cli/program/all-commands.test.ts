@@ -44,7 +44,7 @@ test('the help shows option defaults, except for flags that are off by default',
   assert.match(gc?.helpInformation() ?? '', /\(default:\s+30d\)/);
 });
 
-test("a subcommand's usage error is thrown, and points to its help under the invoked program name", async () => {
+test("a subcommand's usage error points to that subcommand's --help", async () => {
   await assert.rejects(program.parseAsync(['cache', 'ls', '--\x07'], { from: 'user' }), {
     code: 'commander.unknownOption',
   });

@@ -18,13 +18,13 @@ test('the command context takes its streams, arguments and settings from the pro
   assert.ok(stdin === own.stdin && stdout === own.stdout && stderr === own.stderr);
 });
 
-test('by default the command is called thaw, and stdin is not opened', () => {
+test("the CLI's program name defaults to thaw", () => {
   const { own } = fakeProcess(started);
   Object.defineProperty(own, 'stdin', { get: () => assert.fail('stdin was opened') });
   assert.equal(processWorld(own, {}).world.command, 'thaw');
 });
 
-test('the first non-zero exit status takes precedence', () => {
+test('a command keeps the first non-zero exit status that was set', () => {
   const { world, status } = processWorld(fakeProcess(started).own, {});
   const statuses = [0, 2, 1, 0].map((wanted) => {
     world.exitWith(wanted);

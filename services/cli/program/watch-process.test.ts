@@ -35,7 +35,7 @@ it('a write error on stdout or stderr ends the command, except for EPIPE', async
   }
 });
 
-it('with THAW_ENDS_WITH_STDIN=1, closing stdin sends SIGINT, and stdin does not keep the process alive', async () => {
+it('with THAW_ENDS_WITH_STDIN=1, closing stdin interrupts the CLI with SIGINT', async () => {
   for (const [THAW_ENDS_WITH_STDIN, expected] of [
     ['1', [['unref'], ['kill', 7, 'SIGINT']]],
     ['0', []],

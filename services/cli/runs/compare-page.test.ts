@@ -12,7 +12,7 @@ const page = (runs: readonly ComparedRun[], bestJob: string | null = null): stri
   comparePage({ title: 'two', lead: 'Both.', metric: 'accuracy', runs, bestJob });
 const textOf = (html: string): string => html.replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
 
-test('the comparison page presents the first run as the best, with its settings and job file', () => {
+test('the comparison page shows the top-ranked run with its settings and job file', () => {
   const html = page([run(1, 0.9), run(2, 0.5), run(3, null)], 'best.yaml');
   const [, best = ''] = /<section[^>]*id="best".*?<\/h2>(.*?)<\/section>/s.exec(html) ?? [];
   assert.equal(textOf(best).trim(), 'run run 1 accuracy 90.0 % rate 1 job file best.yaml');
@@ -21,7 +21,7 @@ test('the comparison page presents the first run as the best, with its settings 
   assert.match(textOf(html), /run 3 – 2 1:10 3 trained/);
 });
 
-test('the comparison page has no settings chart for identical settings, and no best run without runs', () => {
+test('the comparison page omits the hyperparameter chart if all runs have the same settings', () => {
   assert.doesNotMatch(page([run(1, 0.9, {}), run(2, 0.5, {})]), /id="settings"/);
   assert.match(page([]), /No run .*No epoch/s);
 });
@@ -61,7 +61,7 @@ test('a setting with over eight numeric values gets a continuous axis, logarithm
   assert.equal(placeOfSecond([0, 10, 20, 30, 40, 50, 60, 70, 100]), 10, '0 has no logarithm');
 });
 
-test('if all runs are tested, the comparison page shows mean and standard deviation instead of a best run', () => {
+test('the comparison page shows mean and standard deviation instead of a best run if all runs are tested', () => {
   const runs = [{ ...run(1, 0.9), test: { loss: 0.5, accuracy: 0.75 } }, run(2, 0.5)];
   const tested = { metrics: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }] };
   const text = textOf(comparePage({ title: '', lead: '', metric: 'accuracy', runs, bestJob: null, tested }));
@@ -70,13 +70,13 @@ test('if all runs are tested, the comparison page shows mean and standard deviat
   assert.doesNotMatch(text, /Best run|Out-of-fold/);
 });
 
-test('a run without a metric is not plotted, and a page without curves has no curve chart', () => {
+test('the charts of the comparison page omit runs without a metric', () => {
   const text = textOf(page([run(1, 0.9), run(2, 0.5), run(3, null)]));
   assert.match(text, /accuracy of 2 runs by rate\..*by epoch, for 2 runs\./);
   assert.doesNotMatch(page([run(3, null)]), /id="curves-chart-title"/);
 });
 
-test('a setting with non-numeric values always gets a categorical axis', () => {
+test('a hyperparameter with non-numeric values is always plotted on a categorical axis', () => {
   assert.equal(dotsOf([...'abcdefghi']).length, 9);
   assert.equal(dotsOf([1, 2, 3, 4, 5, 6, 7, 8, 'auto']).length, 9);
 });
@@ -86,7 +86,7 @@ test('the comparison page charts at most twelve settings', () => {
   assert.equal(page([run(1, 0.9, settings)]).match(/<figcaption>/g)?.length, 12);
 });
 
-test('the comparison page sorts test results by loss, and shows pooled metrics next to the mean', () => {
+test('the cross-validation page shows pooled out-of-fold metrics next to the mean over folds', () => {
   const runs = [{ ...run(1, 0.9), test: { loss: 0.625, accuracy: 0.75 } }];
   const together = { loss: 1, accuracy: 0.7, count: 40, worstMistakes: [] };
   const tested = { metrics: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }], together };
@@ -95,14 +95,14 @@ test('the comparison page sorts test results by loss, and shows pooled metrics n
   assert.match(textOf(html), /pooled folds accuracy 80\.0 % ± 5\.0 % 70\.0 % Out-of-fold predictions 40 samples/);
 });
 
-test('the comparison page looks up a pooled metric by its key, and shows its display name', () => {
+test('the cross-validation page shows the pooled macroF1 metric under its display name, macro-F1', () => {
   const together = { loss: 1, accuracy: 0.7, macroF1: 0.65, count: 40, worstMistakes: [] };
   const tested = { metrics: [{ name: 'macroF1', mean: 0.6, deviation: 0.05 }], together };
   const html = comparePage({ title: '', lead: '', metric: 'accuracy', runs: [run(1, 0.9)], bestJob: null, tested });
   assert.match(textOf(html), /pooled folds macro-F1 0\.60+ ± 0\.050+ 0\.650+ Out-of-fold/);
 });
 
-test("scatter plots use each run's metric at the first common comparison, or else at the best epoch", () => {
+test("hyperparameter plots use each trial's metric at the first pruning round, else at its best epoch", () => {
   const early = page([{ ...run(1, 0.9), early: 0.25 }, run(2, 0.5)]);
   assert.match(early, /<title>run 1: rate 1, 25\.0 %<.*first comparison/s);
   assert.match(page([run(1, 0.9), run(2, 0.5)]), /<title>run 1: rate 1, 90\.0 %<.*best epoch/s);

@@ -56,7 +56,7 @@ for (const [what, changes, mark, expected] of [
   });
 }
 
-test("a sweep's page states its ranking metric, and links to the best job once there is a winner", async (context) => {
+test("a sweep's comparison page links to the best trial's job file once a best trial is chosen", async (context) => {
   const folder = await temporaryFolder(context);
   const { out, record } = await storeSweep(folder, { trials, winner: 2 });
   const { title, lead, bestJob, tested: figures } = await sweepComparison(out, record, folder);
@@ -66,7 +66,7 @@ test("a sweep's page states its ranking metric, and links to the best job once t
   assert.deepEqual([open.lead.endsWith('(lower is better).'), open.bestJob, open.metric], [true, null, 'loss']);
 });
 
-test('sweeps and runs are listed newest first, and an unreadable run is reported once', async (context) => {
+test('sweeps and single runs are listed together, newest first', async (context) => {
   const folder = path.dirname((await storeSweep(await temporaryFolder(context))).out);
   for (const [name, version] of Object.entries({ a: 1, b: 1, c: 9 })) {
     const files = resultFiles(path.join(folder, name));

@@ -60,7 +60,7 @@ test('compared runs are ranked by the metric of their best epoch', async (contex
   assert.deepEqual(compared[1]?.curve[0], { x: 1, y: 0.5 });
 });
 
-test('runs compared by loss rank lowest first, and a run without a loss comes last', async (context) => {
+test('runs compared by loss are ranked in ascending order, with missing losses last', async (context) => {
   const folder = await folderWith(context, { a: eventsOf([0.5, 0.8], 'loss'), b: eventsOf([0.4], 'loss'), c: '' });
   const runs = ['c', 'a', 'b'].map((name) => stored(path.join(folder, name), { metric: 'loss' }));
   assert.deepEqual(
@@ -73,7 +73,7 @@ test('runs compared by loss rank lowest first, and a run without a loss comes la
   );
 });
 
-test('compared trials have a short outcome label, and only the best trial links to a report', async (context) => {
+test('each trial in a sweep comparison is labeled with its outcome, such as "best" or "stopped early"', async (context) => {
   const out = await temporaryFolder(context);
   const standing = (value: number, epochs = 1) => ({ epochs, value, loss: 1 });
   const trial = (number: number, state: string, standings: readonly object[], failure?: string) => ({
@@ -108,7 +108,7 @@ test('compared trials have a short outcome label, and only the best trial links 
   assert.deepEqual([compared[0]?.seconds, compared[0]?.settings], [2, { rate: 2 }]);
 });
 
-test("a run's job is flattened to dotted field names, descending only into arrays that contain objects", async (context) => {
+test("a run's nested job settings are flattened to dotted field names for comparison", async (context) => {
   const folder = await temporaryFolder(context);
   await writeJobMarker(folder, { uid: '01A', name: 'cats', jobDigest: 'sha256:0', pid: null, state: 'Running' });
   const resolved = {
@@ -137,7 +137,7 @@ test("a run's job is flattened to dotted field names, descending only into array
   });
 });
 
-test('a validation curve is sorted by epoch, and uses the last value of a repeated epoch', async (context) => {
+test("a run's validation curve uses the last value of an epoch that was repeated", async (context) => {
   const events = [[2, 0.1], [0, 0.2], [2, 0.3]].map(([epoch, accuracy], i) =>
     JSON.stringify({ kind: 'epochEvaluated', sequence: i + 1, at: second(i), epoch, validation: { accuracy } }),
   ); // biome-ignore format: a table
@@ -149,7 +149,7 @@ test('a validation curve is sorted by epoch, and uses the last value of a repeat
   ]);
 });
 
-test('compared runs with distinct job names use those names, and keep their own settings when sorted', async (context) => {
+test('compared runs keep their own job name and settings when sorted by metric', async (context) => {
   const folder = await folderWith(context, { a: eventsOf([0.5]), b: eventsOf([0.9]) });
   const runs = ['a', 'b'].map((name, seed) =>
     stored(path.join(folder, name), { name: `job ${name}`, fields: { seed } }),

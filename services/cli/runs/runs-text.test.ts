@@ -16,7 +16,7 @@ const run: ListedRun = {
 };
 const shown = (folder: string): string => folder;
 
-it('the run list omits null settings, and shows a dash for missing test metrics', () => {
+it('the run list shows a dash for a run without test metrics', () => {
   const stopped = { ...run, folder: 'out/films-2', state: 'Cancelled', test: null, settings: { 'train.seed': null } };
   assert.deepEqual(runsLines([run, stopped], { columns: 80, shown }), [
     'out/films    Succeeded  2026-01-05 12:00  test accuracy 85.8 %',
@@ -45,7 +45,7 @@ for (const columns of [40, 80, 120]) {
   });
 }
 
-it('the run list falls back to the test loss, and shows the trial count of a sweep without a best trial', () => {
+it('the run list shows the test loss if a run has no other test metric', () => {
   const sweep = { ...run, trials: 4, settings: {}, test: { loss: 0.5, count: 9 } as never };
   assert.deepEqual(runsLines([sweep], { columns: 80, shown }), [
     'out/films  Succeeded  2026-01-05 12:00  test loss 0.5000',

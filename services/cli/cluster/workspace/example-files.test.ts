@@ -6,7 +6,7 @@ import { aTinyJob } from '../../../../test/support/fixtures/tiny-job.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';
 import { examplesOf } from './example-files.ts';
 
-it('the upload includes example retention data and example weights, but not the bundled digits', async (context) => {
+it("a cluster upload includes the job's example datasets and weights, except the bundled MNIST digits", async (context) => {
   const cwd = await temporaryFolder(context);
   const [list, weights] = ['examples/licences-v1/licences.csv', 'examples/vgg16-imagenet-v1/vgg16.safetensors'];
   await writeFiles(cwd, { [list]: 'path,family\n', [weights]: '' });

@@ -119,7 +119,7 @@ it('an upload rejects a checksum mismatch and a path outside the workspace', asy
   assert.deepEqual(await readdir(other.root), []);
 });
 
-it('an upload reports stale images in the remote folder and removes them on request', async (context) => {
+it('an upload reports images that exist only on the cluster, and deletes those images on request', async (context) => {
   const pod = await served(context);
   await filesIn(pod.root, {
     'data/yes/old.png': Buffer.from('old'),
@@ -148,7 +148,7 @@ it('an upload detects a changed file that has the same size and modification tim
   assert.equal((await upload(pod, files)).files, 1);
 });
 
-it('an upload discards a large file with a wrong checksum, and rejects a malformed checksum', async (context) => {
+it('an upload discards a large file whose checksum is wrong', async (context) => {
   const [file] = await filesIn(await temporaryFolder(context), { 'data/large.bin': some['data/large.bin'] });
   const pod = await served(context);
   await assert.rejects(upload(pod, [{ ...(file as FileToSend), sha256: 'ab'.repeat(32) }]), { code: 'BlobCorrupt' });
@@ -165,7 +165,7 @@ it('an upload reports a file that was truncated after it was listed', async (con
   await pod.ended;
 });
 
-it('the workspace protocol reports an unknown request and a non-JSON message', async (context) => {
+it('the workspace server reports an error for an unknown request or a non-JSON message', async (context) => {
   const { channel } = await served(context);
   await channel.send({ do: 'compress' });
   await assert.rejects(channel.receive(), { code: 'VersionUnknown' });
@@ -182,7 +182,7 @@ it('the upload of a large file restarts if its partial copy is too long', async 
   assert.ok(bytes.equals(await readFile(path.join(pod.root, 'data/in/large.bin'))));
 });
 
-it('an upload is marked as in progress until complete, and stores its last file only after the others', async (context) => {
+it('a failed upload stays marked as in progress until a later upload completes', async (context) => {
   const contents = { 'data/1.png': Buffer.from('one'), 'data/2.png': Buffer.from('two') };
   const [first, last] = (await filesIn(await temporaryFolder(context), contents)) as [FileToSend, FileToSend];
   const pod = await served(context);
@@ -202,7 +202,7 @@ it("an upload rejects a path in a sibling folder that shares the workspace's pre
   });
 });
 
-it('an upload removes stale samples only of the uploaded modalities, and only in class folders', async (context) => {
+it('an upload deletes remote-only samples only from folder datasets, and only of the uploaded media types', async (context) => {
   const pod = await served(context);
   await writeFiles(pod.root, { 'data/old.png': '', 'data/old.txt': '', 'data/old.mp4': '' });
   const contents = { 'data/1.png': Buffer.from('one'), 'data/2.txt': Buffer.from('two') };

@@ -8,7 +8,7 @@ import { aTinyJob } from '../../../../test/support/fixtures/tiny-job.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';
 import { hubModelOf } from './hub-model-files.ts';
 
-test('the upload of a sharded model includes its index and the shards that it lists', async (context) => {
+test('uploading a sharded Hugging Face model includes its index file and every listed shard', async (context) => {
   const index = Buffer.from(JSON.stringify({ weight_map: { a: '1.safetensors', b: '2.safetensors' } }));
   const shards = ['1', '2', 'consolidated'].map((name) => [`${name}.safetensors`, Buffer.from(name)]);
   const { endpoint, close } = await smallHub({ 'model.safetensors.index.json': index, ...Object.fromEntries(shards) });

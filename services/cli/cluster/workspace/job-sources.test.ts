@@ -171,7 +171,7 @@ for (const source of ['file:/mnt/pictures', 'file:../pictures', 'file:a/../../pi
   });
 }
 
-it("sources under the workspace's jobs folder are recognized as already on the cluster", () => {
+it("a source path under jobs/ refers to an earlier job's output on the cluster", () => {
   const sources = fileSources(parsed({ model: { source: 'file:jobs/team/digits' }, data: { source: 'file:data' } }));
   assert.deepEqual(sources.map(isInClusterFolder), [true, false]);
 });

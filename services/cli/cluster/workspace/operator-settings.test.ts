@@ -7,7 +7,7 @@ import { readSettings } from './operator-settings.ts';
 const denied = kubectlError('Error from server (NotFound): configmaps "thaw-operator" not found', 'exit code 1');
 const settingsIn = (namespace: string) => ({ metadata: { namespace }, data: { image: `${namespace}/thaw:7` } });
 
-it('the image of a single operator in any namespace is used, and several operators require --image', async () => {
+it("the container image is taken from the cluster's only operator; several operators require --image", async () => {
   const image = async (...namespaces: readonly string[]): Promise<string> => {
     const { kubectl } = fakeKubectl({
       'get configmap thaw-operator': denied,
@@ -34,7 +34,7 @@ it("the CPU architecture comes from the operator's settings, not from the local 
   assert.equal(await architecture(null), null);
 });
 
-it("a namespace's own operator is preferred to the cluster-wide operator, and OpenShift is detected", async () => {
+it("settings come from the namespace's own operator rather than the cluster-wide operator", async () => {
   const get = 'get configmap thaw-operator --output=json';
   const ofCluster = { [`${get} --namespace=thaw-system`]: settingsIn('thaw-system') };
   for (const [answers, expected] of [
@@ -82,7 +82,7 @@ it('OpenShift detection treats a forbidden request as plain Kubernetes, and reth
   }
 });
 
-it('OpenShift detection runs only if the podUsers setting is empty', async () => {
+it("OpenShift detection is skipped if the operator's settings already specify the pod user policy", async () => {
   assert.equal(await usersAfter(unreachable, { podUsers: 'cluster' }), 'cluster');
   assert.equal(await usersAfter('', { podUsers: '' }), 'cluster');
 });

@@ -25,7 +25,7 @@ async function aCluster(context: TestContext, answers: KubectlResponses = {}) {
   return { root, world, kubectl, use, isPodDeleted };
 }
 
-test('a workspace serves consecutive file reads, and rejects missing files and paths outside it', async (context) => {
+test('reading a file from the cluster workspace fails for a missing file or a path outside the workspace', async (context) => {
   const { root, use } = await aCluster(context);
   await writeFiles(root, { 'a.txt': 'zwölf\nzeilen', 'b.txt': 'two' });
   assert.deepEqual(await use(async ({ read }) => [await read('a.txt'), await read('b.txt')]), ['zwölf\nzeilen', 'two']);
@@ -40,7 +40,7 @@ test('a workspace serves consecutive file reads, and rejects missing files and p
   }
 });
 
-test('an output download omits secrets, includes blobs on request, and transfers the report last', async (context) => {
+test("downloading a job's output omits its access token and broker passwords", async (context) => {
   const { root, use } = await aCluster(context);
   const own = ['.thaw/token', '.thaw/claim', '.thaw/coordinator.json', '.thaw/broker/passwords.json'];
   const sent = ['.thaw/tokens.txt', 'tensorboard/a', 'report.json'];
@@ -61,7 +61,7 @@ test('an output download omits secrets, includes blobs on request, and transfers
   assert.deepEqual(await offered(true), ['.thaw/blobs/state', ...sent]);
 });
 
-test('a workspace lists output folders newest first, with a metric for successful runs', async (context) => {
+test('job outputs in the cluster workspace are listed newest first', async (context) => {
   const { root, use } = await aCluster(context);
   await writeFiles(root, { 'jobs/notes.txt': '' });
   for (const [name, state, second] of [

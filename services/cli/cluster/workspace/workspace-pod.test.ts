@@ -7,7 +7,7 @@ import { podOf } from './workspace-pod.ts';
 const podFor = (architecture: string | null): V1Pod =>
   podOf('pod', { namespace: 'team', claim: 'results', image: 'thaw', users: 'thaw', architecture });
 
-it('the workspace pod has the label and affinity that colocate the pods of a workspace', () => {
+it('the workspace pod has an affinity to other pods that mount the same workspace volume', () => {
   const { metadata, spec } = podFor('amd64');
   assert.equal(metadata?.labels?.['thaw.dev/workspace'], 'results');
   assert.deepEqual(spec?.affinity, workspaceAffinity('results'));

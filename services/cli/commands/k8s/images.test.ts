@@ -38,7 +38,7 @@ async function images(context: TestContext, ...args: string[]) {
 
 const pushing = ['push', 'registry.test:5000/team', '--with', 'podman', '--overlay', 'ours'];
 
-it('k8s images push pushes both images with the given tag, and writes an overlay pinned to their digests', async (context) => {
+it('k8s images push writes a Kustomize overlay pinned to the digests of the pushed images', async (context) => {
   const world = await images(context, ...pushing, '--tag', 'v1.2');
   const read = (name: string) => readFile(path.join(world.cwd, name), 'utf8');
   const names = ['thaw', 'thaw-trainer'];
@@ -59,7 +59,7 @@ it('k8s images push --json prints the images and the overlay, with dev as the de
   });
 });
 
-it('k8s images push also pushes the version tag for dev, unless the two tags name different builds', async (context) => {
+it('k8s images push adds the version tag to a dev image only if both tags name the same build', async (context) => {
   const world = await images(context, ...pushing);
   const pushed = await readFile(path.join(world.cwd, 'pushed'), 'utf8');
   assert.deepEqual(pushed.match(/(?<=team\/).+/g), ['thaw:dev', `thaw:${versionTag}`, 'thaw-trainer:dev']);

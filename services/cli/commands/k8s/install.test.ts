@@ -148,7 +148,7 @@ it('k8s install creates a missing namespace, even if the overlay does not define
   assert.deepEqual(team.handed('apply'), ['Namespace team', 'Deployment thaw-operator']);
 });
 
-it('k8s install waits for the new pods of an upgrade, and reports only their problems', async (context) => {
+it('k8s install reports only the problems of the new operator pods during an upgrade', async (context) => {
   const pod = (reason: string) => ({
     metadata: { name: 'p' },
     status: { containerStatuses: [{ state: { waiting: { reason, message: 'no such image' } } }] },
@@ -184,12 +184,12 @@ it('k8s install rejects unpushed images before applying anything, and shows how 
   assert.deepEqual(handed('apply'), []);
 });
 
-it("k8s install -n gives the ClusterRoleBinding its own name, preserving another operator's binding", async (context) => {
+it("k8s install -n appends the namespace to the ClusterRoleBinding's name to avoid a collision", async (context) => {
   const { applied } = await answered(context, { kustomize: yaml(binding('ops'), operator()) }, 'install', '-n', 'ops');
   assert.deepEqual(applied, ['ClusterRoleBinding thaw-operator-ops', 'Deployment thaw-operator']);
 });
 
-it('k8s install without the required permissions refers to the administrator if the CRD is missing', async (context) => {
+it('k8s install tells a user who may not install the missing CRD to ask an administrator', async (context) => {
   const changes = { kustomize: yaml(operator()), 'api-resources': '', apply: forbidden };
   await assert.rejects(answered(context, changes, 'install'), {
     code: 'AccessDenied',
@@ -212,7 +212,7 @@ it("k8s uninstall keeps another operator's binding of the same name", async (con
   assert.deepEqual(removed, ['Deployment thaw-operator', 'Lease thaw-operator']);
 });
 
-it("k8s uninstall --jobs deletes the operator's jobs, and the CRD only with the last operator", async (context) => {
+it('k8s uninstall --jobs deletes the CRD only if no other operator remains', async (context) => {
   const gone = async (others: readonly object[]) => {
     const { run, handed, calls } = await withCluster(context, {
       'get deployments': list(operator(), ...others),
@@ -244,7 +244,7 @@ it("k8s uninstall --jobs of a namespaced operator deletes only that namespace's 
   );
 });
 
-it('k8s uninstall of a CRD-only overlay requires that no operator or job still uses the CRD', async (context) => {
+it('k8s uninstall refuses to remove the CRD while an operator or job still uses it', async (context) => {
   const only = { kustomize: yaml(...ofCluster) };
   const used = await withCluster(context, only);
   await assert.rejects(used.run('uninstall', '--overlay', 'ours'), { message: /operator in thaw-system / });
@@ -283,7 +283,7 @@ it('k8s install creates no namespace if the user is not allowed to read namespac
   assert.deepEqual(applied, [...definition, ...own]);
 });
 
-it('k8s install --for prints the namespaces, and warns about those that another operator also serves', async (context) => {
+it('k8s install --for warns about namespaces that another operator already manages', async (context) => {
   const listing = (namespace: string, value: string) =>
     operator({ namespace, env: [{ name: 'THAW_ONLY_NAMESPACE', value }] });
   const others = { 'get deployments': list(listing('ops', 'b,c'), listing('far', 'd')) };
@@ -337,7 +337,7 @@ it('k8s install of a single-namespace operator does not warn about other operato
   assert.deepEqual([world.stdoutText().includes(', for team\n'), world.stderrText()], [true, '']);
 });
 
-it("a first k8s install with --for applies a RoleBinding and the operator's other objects", async (context) => {
+it('k8s install --for creates a RoleBinding instead of a ClusterRoleBinding on a fresh cluster', async (context) => {
   const changes = {
     kustomize: yaml(named('ServiceAccount', 'a'), binding('thaw-system'), operator()),
     'get --filename=-': '',
@@ -379,7 +379,7 @@ for (const command of ['install', 'uninstall']) {
   });
 }
 
-it("k8s uninstall removes the operator's Lease and key, and its RoleBindings in managed namespaces", async (context) => {
+it("k8s uninstall --jobs also removes the operator's Lease, Secret and per-namespace RoleBindings", async (context) => {
   const account = { kind: 'ServiceAccount', metadata: { name: 'a', namespace: 'thaw-system' } };
   const changes = {
     kustomize: yaml(account, binding('thaw-system'), operator()),

@@ -14,7 +14,7 @@ function anOperator(...env: readonly object[]) {
 
 const only = (value: string) => ({ name: 'THAW_ONLY_NAMESPACE', value });
 
-it('a restricted operator gets its namespace list and a RoleBinding in each namespace', () => {
+it('an operator restricted to some namespaces gets a RoleBinding in each, and no ClusterRoleBinding', () => {
   const rights = { apiVersion: 'v1', roleRef: { name: 'thaw-operator' }, subjects: [{ namespace: 'ops' }] };
   const binding = { ...rights, kind: 'ClusterRoleBinding', metadata: { name: 'thaw-operator' } };
   const own = { name: 'THAW_LOG_LEVEL', value: 'debug' };
@@ -28,7 +28,7 @@ it('a restricted operator gets its namespace list and a RoleBinding in each name
   ]);
 });
 
-it('the installed namespace list is kept, unless the overlay defines its own', () => {
+it("a reinstall keeps the operator's managed namespaces unless the Kustomize overlay lists others", () => {
   const installed = [anOperator(only('a,b'))];
   assert.deepEqual(
     [namespacesManagedBy(installed, [anOperator()]), namespacesManagedBy(installed, [anOperator(only('c'))])],
@@ -36,6 +36,6 @@ it('the installed namespace list is kept, unless the overlay defines its own', (
   );
 });
 
-it("another kind of object with the operator's label is not an operator", () => {
+it("a ServiceAccount with the operator's label is not mistaken for the operator's Deployment", () => {
   assert.equal(isOperator({ ...anOperator(), kind: 'ServiceAccount' }), false);
 });

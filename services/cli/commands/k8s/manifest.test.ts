@@ -18,7 +18,7 @@ it('k8s manifest expands a shorthand job file into a full FineTuneJob resource',
   );
 });
 
-it('k8s manifest expands YAML aliases, and rejects a source outside the job folder', async (context) => {
+it('k8s manifest rejects a data source outside the job folder', async (context) => {
   const cwd = await temporaryFolder(context);
   const stages = '[{name: a, trainable: &head [head/**], epochs: 1}, {name: b, trainable: *head, epochs: 1}]';
   const job = `task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ntrain: {schedule: {stages: ${stages}}}\n`;

@@ -38,7 +38,7 @@ it('manifests are split into cluster objects, operator objects and namespaces, w
   assert.deepEqual(calls, [`kustomize ${existsSync(registryFolder) ? registryFolder : base}`]);
 });
 
-it('a namespace override moves an overlay and its binding subjects, and leaves no temporary files', async (context) => {
+it("a namespace override applies to a Kustomize overlay's objects and its RoleBinding subjects", async (context) => {
   const left = watchScratch(context);
   const seen: unknown[] = [];
   const run: Kubectl['run'] = async ([, folder = '']) => {

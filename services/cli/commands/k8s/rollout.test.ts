@@ -28,7 +28,7 @@ async function rollOut(context: TestContext, changes: readonly object[]): Promis
   return told;
 }
 
-it('a rollout waits until all pods are updated and available, and reports each change of reason', async (context) => {
+it('waiting for a rollout prints why the pods are not ready each time the reason changes', async (context) => {
   const conditions = [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'exceeded quota' }];
   const told = await rollOut(context, [
     { observedGeneration: 1, conditions },

@@ -16,7 +16,7 @@ for (const [machine, gpus, chosen] of [
   });
 }
 
-it('the GPU self-test gives the reason if no GPU is usable, without advice meant for jobs', async (context) => {
+it('the GPU self-test explains why no GPU is usable, such as an outdated driver', async (context) => {
   const PATH = await scriptGpus(await temporaryFolder(context), [{ ...h100, driver: '535.1' }]);
   for (const [env, message] of [
     [{ PATH }, /^no GPU to test: nvidia-smi .*driver 535\.1 is too old[^;]*$/],
