@@ -72,7 +72,7 @@ test("an abort signal ends the command, and its reason becomes the error's cause
   });
 });
 
-test('a job object is kept in a file in the working directory until the first output arrives', async (context) => {
+test("a job passed as an object is written to a temporary file, deleted at the command's first output", async (context) => {
   const cwd = await temporaryFolder(context);
   const seen: unknown[] = [];
   const work = async function* (file: string) {
@@ -102,7 +102,7 @@ async function shellForThaw(context: TestContext, script: string) {
   return { cwd: folder, env: { PATH } };
 }
 
-test('breaking out of the event loop stops the run and waits for its checkpoint', async (context) => {
+test("leaving the for-await loop over a run's events stops the run and waits for its checkpoint", async (context) => {
   const options = await shellForThaw(context, `trap ': > stored; exit 130' INT\necho '{"kind":"x"}'\nread -r _`);
   for await (const _event of run('a', options)) break;
   assert.ok((await readdir(options.cwd)).includes('stored'));
@@ -141,7 +141,7 @@ test('an error keeps the last 20000 characters of stderr', async (context) => {
   await assert.rejects(plan('a', options), { code: 'Internal', message: `${'0'.repeat(19_996)}last` });
 });
 
-test('concurrent jobs get separate files, which are removed even without any output', async (context) => {
+test('concurrent jobs passed as objects get separate temporary files, which are deleted on failure', async (context) => {
   const cwd = await temporaryFolder(context);
   const outer = withJobFile({}, cwd, (first) =>
     withJobFile({}, cwd, (second) => {
@@ -163,7 +163,7 @@ test("a run without a final event throws the command's error, or a fallback mess
   }
 });
 
-test('a command is set to exit with its parent, and leaves no listener on the abort signal', async (context) => {
+test('a spawned CLI process is configured to exit with its parent process', async (context) => {
   const options = await shellForThaw(context, `printf '{\\n"ends": "%s"\\n}\\n' "$THAW_ENDS_WITH_STDIN"`);
   const { signal } = new AbortController();
   assert.deepEqual(await plan('a', { ...options, signal }), { ends: '1' });

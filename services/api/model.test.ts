@@ -36,7 +36,7 @@ async function aModel(context: TestContext, reply: Parameters<typeof aServer>[1]
   return { ...server, model };
 }
 
-test('a model is served on loopback, and receives files and bytes raw and text samples as JSON', async (context) => {
+test('a loaded model sends files and buffers to its local server as raw bytes, and text samples as JSON', async (context) => {
   const { model, options, calls } = await aModel(context, (body, type) => [200, { body, type }]);
   assert.equal(model.task, 'any');
   assert.match((await calls()).at(-1) ?? '', / serve out\/a --listen 127\.0\.0\.1:0 --json --body-megabytes 5$/);
@@ -49,7 +49,7 @@ test('a model is served on loopback, and receives files and bytes raw and text s
   await assert.rejects(model.predict('b.png'), { code: 'SourceNotFound', message: /^b\.png: cannot be read/ });
 });
 
-test('predict returns the error of an unreadable sample, retries a busy model, and throws other errors', async (context) => {
+test('predict handles each HTTP error status by returning the error, retrying or throwing', async (context) => {
   const replies: Reply[] = [
     [422, { error: 'no picture' }],
     [503, {}],
@@ -68,7 +68,7 @@ test('predict returns the error of an unreadable sample, retries a busy model, a
   await assert.rejects(ask(), { code: 'Cancelled', message: 'the model was closed' });
 });
 
-test('predictions keep their order across batches, and the process exits afterwards', async (context) => {
+test('predict returns predictions in input order, even across several batches', async (context) => {
   const { options, isEnded, calls } = await aServer(context, (body) => [200, JSON.parse(body)]);
   const samples = Array.from({ length: 33 }, (_, i) => ({ text: String(i) }));
   assert.deepEqual(await predict('out/a', samples, options), samples);

@@ -16,7 +16,7 @@ function withTestViews({ job, ...others }: PreparedJob): PreparedJob {
   return { ...others, job: { ...job, data, output: { ...job.output, calibrate: 'none' } } };
 }
 
-test('the plan gives a parameter range for a stage of ranked blocks, and assumes no cache boundary', async (context) => {
+test('the plan gives a range of trainable parameters for a stage whose blocks are chosen at run time', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const schedule = { preset: 'auto', stages: undefined };
@@ -73,7 +73,7 @@ test('a stage summary has the trainable layers and the gradient traffic', async 
   assert.deepEqual([large?.globalBatch, large?.stepsPerEpoch], [48, 1]);
 });
 
-test('the estimated times of a job and its test views scale with speed, and are null without estimates', async (context) => {
+test("the plan's time estimates scale inversely with the machine's speed", async (context) => {
   const baseDir = await temporaryFolder(context);
   await writeTinyJob(baseDir, { images: { classes: ['circle', 'square'], perClass: 4 } });
   const options = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir, cacheDirectory: path.join(baseDir, 'cache') };
@@ -93,7 +93,7 @@ test('the estimated times of a job and its test views scale with speed, and are 
   assert.deepEqual([data.pace, data.windows], [pace, windows]);
 });
 
-test("a job summary has its distinct views, its previous task and each stage's cached features", async (context) => {
+test("the plan summary lists augmented views, the retention task and each stage's cached features", async (context) => {
   const baseDir = await temporaryFolder(context);
   await writeTinyJob(baseDir, { images: { classes: ['circle', 'square'], perClass: 10 } });
   const jobText = aTinyJob({ spec: { data: { augment: [{ flip: {} }], views: 4 }, trainers: { replicas: 2 } } });

@@ -219,7 +219,7 @@ test('a chat run from an older version resumes with the same turns and chat temp
   }
 });
 
-test('an ONNX run from an older version resumes with the same cut and preprocessing', async (context) => {
+test('an ONNX run from an older version resumes with the same backbone output layer and preprocessing', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const nodes = [

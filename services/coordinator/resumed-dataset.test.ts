@@ -157,7 +157,7 @@ test('resuming fails and names a deleted or replaced S3 object, even if its size
   }
 });
 
-test('a bucket listing error fails a resume, but not a failover, which needs no listing', async (context) => {
+test('a bucket listing error fails a resumed run, but does not affect a coordinator failover', async (context) => {
   const { begun, resume } = await runOnBucket(context);
   const s3 = { endpoint: `http://${await serveHttp(context, (_, response) => response.writeHead(403).end())}` };
   await assert.rejects(resume({ s3 }), { code: 'SourceNotFound', message: /403/ });

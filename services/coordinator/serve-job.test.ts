@@ -127,7 +127,7 @@ describe('a coordinator', () => {
     assert.equal(existsSync(path.join(folder, 'early')), false);
   });
 
-  it('serves trainers, the job API, metrics and the live page, and keeps an address file while it runs', async (context) => {
+  it('serves its gRPC API, metrics and live page at the addresses that it publishes', async (context) => {
     const files = resultFiles(path.join(folder, 'served'));
     const viewListen = `127.0.0.1:${await freePorts()}`;
     const run = start('served', { pageListen: '127.0.0.1:0', viewListen });
@@ -161,7 +161,7 @@ describe('a coordinator', () => {
     assert.deepEqual([await markOf('served'), existsSync(files.coordinator)], [['served', 'Cancelled', null], false]);
   });
 
-  it('resumes the same job from its folder alone, without stray blobs, if the broker still has its state', async () => {
+  it('resumes a job from its output folder alone, even if the broker still has the old job state', async () => {
     const out = path.join(folder, 'resumed');
     await start('resumed').cancel();
     const { blobs } = resultFiles(out);
@@ -200,7 +200,7 @@ describe('a coordinator', () => {
     assert.deepEqual(await eventsOf('taken'), ['jobStarted', 'coordinatorReplaced', 'jobCancelled']);
   });
 
-  it('that takes over resumes an interrupted export, and deletes the states of a succeeded job', async (context) => {
+  it('that takes over during the export resumes the job instead of starting a new run', async (context) => {
     const first = start('left');
     const [{ stop }] = await Promise.all([first.ways, first.ready]);
     // The timer that cancels a job which takes too long to stop is not to outlive this test.

@@ -7,7 +7,7 @@ import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import { freePorts } from '../../test/support/free-ports.ts';
 import { brokerWait, createWaitReporter, untilUploaded, type Wait } from './waiting.ts';
 
-it('the wait reporter streams each wait reason to a watcher, and frees its port afterwards', async (context) => {
+it('a coordinator that is waiting to start streams the reason to watching clients', async (context) => {
   const port = await freePorts();
   const [listen, said] = [`127.0.0.1:${port}`, [] as string[]];
   const waiting = createWaitReporter({

@@ -16,7 +16,7 @@ it('pretrained weights, randomly initialized weights and the original classifier
   assert.deepEqual(namesIn(graph, withOld), [source, drawn, ['backbone/logits/kernel']]);
 });
 
-it('large text model weights come first, in blobs that are closed once they reach 2^27 values', () => {
+it("a large text model's weights are split into blobs of about 2^27 values", () => {
   const half = 2 ** 26;
   const sizes = Object.entries({ a: half, b: half, c: half, d: half - 1, e: 3 * half, f: half, 'head/g': half });
   const specs = sizes.map(([name, size]) => ({ name, shape: [size], role: 'kernel' as const }));
@@ -28,7 +28,7 @@ it('large text model weights come first, in blobs that are closed once they reac
   ]);
 });
 
-it('adapter kernels count as randomly initialized', () => {
+it('adapter weights are classified as randomly initialized, not pretrained', () => {
   const kernels = ['text_adapter_down/kernel', 'text_adapter_up/kernel'];
   const specs = kernels.map((name) => ({ name, shape: [4], role: 'kernel' as const }));
   const layer: Layer = { path: 'text', kind: 'Dense', config: {}, inputs: [], weights: specs, outputShape: [4] };

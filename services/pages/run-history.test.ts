@@ -37,7 +37,7 @@ it('the run history ignores an incomplete last line of the event log', () => {
   );
 });
 
-it('a repeated epoch uses its latest event, and an event from an older log has no time breakdown', () => {
+it('the run history uses the latest event of an epoch that was trained twice', () => {
   const again = {
     ...last,
     kind: 'epochTrained',
@@ -55,7 +55,7 @@ it('a repeated epoch uses its latest event, and an event from an older log has n
   );
 });
 
-it('epochs from the report and the log are merged in order, with retention metrics and no invented accuracy', () => {
+it('the run history merges epochs from the report and the event log in order', () => {
   const retention = { accuracy: 0.75, loss: 1, drop: 0.125 };
   const events = [
     { kind: 'epochTrained', epoch: 1, stage: 0 },

@@ -37,7 +37,7 @@ test('batch normalization on fewer than eight samples causes a warning', () => {
   assert.equal(others.length, 0);
 });
 
-test('the smallest shard determines the batch normalization warning, which covers 2 to 7 samples', () => {
+test('the batch normalization warning appears if the smallest shard has 2 to 7 samples', () => {
   const fewest = (trainSamples: number) =>
     checkStatistics(aStage('train', { trainSamples })).map(
       (warning) => /as (\d) samples.* 8 or more/.exec(warning)?.[1],
@@ -45,7 +45,7 @@ test('the smallest shard determines the batch normalization warning, which cover
   assert.deepEqual([8, 31, 32].map(fewest), [['2'], ['7'], []]);
 });
 
-test('batchNorm: adapt counts all views of a shard together, whatever the micro-batch size', () => {
+test('batchNorm: adapt counts all augmented views in a shard as one batch, ignoring the micro-batch size', () => {
   assert.deepEqual(checkStatistics(aStage('adapt', { microBatch: 1, trainSamples: 4, views: 2 })), []);
 });
 

@@ -67,7 +67,7 @@ function samplingIn({ job, graph }: PreparedJob): unknown[] {
 const gapWarnings = ({ plan: { warnings = [] } }: PreparedJob): string[] =>
   warnings.filter((one) => one.includes('miss events'));
 
-test('the number of segments depends on the durations of the readable training videos or time ranges', async () => {
+test("the default number of segments sampled per video depends on the training videos' durations", async () => {
   for (const [table, segments] of Object.entries({ whole: 3, ranges: 1, ends: 2, damaged: 2, broken: 1 })) {
     const prepared = await prepare(`file:${table}.csv`);
     assert.deepEqual(samplingIn(prepared), ['dense', segments, 8 * segments], table);
@@ -75,7 +75,7 @@ test('the number of segments depends on the durations of the readable training v
   }
 });
 
-test('an inflated image model reads the segments as one clip', async () => {
+test('an image model inflated to video reads all sampled segments as one clip', async () => {
   const model = { source: 'file:model', input: { frames: 2, segments: 3 } };
   assert.deepEqual(samplingIn(await prepare('file:whole.csv', { spec: { model } })), ['dense', 3, 6]);
 });
@@ -110,7 +110,7 @@ test('a resumed run keeps its frame sampling and job digest, whatever the video 
   }
 });
 
-test('defaults version 3 keeps center sampling, with a warning that the advised segments remove', async () => {
+test('jobs with older defaults keep center-clip sampling, with a warning that suggests a segment count', async () => {
   const spec = { defaults: 3 };
   const centered = await prepare('file:whole.csv', { spec });
   assert.deepEqual(samplingIn(centered), [undefined, undefined, 8]);

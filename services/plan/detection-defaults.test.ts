@@ -30,27 +30,30 @@ it('object detection defaults', async (context) => {
     },
   );
 
-  await context.test('DETR unfreezes its decoder on cached encoder outputs, then the rest', async () => {
-    const { job, graph } = await prepare('train.schedule={preset: lp-ft}');
-    const boundaries = job.stages.slice(1).map(({ select }) => {
-      return partitionFor(
-        graph,
-        selectTrainable(graph, select).tensors.map(({ name }) => name),
-      ).boundary;
-    });
-    assert.deepEqual(boundaries, [
-      ['backbone/decoder_norm'],
-      ['backbone/encoder_1_mlp_norm', 'backbone/memory_positions'],
-      [graph.input],
-    ]);
-  });
+  await context.test(
+    "DETR's lp-ft schedule unfreezes the decoder on cached encoder outputs before the whole model",
+    async () => {
+      const { job, graph } = await prepare('train.schedule={preset: lp-ft}');
+      const boundaries = job.stages.slice(1).map(({ select }) => {
+        return partitionFor(
+          graph,
+          selectTrainable(graph, select).tensors.map(({ name }) => name),
+        ).boundary;
+      });
+      assert.deepEqual(boundaries, [
+        ['backbone/decoder_norm'],
+        ['backbone/encoder_1_mlp_norm', 'backbone/memory_positions'],
+        [graph.input],
+      ]);
+    },
+  );
 
   await context.test('DETR gets adapters in all attention layers', async () => {
     assert.equal((await prepare('model.adapters={rank: 2}')).graph.adapters?.length, 12);
   });
 
   await context.test(
-    'the built-in detection head keeps its earlier loss, layers and schedule with defaults version 1',
+    'jobs with older defaults keep the original loss, layers and schedule of the built-in detection head',
     async () => {
       const [{ job }, { job: first }] = [await prepare(asBackbone), await prepare(asBackbone, 'defaults=1')];
       assert.deepEqual([job.train.loss.kind, job.stages[0]?.curve], ['qualityBoxes', 'cosine']);

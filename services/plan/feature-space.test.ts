@@ -26,7 +26,7 @@ async function sizedJobs(context: TestContext) {
   return { sized, cacheDirectory };
 }
 
-test('features that exceed the disk budget give a warning whose remedy removes it', async (context) => {
+test('the warning for features that exceed the disk budget suggests a budget that is large enough', async (context) => {
   const { sized, cacheDirectory } = await sizedJobs(context);
   const warningWith = (gibibytes: number) =>
     cacheWarning(sized(180, { cache: { diskBytes: gibibytes * gibibyte } }), { cacheDirectory, isWorkspace: false });
@@ -40,7 +40,7 @@ test('features that are cached in a bucket or fit in memory cause no disk warnin
     assert.deepEqual(plannedCacheWarnings(job, cacheDirectory), []);
 });
 
-test('the plan and the coordinator name the workspace size that the features need', async (context) => {
+test('feature cache warnings name the Kubernetes volume size that the features need', async (context) => {
   const { sized, cacheDirectory } = await sizedJobs(context);
   assert.match(plannedCacheWarnings(sized(180), cacheDirectory).at(-1) ?? '', /^on Kubernetes.* 240Gi /);
   assert.match(

@@ -59,7 +59,7 @@ test('a trainer requests enough CPU cores to keep its GPU busy, capped by datase
   }
 });
 
-test('the GPU time is higher in float32, and includes the backward pass if no features are cached', async () => {
+test('the estimated GPU time is higher in float32, and higher when all layers are trained', async () => {
   const seconds = async (trainers: Fields, stage: Fields) =>
     gpuFeeding(enlarged(await aGpuJob(trainers, { stages: [stage] }), 1e9)).gpuSeconds;
   const frozen = await seconds({}, head);
@@ -97,7 +97,7 @@ test('the batch advice preserves the global batch size of a stage with its own m
   assert.deepEqual(advised?.stages, [{ name: 'all', microBatch: 24 }]);
 });
 
-test('the batch advice gives a smaller GPU more shards, and is omitted if the batch does not fit or divide', async () => {
+test('the batch advice splits the batch into more shards for a GPU with less memory', async () => {
   const prepared = enlarged(await aGpuJob(), 1000);
   const on = (bytes: number) => gpuBatches(prepared, { name: 'small', memoryBytes: gpuReserveBytes + bytes });
   assert.equal(on(on(1e15).advised?.gpuMemoryBytes ?? 0).advised?.shards, 2);

@@ -50,7 +50,7 @@ test('local steps make a second GPU faster where exchanging every gradient makes
   assert.equal(followed.configured.seconds, two.advised.seconds);
 });
 
-test('one GPU is estimated with the advised shards, and GPUs beyond the shards only extract features', async () => {
+test('with more GPUs than shards, the extra GPUs speed up only feature extraction', async () => {
   const one = await estimate({ train: { localSteps: 8 } }, 1);
   assert.equal(one.advised.shards, gpuBatches(await aLargeGpuJob(folder)).advised?.shards);
   assert.deepEqual([one.own.localSteps, one.best.localSteps], [8, 1]);
@@ -62,7 +62,7 @@ test('one GPU is estimated with the advised shards, and GPUs beyond the shards o
   assert.deepEqual([eight.advised.shards, eight.advised.microBatch], [8, 16]);
 });
 
-test('each stage gets its own advice, and a small gradient needs no local steps', async () => {
+test('local steps are advised per stage, and only for stages with large gradients', async () => {
   const { advised } = await estimate({ parameters: [1e6, 25e6] }, 2, 'nodes');
   assert.deepEqual(
     advised.stages.map(({ localSteps }) => localSteps > 1),
@@ -70,7 +70,7 @@ test('each stage gets its own advice, and a small gradient needs no local steps'
   );
 });
 
-test('a stage dominated by feature extraction gets no local steps, but still gains from more GPUs', async () => {
+test('local steps are not advised for a stage whose time is dominated by feature extraction', async () => {
   const head = { trainable: ['head/**'], parameters: [1e6], width: 50_000 };
   const [one, short] = [await estimate({ ...head, epochs: 1 }, 1), await estimate({ ...head, epochs: 1 }, 4)];
   assert.deepEqual([short.best.localSteps, short.best.limitedBy], [1, null]);
@@ -107,7 +107,7 @@ test('neither more GPUs nor the advised settings ever increase the estimated tim
   }
 });
 
-test('transfer estimates use one link per node for a bucket, but one shared link for the coordinator', async () => {
+test('estimated transfers run in parallel across nodes from a bucket, but not from the coordinator', async () => {
   const local = await aLargeGpuJob(folder, { trainable: ['head/**'] });
   const inBucket = { ...local, remote: {}, sharedBucket: {} } as PreparedJob;
   const transfers = (prepared: PreparedJob, placement: Placement) => {
@@ -143,7 +143,7 @@ test('a large dataset keeps its default batches on any number of GPUs', async ()
   assert.equal(severalGpuSettings(prepared, hardware, 4)?.batch, null);
 });
 
-test('more GPUs are advised only if they save 30 seconds over one GPU and 10% over fewer GPUs', () => {
+test('more GPUs are advised only if they cut the time by 10% and save 30 seconds over one GPU', () => {
   const chosen = (...times: number[]) => worthwhile(times.map((seconds) => ({ seconds }))).seconds;
   assert.deepEqual([chosen(60, 40, 31), chosen(1000, 910, 600, 550), chosen(1000, 1100)], [60, 600, 1000]);
 });
@@ -163,7 +163,7 @@ test('measured times replace the estimated ones', async () => {
   assertNear([(await estimate({}, 1, 'machine', { slowdowns })).own.stepSeconds / 80], [1], 0.001);
 });
 
-test('a new job gets settings that keep its batch size, rounded to a multiple of the GPUs', async () => {
+test('suggested multi-GPU settings keep the global batch size, rounded to a multiple of the GPU count', async () => {
   const prepared = await aLargeGpuJob(folder);
   const layouts = [2, 3, 4].map((gpus) => severalGpuSettings(prepared, hardware, gpus) ?? assert.fail());
   assert.deepEqual(

@@ -31,7 +31,7 @@ test('a batch that covers the training set causes a warning that names the stage
   assert.match(warnings(9, { stages: [{ name: 'a', microBatch: 2 }] }).join(), /lower data\.shards$/);
 });
 
-test('mixup and CutMix cause a feature cache warning on pixels, but not on features', () => {
+test('mixup and CutMix cause a feature cache warning only if they are applied to the input pixels', () => {
   const train = (mixup: string | null, cutmix: string | null) =>
     resolved({ train: { mixup: mixup && { at: mixup }, cutmix: cutmix && { at: cutmix } } }) as never;
   const cases = [

@@ -5,7 +5,7 @@ import { aTinyJob, type Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { textClassChanges, writeTinyTexts } from '../../test/support/fixtures/tiny-texts.ts';
 import { prepareJob } from './prepare-job.ts';
 
-test("a head's learning rate on a transformer's pretrained layers causes a warning", async (context) => {
+test("training a transformer's pretrained layers at the head's high learning rate causes a warning", async (context) => {
   const baseDir = await temporaryFolder(context);
   await writeTinyTexts(baseDir);
   const warned = async (stage: Fields, ...set: string[]): Promise<boolean> => {

@@ -40,7 +40,7 @@ test('the decoding benchmark fails if a download fails', async () => {
   );
 });
 
-test("the measured decoding cost changes the CPU cores that a GPU needs, but not the pod's request", () => {
+test("slow measured decoding raises the CPU cores needed to feed a GPU, but not the pod's CPU request", () => {
   const [typical, slow] = [gpuFeeding(prepared), gpuFeeding({ ...prepared, decodeSeconds: 1 })];
   assert.ok(slow.cores > typical.cores && slow.isDecodingMeasured && slow.cappedBy !== null);
   assert.equal(slow.requestedCores, typical.requestedCores);

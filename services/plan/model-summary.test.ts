@@ -4,7 +4,7 @@ import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { tinyGraph } from '../../test/support/fixtures/tiny-graph.ts';
 import { modelSummary } from './model-summary.ts';
 
-test('a model summary lists the input shape, blocks, layers and cut points', () => {
+test('a model summary lists the input shape, blocks, layers and the layers at which a head can attach', () => {
   const graph = tinyGraph();
   const model = { graph, preprocessing: undefined, modelName: 'tiny', defaultCut: 'block3_conv', origin: 'here' };
   const summary = modelSummary('file:a', model as never);

@@ -7,7 +7,7 @@ import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.t
 import { tinyGraph } from '../../test/support/fixtures/tiny-graph.ts';
 import { nextBlocks } from './next-blocks.ts';
 
-test("only video jobs get a suggestion to cache the next block's features", () => {
+test('caching features for unfreezing one more block is suggested only for video jobs', () => {
   const graph = tinyGraph();
   const next = (select: readonly string[], changes: Partial<ResolvedJob> = {}): readonly string[] | null => {
     const job = resolvedTinyJob();
@@ -28,7 +28,7 @@ test("only video jobs get a suggestion to cache the next block's features", () =
   assert.equal(next(['head/**'], { trainers: { ...trainers, cache: { alsoFor: [['head/**', 'last(2)']] } } }), null);
 });
 
-test('no extra block is suggested for caching with action detection, adapters, or no frozen block left', () => {
+test('caching features for one more block is not suggested with action detection, adapters or no frozen block', () => {
   const graph = tinyGraph();
   const resolved = resolvedTinyJob();
   const job = { ...resolved, task: 'videoClassification' } as const;

@@ -38,7 +38,7 @@ test("the plan has the job's trainer, checkpoint and output settings, and counts
   assert.deepEqual([plan.maxBadSamples, plan.missingSamples, missing], [0.5, 1, ['gone.png']]);
 });
 
-test("the previous task is evaluated with the job's adapters", async (context) => {
+test("the model that evaluates forgetting on the previous task includes the job's adapters", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 1 });
@@ -60,7 +60,7 @@ test('a detector without an input size derives it from its training images', asy
   assert.deepEqual([width, height], [448, 336]);
 });
 
-test("the plan has each stage's entry and exit rules, the data digest and multi-label calibration", async (context) => {
+test("the plan carries each stage's optimizerState, onEnter and onWorse settings", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   const rules = { optimizerState: 'reset', onEnter: 'restoreBest', onWorse: 'rollback' };

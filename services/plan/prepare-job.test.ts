@@ -38,7 +38,7 @@ const data = (changes: Fields): Fields => ({ spec: { data: changes } });
 const stage = (changes: Fields): Fields =>
   train({ schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1, ...changes }] } });
 
-test("the last stage's best epoch is chosen by output.metric, and an earlier stage's by advanceOn", async () => {
+test('output.metric selects the best epoch of the last stage only, and advanceOn that of earlier stages', async () => {
   const stages = [
     { name: 'head', trainable: ['head/**'], epochs: 2, advanceOn: { metric: 'accuracy' } },
     { name: 'block', trainable: ['head/**', 'last(1)'], epochs: 2, advanceOn: { metric: 'loss' } },
@@ -102,7 +102,7 @@ test('mixup and CutMix on pixels cause a feature cache warning in the plan', asy
   assert.equal((await prepare(train({ mixup: { at: 'boundary' } }))).plan.warnings, undefined);
 });
 
-test('CutMix at the cache boundary needs a spatial feature map', async () => {
+test('CutMix on cached features is rejected if the features have no spatial dimensions', async () => {
   const cutmix = { at: 'boundary' };
   await assert.rejects(prepare(train({ cutmix })), {
     code: 'JobInvalid',
@@ -303,7 +303,7 @@ const refused: readonly (readonly [what: string, changes: Fields, code: ErrorCod
 ];
 
 for (const [what, changes, code, message] of refused) {
-  test(`a job is rejected with the field's location for ${what}`, async () => {
+  test(`the error points to the field in the job file for ${what}`, async () => {
     await assert.rejects(prepare(changes), { code, message });
   });
 }
@@ -330,12 +330,12 @@ const oldTasks: readonly (readonly [what: string, changes: Fields, code: ErrorCo
 ];
 
 for (const [what, changes, code, message] of oldTasks) {
-  test(`a retention set is rejected with the field's location for ${what}`, async () => {
+  test(`the retention set error points to the field in the job file for ${what}`, async () => {
     await assert.rejects(prepare(changes), { code, message });
   });
 }
 
-test('a retention set becomes an extra split, labeled by index, with the original classifier', async () => {
+test('a retention set becomes an extra split that is evaluated with the pretrained classifier', async () => {
   await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 3 });
   const [plain, watched] = [await prepare(), await prepare({ spec: { retention: { source: 'file:old' } } })];
   const { retention, ...others } = watched.manifest.sets;
@@ -432,7 +432,7 @@ async function replaceIn(file: string, from: string | RegExp, to: string): Promi
 }
 
 for (const [what, change, code, message] of broken) {
-  test(`a model is rejected at its source's location when ${what}`, async (context) => {
+  test(`the error points to model.source in the job file when ${what}`, async (context) => {
     const at = await temporaryFolder(context);
     await cp(folder, at, { recursive: true });
     await change(path.join(at, 'model'));

@@ -39,7 +39,7 @@ it('semantic segmentation defaults', async (context) => {
     );
   });
 
-  await context.test('defaults version 3 has one stage of fixed length', async () => {
+  await context.test('jobs with older defaults (version 3) train in one stage of fixed length', async () => {
     const { job } = await prepare('defaults=3');
     assert.deepEqual(
       job.stages.map((stage) => [stage.length, stage.learningRate, stage.warmupSteps, stage.curve, stage.batchNorm]),
@@ -67,7 +67,7 @@ it('semantic segmentation defaults', async (context) => {
   });
 
   await context.test(
-    'defaults version 2 uses one feature map, cross-entropy and a constant learning rate',
+    'jobs with older defaults (version 2) use one feature map, cross-entropy and a constant learning rate',
     async () => {
       const { job, graph } = await prepare('defaults=2');
       assert.deepEqual(outputShapeOf(graph), [3, 4, 3]);
@@ -81,7 +81,7 @@ it('semantic segmentation defaults', async (context) => {
     'train.schedule={preset: full}',
     'train.schedule={stages: [{name: head, trainable: [head/**], epochs: 1}]}',
   ]) {
-    await context.test(`a job with ${field} resolves as with defaults version 2`, async () => {
+    await context.test(`a job that sets ${field} falls back to the older segmentation defaults`, async () => {
       assert.equal((await prepare(field)).jobDigest, (await prepare(field, 'defaults=2')).jobDigest);
     });
   }

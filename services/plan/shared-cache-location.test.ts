@@ -14,7 +14,7 @@ test('the shared cache folder is relative to the job file', async () => {
   );
 });
 
-test('a shared cache bucket is checked with one flat listing', async (context) => {
+test('a shared cache bucket is validated with a single non-recursive list request', async (context) => {
   const asked: string[] = [];
   const server = createServer(({ url = '' }, response) => {
     asked.push(url);

@@ -66,7 +66,7 @@ test('the memory estimate covers the shards that a trainer hosts at trainers.min
   );
 });
 
-test('the memory estimate counts all attention scores, but only a chunk for a large frozen clip', () => {
+test('the memory estimate counts the full attention matrix, except for chunked attention on frozen video', () => {
   const network = (places: number, config: object): Graph => {
     const shape = { weights: [], inputs: [], outputShape: [places, 8] };
     const attention = { path: 'a', kind: 'Attention', config: { heads: 2, ...config }, ...shape };
@@ -106,7 +106,7 @@ function withKernel(prepared: PreparedJob, { partition }: PreparedStage, shape: 
   };
 }
 
-test('a 3D convolution holds one input copy per temporal kernel offset, plus two', () => {
+test('the memory estimate of a 3D convolution counts one input copy per kernel frame, plus two', () => {
   const held = (frames: number): number => {
     const config = { filters: 1, kernel_size: [frames, 1, 1], padding: 'same' };
     return outputsOf(layerChain([4, 2, 2, 3], ['conv', 'Conv3D', config]), ['backbone/conv']);
@@ -156,7 +156,7 @@ test("a trainer's memory and disk estimates respect the job's cache limits", asy
   assert.equal(withFile(0), withFile(2 ** 20), 'a file of unknown size counts as a mebibyte');
 });
 
-test('a cache level has an entry per view of each unmixed training sample, and per validation sample', () => {
+test('the feature cache size counts every augmented view, but no training sample with pixel-level mixup', () => {
   const rows = (train: object, windows?: object) =>
     cachedSamples({ job: { train }, plan: { samples: { train: 100, validation: 10 }, windows } } as never, 3);
   assert.deepEqual([rows({}), rows({ mixup: { at: 'pixels' } })], [310, 10]);

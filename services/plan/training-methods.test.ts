@@ -10,7 +10,7 @@ import { prepareJob } from './prepare-job.ts';
 import { estimateForwardSeconds, estimateShardSeconds, estimateTimes, relativeSpeedOf } from './time-estimates.ts';
 import { recommendedMethod, trainingMethods } from './training-methods.ts';
 
-test('the plan compares last blocks, adapters and all layers if a job trains more than the head', async (context) => {
+test('the plan compares three fine-tuning methods: last blocks, adapters and all layers', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const waysOf = async (spec: Fields, pace?: number) => {
@@ -54,7 +54,7 @@ test('the estimated epoch time divides steps and feature extraction among the tr
   assert.ok(Math.abs(ratio - 4) < 1e-6, String(ratio));
 });
 
-test('the fixed overhead of a head-only step does not dominate the measured machine speed', async (context) => {
+test('the measured machine speed is not distorted by the fixed overhead of a head-only step', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const schedule = { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] };
@@ -104,7 +104,7 @@ test("only the training methods that the model supports are offered, with the jo
   );
 });
 
-test('time estimates include test views, and the frozen layers in every step if pixels are mixed', async (context) => {
+test('time estimates account for test-time augmentation, and for pixel mixup bypassing the feature cache', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   const prepared = await prepareJob({

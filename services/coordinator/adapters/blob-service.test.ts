@@ -51,7 +51,7 @@ async function storeAt(address: string, ...chunks: string[]): Promise<unknown> {
   }).finally(() => client.close());
 }
 
-it('a blob is uploaded in chunks, addressed by its digest, and can be fetched from an offset', async (context) => {
+it('an uploaded blob can be downloaded by its digest, starting at an offset', async (context) => {
   const { traffic, ask, listen } = await aService(context);
   const address = await listen();
   const client = connectBlobs(address);
@@ -68,7 +68,7 @@ it('a blob is uploaded in chunks, addressed by its digest, and can be fetched fr
   }
 });
 
-it('a blob is pulled from a trainer, and a failed pull stores nothing', async (context) => {
+it('the coordinator stores a blob pulled from a trainer only if the pull succeeds', async (context) => {
   const [trainer, { folder, store, traffic, ask }] = [await aService(context), await aService(context)];
   const request = { name: digest, holder: peer('a', await trainer.listen()) };
   await assert.rejects(ask('Pull', request), { code: status.FAILED_PRECONDITION });
@@ -96,7 +96,7 @@ for (const [said, from, caller, address] of [
   [':7002', '127.0.0.1:5', '127.0.0.1:6', '127.0.0.1:7002'],
   [':7002', '127.0.0.1:5', '192.0.2.9:5', undefined],
 ] as const) {
-  it(`a blob holder that advertises ${said} from ${from} resolves for ${caller} to ${address ?? 'no peer'}`, async (context) => {
+  it(`a peer at ${from} that advertises ${said} is resolved to ${address ?? 'no peer'} for a caller at ${caller}`, async (context) => {
     const { store, ask } = await aService(context);
     await store.put('hello blob');
     await ask('Hold', { holder: peer('a', said), stored: [digest], fetching: [] }, from);
@@ -105,7 +105,7 @@ for (const [said, from, caller, address] of [
   });
 }
 
-it('a holder may report at most 64 digests, and is recorded only for blobs that the store has', async (context) => {
+it('a peer that advertises more than 64 blobs in one request is rejected', async (context) => {
   const { store, ask } = await aService(context);
   const hold = (fetching: number, holder: object | null = peer('a', ':7002')) =>
     ask('Hold', { holder, stored: [digest], fetching: new Array(fetching).fill(digestOf('other')) });
@@ -166,7 +166,7 @@ it('a cancelled upload is not stored as a complete blob', async (context) => {
   assert.deepEqual([outcome, await store.has(digestOf('half'))], ['aborted', false]);
 });
 
-it("a blob's piece digests are computed once and cached, but a failed attempt is retried", async (context) => {
+it("a blob's chunk hashes are cached after the first successful computation", async (context) => {
   const { store, ask } = await aService(context);
   await store.put('hello blob');
   const reading = context.mock.method(store, 'stream');
@@ -176,7 +176,7 @@ it("a blob's piece digests are computed once and cached, but a failed attempt is
   assert.deepEqual([await locate(), reading.mock.callCount()], [await locate(), 2]);
 });
 
-it('Locate does not return a holder from which the caller has already failed to fetch', async (context) => {
+it('Locate skips a peer from which the caller has already failed to download the blob', async (context) => {
   const { store, ask } = await aService(context);
   await store.put('hello blob');
   await ask('Hold', { holder: peer('a', ':7002'), stored: [digest], fetching: [] });
@@ -184,7 +184,7 @@ it('Locate does not return a holder from which the caller has already failed to 
   assert.equal(source, null);
 });
 
-it('Locate does not return a holder whose last report has expired', async (context) => {
+it('Locate skips a peer whose advertisement of the blob has expired', async (context) => {
   let now = 5 * holdMilliseconds;
   const { store, ask } = await aService(context, () => now);
   await store.put('hello blob');

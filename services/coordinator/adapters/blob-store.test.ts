@@ -52,7 +52,7 @@ it('removeOthers deletes every blob except the listed ones', async () => {
   await assert.rejects(store.verify(other), { code: 'BlobNotFound' });
 });
 
-it('a pending blob removal is skipped if the blob was stored or marked as needed since', async () => {
+it('a scheduled blob deletion is skipped if the blob is stored or needed again in the meantime', async () => {
   const digest = await store.put('equal states');
   const [first, second] = [store.remover(digest), store.remover(digest)];
   await first();
@@ -84,7 +84,7 @@ it('a failed blob write reports the path', async () => {
   await assert.rejects(misplaced.put('x'), { message: /storing a blob.*file.*blobs: .*is a file/ });
 });
 
-it('an offered blob is written lazily on first use, and only once for concurrent readers', async () => {
+it('a lazy blob is written on first read, and only once for concurrent readers', async () => {
   const digest = digestOf('hello blob');
   let made = 0;
   store.offer(digest, () => {
@@ -97,7 +97,7 @@ it('an offered blob is written lazily on first use, and only once for concurrent
   assert.equal(made, 1);
 });
 
-it('an offered blob with a wrong digest is rejected, and a failed write leaves no partial file', async () => {
+it('a lazy blob is rejected if its generator fails or its content does not match its digest', async () => {
   const [digest, broken] = [digestOf('hello blob'), digestOf('half')];
   store.offer(broken, function* () {
     yield Buffer.from('ha');
@@ -147,7 +147,7 @@ it('storing an existing blob rewrites its file only if the file is corrupt', asy
   assert.deepEqual(await store.read(digest), bytes);
 });
 
-it('writing an offered blob is retried after a failure', async () => {
+it('writing a lazy blob is retried after a failure', async () => {
   const digest = digestOf('hello');
   const outcomes = [() => assert.fail('the disk is busy'), () => [Buffer.from('hello')]];
   store.offer(digest, function* () {

@@ -115,7 +115,7 @@ async function saidAfter(...statuses: (object | 'pause')[]): Promise<string[]> {
   return said;
 }
 
-it('broker loss is reported once after a timeout or permission error, but not after a timely reconnect', async () => {
+it('a broker is reported as lost after a permission error or a disconnect that outlasts the timeout', async () => {
   const [stale, gone, back] = [{ type: 'staleConnection' }, { type: 'disconnect' }, { type: 'reconnect' }];
   const error = (name: string) => ({ type: 'error', error: { name, message: 'no' } });
   const silent = /unreachable.* 0 s$/;

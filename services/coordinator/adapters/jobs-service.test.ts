@@ -37,7 +37,7 @@ test('a control request is forwarded to the job, with a default reason if the us
   }
 });
 
-test('a control request returns the job status, or the reason why it was rejected', async () => {
+test('a scale, suspend or resume request returns either the job status or the rejection reason', async () => {
   assert.deepEqual(await ask({}, 'Resume', {}), { name: 'digits' });
   const view = {
     scale: () => 'Scale is refused',

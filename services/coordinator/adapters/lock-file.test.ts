@@ -48,7 +48,7 @@ async function contend(count: number): Promise<{ most: number; entered: number; 
   return { most, entered, refusals };
 }
 
-it("a lock admits one contender, and the others get an error that names the owner's PID", async () => {
+it("only one contender acquires a lock, and the others get an error with the owner's PID", async () => {
   const { entered, refusals } = await contend(5);
   assert.equal(entered, 1);
   assert.equal(refusals.length, 4);
@@ -97,7 +97,7 @@ it('a stale lock is taken over even if two processes died while breaking it', as
   assert.deepEqual(await readdir(folder), []);
 });
 
-it('a lock never has two owners, however long a contender stalls after finding it stale', async () => {
+it('contenders that race to take over a stale lock never hold the lock at the same time', async () => {
   for (let round = 0; round < 15; round++) {
     await writeFile(lock, `${gone} 0123456789abcdef`);
     let inside = 0;

@@ -26,7 +26,7 @@ function someSessions() {
   return { sessions, heard, open };
 }
 
-it('a stream without a valid hello is rejected before it reaches the handlers', () => {
+it('a trainer stream without a valid handshake is rejected before any handler runs', () => {
   const { heard, open } = someSessions();
   const named = (incarnation: string) => ({ body: 'hello', hello: aHello(0, { incarnation }) });
   for (const first of [{ body: 'heartbeat' }, {}, ...['a'.repeat(15), 'a'.repeat(17), 'g'.repeat(16)].map(named)]) {
@@ -37,7 +37,7 @@ it('a stream without a valid hello is rejected before it reaches the handlers', 
   }
 });
 
-it("a trainer's new stream replaces its old one, whose closing does not count as a disconnect", () => {
+it("a reconnecting trainer's new stream replaces the old stream without a reported disconnect", () => {
   const { sessions, heard, open } = someSessions();
   const [older, other, newer] = [open(hello(1)), open(hello(2)), open(hello(1), { body: 'ready' })];
   older.emit('close');
@@ -46,7 +46,7 @@ it("a trainer's new stream replaces its old one, whose closing does not count as
   assert.deepEqual([heard, sessions.open()], [['hello of 1', 'hello of 2', 'hello of 1', 'ready of 1'], 2]);
 });
 
-it("a stream's end is reported once whatever its cause, and later messages to it are dropped", () => {
+it('a closed trainer stream is reported exactly once, whatever closed it', () => {
   for (const ending of ['end', 'error', 'close', 'cancelled']) {
     const { sessions, heard, open } = someSessions();
     const stream = open(hello(1));
@@ -59,7 +59,7 @@ it("a stream's end is reported once whatever its cause, and later messages to it
   }
 });
 
-it('refuse sends a reason, disconnect sends none, and closeAll ends the remaining streams', () => {
+it('refuse sends the trainer a reason before closing its stream, unlike disconnect and closeAll', () => {
   const { sessions, open } = someSessions();
   const [refused, disconnected, nameless] = [open(hello(1)), open(hello(2)), open()];
   sessions.refuse(incarnationOf(1), 'JobInvalid', 'another job');
@@ -70,7 +70,7 @@ it('refuse sends a reason, disconnect sends none, and closeAll ends the remainin
   assert.deepEqual(nameless.sent, ['end']);
 });
 
-it('the rejection of a stream without a hello names the message that came instead', () => {
+it('the error for a missing handshake names the message that was received instead', () => {
   const message = /heartbeat \(""\).*hello/;
   assertMatches(someSessions().open({ body: 'heartbeat' }).sent[0], {
     refusal: { code: 'ProtocolViolation', message },

@@ -19,7 +19,7 @@ import {
 import { directiveMessage } from './membership/directive.ts';
 import { encodeState, stateBytesMax } from './state/stored-form.ts';
 
-describe('a job that gathers trainers', () => {
+describe('a job that waits for trainers', () => {
   it('welcomes trainers, and starts when the requested number is ready', () => {
     const play = new JobDriver(aPlan());
     play.dispatch({ kind: 'started' });
@@ -42,7 +42,7 @@ describe('a job that gathers trainers', () => {
     ]);
   });
 
-  it('rejects a trainer whose engine is not bitwise identical, and shows both engines', () => {
+  it('rejects a trainer whose numerical results differ bitwise from those of the first trainer', () => {
     const play = new JobDriver(aPlan());
     for (const i of [0, 1]) play.dispatch({ kind: 'hello', hello: aHello(i) });
     play.dispatch({ kind: 'ready', from: incarnationOf(0), ready: aReady() });
@@ -92,14 +92,14 @@ describe('a job that gathers trainers', () => {
     assert.equal(play.kind(), 'train');
   });
 
-  it('steps down as coordinator when a trainer has seen a higher term', () => {
+  it('has its coordinator step down if a trainer has seen a higher leader term', () => {
     const effects = new JobDriver(aPlan()).dispatch({ kind: 'hello', hello: aHello(0, { highestTerm: 2 }) });
     assert.deepEqual(effects, [{ kind: 'superseded', term: 2 }]);
   });
 });
 
 describe('an epoch', () => {
-  it('is trained and evaluated, then the next one starts while the best one is stored', () => {
+  it('is evaluated after training, and the next epoch starts while the best weights are stored', () => {
     const play = new JobDriver(aPlan()).gather(2);
     assert.deepEqual(play.work('train').train, {
       stage: 0,
@@ -122,7 +122,7 @@ describe('an epoch', () => {
     assert.equal(play.state.stages[0]?.best?.stored?.epoch, 0);
   });
 
-  it('does not become the best epoch by tying the best metric', () => {
+  it('does not replace the best epoch if its metric only ties', () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 12 })] })).gather(2);
     play.reportAll().reportAll();
     play.reportAll().reportAll([5]);
@@ -157,13 +157,13 @@ describe('an epoch', () => {
   });
 });
 
-describe('stages', () => {
+describe('training stages', () => {
   const twoStages = [
     aStage({ steps: 40, advanceOn: { metric: 'accuracy', mode: 'max', patience: 2, minDelta: 0 } }),
     aStage({ name: 'block', steps: 4, onEnter: 'restoreBest' }),
   ];
 
-  it('end on a plateau; the next one restores the best state and resets the optimizer', () => {
+  it('advance on a plateau, restoring the best weights and resetting the optimizer', () => {
     const play = new JobDriver(aPlan({ stages: twoStages })).gather(2);
     while (play.state.cursor.stage === 0) play.reportAll([5, 8, 7, 7, 9]);
     const train = play.work('train').train;
@@ -186,7 +186,7 @@ describe('stages', () => {
     assert.deepEqual([play.work('train').train.firstStep, play.work('train').train.lastStep], [5, 6]);
   });
 
-  it('are followed by temperature calibration on the validation set, with the weights that are tested', () => {
+  it('are followed by temperature calibration on the validation set', () => {
     const play = new JobDriver(aPlan({ stages: twoStages, calibrate: 'temperature' })).gather(2);
     while (play.kind() !== 'evaluate' || play.work('evaluate').temperatures.length === 0)
       play.reportAll([5, 8, 9, 8, 7]);
@@ -202,7 +202,7 @@ describe('stages', () => {
     assert.deepEqual(play.state.test?.crossEntropy, { tempered: 0, plain: 1 });
   });
 
-  it('are followed by the test of the best weights, the export, and success', () => {
+  it('are followed by a test evaluation of the best weights and then the export', () => {
     const play = new JobDriver(aPlan({ stages: twoStages.map((stage) => ({ ...stage, steps: 8 })) })).gather(2);
     while (!(play.kind() === 'evaluate' && play.work('evaluate').split === 'test')) play.reportAll([5, 6, 9, 7]);
     assert.deepEqual([play.work('evaluate').isOfBest, directiveMessage(play.state)?.best?.epoch], [true, 2]);
@@ -218,7 +218,7 @@ describe('stages', () => {
     assert.equal(play.kinds().at(-1), 'jobSucceeded');
   });
 
-  it('delete superseded best states, but never the best state of an earlier stage', () => {
+  it('delete superseded best weights, but keep the best weights of each earlier stage', () => {
     const play = new JobDriver(aPlan({ stages: twoStages.map((stage) => ({ ...stage, steps: 12 })) })).gather(2);
     play.runToEnd([1, 2, 3, 4, 5, 6]);
     const discarded = play.effects.flatMap((effect) => (effect.kind === 'discard' ? [effect.digest.slice(-1)] : []));
@@ -259,7 +259,7 @@ describe('a job fails', () => {
     assert.match(play.state.failure?.message ?? '', /^trainer-0 .*without its sums$/);
   });
 
-  it('when a trainer reports evaluation parts that it does not own, or the same part twice', () => {
+  it('when a trainer reports an evaluation chunk twice, or a chunk assigned to another trainer', () => {
     for (const parts of [someParts([0, 0, 0], 0, 5), [...someParts([0], 0, 5), ...someParts([0], 0, 5)]]) {
       const play = new JobDriver(aPlan()).gather(2).reportAll();
       const [[from, report] = ['', undefined]] = play.reports();
@@ -269,7 +269,7 @@ describe('a job fails', () => {
     }
   });
 
-  it('when a trainer reports a failure, and keeps its code, stage, step and tensor', () => {
+  it('when a trainer reports an error, whose code, stage, step and tensor are recorded', () => {
     const play = new JobDriver(aPlan()).gather(2);
     const failure = { code: 'NonFinite', message: 'NaN', stage: 0, step: 3, tensor: 'head/output/kernel' };
     play.dispatch({ kind: 'failure', from: incarnationOf(0), failure });
@@ -290,7 +290,7 @@ describe('a job fails', () => {
     assert.match(play.state.failure?.message ?? '', /3 of 100 train samples.*2 %:\n {2}a\.png: truncated\n/);
   });
 
-  it('only while it runs: errors and reports after a cancellation are ignored', () => {
+  it('only while running, so errors after a cancellation are ignored', () => {
     const play = new JobDriver(aPlan()).gather(2);
     play.dispatch({ kind: 'cancel', reason: 'Ctrl-C' });
     const { state } = play;

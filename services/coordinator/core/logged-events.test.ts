@@ -6,7 +6,7 @@ import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
 import { logged, lose, setSteps, training } from '../testing/driver-actions.ts';
 
-it('a starting job logs its settings, its trainers and its first generation and stage', () => {
+it('a starting job logs its settings, its trainers and the start of its first stage', () => {
   const plan = aPlan({
     replicas: 1,
     shards: 3,
@@ -79,7 +79,7 @@ it('a job logs the results of its epochs and stages', () => {
   assert.deepEqual(logged(play, 'jobSucceeded'), [{ kind: 'jobSucceeded', weightsDigest: 'sha256:w', steps: 12 }]);
 });
 
-it('each trainer generation is logged with its first step and the trainers that left or joined', () => {
+it('each membership change is logged with its first step and the trainers that left or joined', () => {
   const play = setSteps(lose(training(3), 1), { 0: 2, 2: 2 }).reportAll();
   lose(play.reportAll(), 2).reportAll();
   play.dispatch({ kind: 'scale', replicas: 2 });
@@ -111,7 +111,7 @@ it('a paused job logs the reason and the step', () => {
   );
 });
 
-it('published events are removed from the outbox, and later events stay', () => {
+it('only published events are removed from the queue of outgoing events', () => {
   const play = training(1);
   play.dispatch({ kind: 'published', sequence: 3 });
   assert.deepEqual(

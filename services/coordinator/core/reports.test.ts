@@ -45,7 +45,7 @@ for (const [kind, changes, problem] of [
   });
 }
 
-it('a job fails if a trainer answers a halt directive with another kind of report', () => {
+it('a job fails if a trainer answers a pause request with the wrong kind of report', () => {
   const { failure } = answer(lose(at('train'), 0), { ...nothing, halted: null }).state;
   assertMatches(failure?.message, /^trainer-1 .*finished.*halted$/);
 });
@@ -56,7 +56,7 @@ it('a job fails if frozen tensors have changed, and names the trainer and the st
   assertMatches(failure, { code: 'FrozenChanged', message, trainer: 'trainer-1', step: 4 });
 });
 
-it('feature cache statistics are summed over trainers and directives', () => {
+it('feature cache statistics accumulate over all trainers and all their reports', () => {
   const computed = (count: number) => ({ features: { computed: count, choices: [] } as never });
   const play = answer(answer(at('train'), computed(1), computed(2)), computed(4));
   assert.equal(play.state.featureGain?.computed, 7);
@@ -73,7 +73,7 @@ it('an epoch has an accuracy in classification, but not in regression', () => {
   ]);
 });
 
-it('trainers restore no state for the test if their current weights are the best', () => {
+it('trainers reload no weights for the test evaluation if their current weights are the best', () => {
   const play = at('train', { calibrate: 'temperature' });
   while (!play.state.calibration) play.reportAll([5, 8]);
   assert.equal(play.work('evaluate').restoreDigest, '');
@@ -86,7 +86,7 @@ it('a report from a trainer that is not a member is ignored', () => {
   assert.deepEqual([play.dispatch({ kind: 'report', from: incarnationOf(7), report }), play.state], [[], state]);
 });
 
-it("an epoch's loss is the mean sample loss plus the mean step penalty, and its timings are the maxima", () => {
+it("an epoch's loss is the mean sample loss plus the mean regularization penalty", () => {
   const totals = { loss: 30 * fixedPointScale, penalty: 6 * fixedPointScale, correct: 45 * fixedPointScale };
   const sums = { count: 60, stepsSkipped: 1, learningRate: 0.01, totals };
   const one = { data: 1, features: 7, compute: 3, exchange: 9, apply: 5, reducedBytes: 100 };
@@ -97,7 +97,7 @@ it("an epoch's loss is the mean sample loss plus the mean step penalty, and its 
   assert.deepEqual(seconds, { data: 6, features: 7, compute: 8, exchange: 9, apply: 10 });
 });
 
-it('a language model is tested before and after training, each time with its completions', () => {
+it("a language model's test evaluation generates completions both before and after training", () => {
   const play = at('evaluate', { prompts: [[1], [2, 3], [4]], stages: [aStage({ steps: 4 })] });
   const prompts = () => directiveMessage(play.state)?.evaluate?.prompts?.map(({ tokens }) => tokens);
   const wrote = (prompt: number, ...tokens: number[]) => ({ completions: [{ prompt, tokens }] });
@@ -138,14 +138,14 @@ for (const [metric, right, isUndone] of [
   ['loss', 7, false],
   ['loss', 8, false],
 ] as const) {
-  it(`a stage with ${right} of 10 correct after a stage with 7 is ${isUndone ? 'rolled back' : 'kept'} based on its ${metric}`, () => {
+  it(`onWorse: rollback on ${metric}: a stage that goes from 7 to ${right} of 10 correct is ${isUndone ? 'rolled back' : 'kept'}`, () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, metric, onWorse: 'rollback' })];
     const { state } = new JobDriver(aPlan({ stages })).gather(2).runToEnd([7, right]);
     assert.deepEqual([state.stages[1]?.rolledBack !== undefined, state.test?.stage], [isUndone, isUndone ? 0 : 1]);
   });
 }
 
-it('the test result counts unreadable samples, and has no fields that the job did not request', () => {
+it('the test result includes the number of unreadable samples', () => {
   const play = at('train');
   while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll([8, 5]);
   const { parts, counts } = someEvaluated([0, 0, 1], 1, 5);

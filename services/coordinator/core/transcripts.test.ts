@@ -9,7 +9,7 @@ import { playTranscript } from '../testing/transcripts/play-transcript.ts';
 
 const folder = new URL('testdata/', import.meta.url);
 
-describe('the core matches the transcript', () => {
+describe("the coordinator's state machine reproduces the recorded transcript", () => {
   for (const name of readdirSync(folder)) {
     it(name, () => {
       const file = new URL(name, folder);

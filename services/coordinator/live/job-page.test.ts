@@ -15,7 +15,7 @@ const textOf = ({ sections }: LivePage): string =>
     .replace(/<[^>]*>/g, ' ')
     .replace(/\s+/g, ' ');
 
-it('the live page shows a run from start to failure, and escapes HTML in names and messages', async () => {
+it('the live page escapes HTML in names and messages in every phase of a run', async () => {
   const hostile = '<img src=x onerror=alert(1)>';
   const run = showRun(path.join(folder, 'hostile.jsonl'), {
     name: hostile,
@@ -118,7 +118,7 @@ it('the live page is rendered at most once a second for plain page loads', async
   assert.notEqual(await page.recent(), first);
 });
 
-it('the live page plots recorded step losses, and counts a wait for two trainers against both', async () => {
+it('the live page shows the step losses and the straggler from trainer heartbeats', async () => {
   const { page, play, beats } = showRun(path.join(folder, 'noted.jsonl'), { replicas: 3 });
   play.gather(3);
   for (let second = 0; second < 20; second++) {

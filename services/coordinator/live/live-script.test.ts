@@ -74,7 +74,7 @@ function script() {
   return context as { readonly patch: (old: FakeNode, next: FakeNode) => void };
 }
 
-test('the live script patches a section in place, reusing matching elements and keeping details open', () => {
+test("the live page's script updates a section in place, keeping expanded <details> elements open", () => {
   const kept = element('details', { open: '', class: 'old', id: '1' }, text('a'));
   const old = element('section', {}, kept, element('p', {}, text('b')), text('c'), text('d'));
   const next = () =>

@@ -61,7 +61,7 @@ it("the page's security headers allow only its own script, style and origin", as
   );
 });
 
-it('HEAD /updates registers no watcher, and an unsupported method gets an Allow header', async () => {
+it('a HEAD request to /updates returns the event-stream headers without subscribing', async () => {
   const watchers = watching;
   const { statusCode, headers } = await ask('/updates', { method: 'HEAD' });
   assert.deepEqual([statusCode, headers['content-type'], watching], [200, 'text/event-stream', watchers]);

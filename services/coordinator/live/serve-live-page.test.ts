@@ -27,7 +27,7 @@ async function aPage(context: TestContext, isOutElsewhere = false) {
   return { ...run, page, warnings, ask };
 }
 
-it('the live page has all sections, and on a cluster suggests port-forward if the connection is lost', async (context) => {
+it('the live page on a cluster has all sections and a port-forward hint for lost connections', async (context) => {
   const { ask } = await aPage(context, true);
   const document = await text(await ask('/'));
   const sections = [...document.matchAll(/<section id="(\w+)"/g)].map(([, id]) => id);
@@ -35,7 +35,7 @@ it('the live page has all sections, and on a cluster suggests port-forward if th
   assert.match(document, /<title>digits<\/title>.*<h1>digits<\/h1>.*data-lost="[^"]*kubectl port-forward/s);
 });
 
-it("a watcher receives an update after a second, and the run's outcome before the server closes", async (context) => {
+it("a connected browser receives the run's outcome before the live page server closes", async (context) => {
   const { ask, play, write, page } = await aPage(context);
   const lines = createInterface({ input: await ask('/updates') });
   const frames: { readonly title: string; readonly isOver: boolean }[] = [];
@@ -64,7 +64,7 @@ it('a page rendering error returns HTTP 500 and logs one warning', async (contex
   assertMatches([await watching, warnings], ['', [/live page/]]);
 });
 
-it('the live page allows 200 watchers and rejects further ones', async (context) => {
+it('the live page allows 200 connected browsers and rejects further ones', async (context) => {
   const { ask } = await aPage(context);
   const watching = await Promise.all(Array.from({ length: 200 }, () => ask('/updates')));
   assert.ok(watching.every((stream) => stream.resume().statusCode === 200));
@@ -73,7 +73,7 @@ it('the live page allows 200 watchers and rejects further ones', async (context)
   assert.match(await text(refused), /too many.* 200/);
 });
 
-it('step losses are recorded every second, even without watchers', async (context) => {
+it('step losses are recorded every second, even if no browser is connected', async (context) => {
   const { ask, job } = await aPage(context);
   const status = job.status();
   const progress = { ...status.progress };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createStepLosses, pointsMax } from './step-losses.ts';
 
-test('the step loss curve is downsampled at its point limit, with equally many steps averaged per point', () => {
+test('the step loss curve is downsampled by averaging neighbors when it reaches its point limit', () => {
   const losses = createStepLosses();
   losses.note(1, 4);
   losses.note(1, 9);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createStragglerDetector } from './stragglers.ts';
 
-test('a straggler is reported with its wait share after 15 seconds, and reset on a membership change', () => {
+test('a straggler is reported after 15 seconds, with the fraction of time that others wait for it', () => {
   const waits = createStragglerDetector();
   const looks = (waitingFor: readonly string[], names = ['a', 'b', 'c']) =>
     names.map((trainer) => ({ trainer, waitingFor: trainer === 'c' ? [] : waitingFor }));

@@ -33,7 +33,7 @@ const page = (...sections: string[]): LivePage => ({
   isOver: false,
 });
 
-it('watchers receive the whole page first, then only changed sections, from one shared buffer', () => {
+it('live page clients receive the whole page first, and then only changed sections', () => {
   const watchers = createWatchers();
   const [one, other] = [new Reader(), new Reader()];
   watchers.add(one);
@@ -45,7 +45,7 @@ it('watchers receive the whole page first, then only changed sections, from one 
   assert.ok(one.got.every((bytes, i) => bytes === other.got[i]));
 });
 
-it('a slow watcher is skipped and later gets the current page, and a stalled watcher is disconnected', () => {
+it('a slow client skips page updates, and a stalled client is disconnected', () => {
   const watchers = createWatchers();
   const [slow, gone] = [new Reader(), new Reader()];
   for (const reader of [slow, gone]) {
@@ -65,7 +65,7 @@ it('a slow watcher is skipped and later gets the current page, and a stalled wat
   assert.deepEqual([slow.isDestroyed, gone.isDestroyed], [false, true]);
 });
 
-it('every watcher that has caught up sees the current page, in any order of reads and changes', () => {
+it('every client that has caught up sees the current page, in any order of reads and changes', () => {
   const second = fc.record({
     texts: fc.tuple(fc.nat(2), fc.nat(2)),
     title: fc.constantFrom('digits', 'digits failed'),
@@ -90,7 +90,7 @@ it('every watcher that has caught up sees the current page, in any order of read
   );
 });
 
-it('watchers receive a keep-alive at least every five seconds', () => {
+it('live page clients receive a keep-alive at least every five seconds', () => {
   const watchers = createWatchers();
   const reader = new Reader();
   watchers.add(reader);
@@ -103,7 +103,7 @@ it('watchers receive a keep-alive at least every five seconds', () => {
   assert.deepEqual([sentAt, reader.sections], [[0, 5, 10], [['a']]]);
 });
 
-it('a new watcher gets the whole page, and times out thirty seconds after it last caught up', () => {
+it('a stalled client is disconnected thirty seconds after it was last up to date', () => {
   const watchers = createWatchers();
   const reader = new Reader();
   watchers.show(page('a', 'b'), 100_000);

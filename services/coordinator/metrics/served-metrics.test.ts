@@ -88,7 +88,7 @@ test('Prometheus metrics without a known value are omitted', async () => {
   assertServed(await metricsOf(play), { 'failure{code="Internal"}': 1, phase: 6 });
 });
 
-test('a loading trainer does not count as ready, and the learning rate is omitted before the first step', async () => {
+test('Prometheus metrics show no ready trainer and no learning rate while the trainer is still loading', async () => {
   const play = new JobDriver(aPlan());
   play.dispatch({ kind: 'hello', hello: aHello(0) });
   const found = await metricsOf(play, { metrics: () => ({ train: {}, validation: {}, test: {}, retention: {} }) });
@@ -97,7 +97,7 @@ test('a loading trainer does not count as ready, and the learning rate is omitte
   assert.ok(!Object.keys(found).some((name) => name.startsWith('failure')));
 });
 
-test('a fully trained job exports no current stage, but its resume count and repeated steps', async () => {
+test('Prometheus metrics of a fully trained job include its resume count but no current stage', async () => {
   const play = new JobDriver(aPlan()).gather(2).runToEnd();
   const restorePoints = [8, 4].map((step) => ({ digest: 'sha256:a' as const, stage: 0, epoch: 0, step, states: [] }));
   play.state = { ...play.state, restorePoints, resumed: { times: 2, stepsRedone: 5, at: null } };
@@ -123,7 +123,7 @@ test('features_ratio is the fraction of samples whose features have been extract
   }
 });
 
-test("a job in a later stage exports its stage and epoch, and each split's metrics under separate names", async () => {
+test('Prometheus metrics include the current stage, the epoch, and separate metrics per split', async () => {
   const plan = aPlan({ trainersMin: 2, replicas: 3, stages: [aStage(), aStage({ name: 'all', steps: 20 })] });
   const play = new JobDriver(plan, new JobDriver(plan).gather(3).runToEnd().cachedStages().slice(0, 1)).gather(3);
   const badSamples = { counts: { train: 6, validation: 7, test: 8 }, listed: [] };

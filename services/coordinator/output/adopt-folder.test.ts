@@ -7,7 +7,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { adoptFolder } from './adopt-folder.ts';
 import { writeJobMarker } from './output-folder.ts';
 
-test("a later coordinator of the same job adopts the output folder, and another job's folder is renamed", async (context) => {
+test('an existing output folder is reused if it belongs to the same job, and renamed otherwise', async (context) => {
   const folder = await temporaryFolder(context);
   const out = path.join(folder, 'digits');
   assert.equal(await adoptFolder(out, 'uid-1'), false);

@@ -18,7 +18,7 @@ const facts = {
   classes: ['no', 'yes'],
 };
 
-test("the report has each stage's time and metrics, and the test of the selected epoch", () => {
+test("the report has each stage's time and metrics, and the selected epoch's test metrics", () => {
   const stages = [aStage(), aStage({ name: 'all', metric: 'loss' })];
   const play = new JobDriver(aPlan({ stages, warnings: ['careful'] })).gather(2).runToEnd([6, 8, 5, 7]);
   const { state } = play;
@@ -71,7 +71,7 @@ test('retention is reported for the exported epoch', () => {
   assert.deepEqual([oldTask?.before, oldTask?.maxDrop, oldTask?.onExceed], [state.previousTask, null, 'stop']);
 });
 
-test('the report has the test cross-entropy before and after calibration, and the cost of resumes', () => {
+test('the report has the test cross-entropy before and after calibration', () => {
   const { state, now } = new JobDriver(aPlan({ calibrate: 'temperature' })).gather(2).runToEnd();
   const resumed = { times: 1, stepsRedone: 3, at: null };
   const tested = state.test && { ...state.test, crossEntropy: { plain: 0.75, tempered: 0.5 } };
@@ -88,7 +88,7 @@ test('the report includes the baseline test result and the serving decision', ()
   assert.deepEqual([baseline?.accuracy, tested.accuracy, serving?.isServed], [0.2, 0.9, true]);
 });
 
-test('a cross-validation fold stores its test sums, without the example samples for the HTML report', () => {
+test('a cross-validation fold stores its test metric sums, but no example samples', () => {
   const { state } = new JobDriver(aPlan()).gather(2).runToEnd([7]);
   const { version, task, names, sums } = testedFold(state, facts.classes);
   assert.deepEqual([version, task, names, sums.count, sums.kept], [1, 'imageClassification', ['no', 'yes'], 30, {}]);
@@ -101,7 +101,7 @@ test('the report lists trainers sorted by name, not in join order', () => {
   assert.deepEqual(buildReport(state, { ...facts, endedAt: now }).trainers, ['a', 'b']);
 });
 
-test("a plain job's report identifies its model, data and engine, and omits fields of unused features", () => {
+test('the report of a job with default settings omits the fields of unused features', () => {
   const { state, now } = new JobDriver(aPlan()).gather(2).runToEnd();
   const classSamples = { train: [1, 2], validation: [3, 4], test: [5, 6] };
   const report = buildReport(state, { ...facts, classSamples, endedAt: now });

@@ -45,7 +45,7 @@ async function exported(
   return { names, files, read: async (name: keyof typeof files) => JSON.parse(await readFile(files[name], 'utf8')) };
 }
 
-it("a plain job's export omits the files and report fields of unused features", async (context) => {
+it('the export of a job with default settings omits the files and report fields of unused features', async (context) => {
   const { names, read } = await exported(context, new JobDriver(aPlan()).gather(2).runToEnd().state, plain);
   assert.deepEqual(
     [names, await read('labels'), (await read('report')).missingSamples],
@@ -58,7 +58,7 @@ it('the export does not load a whole state into memory', async (context) => {
   await exported(context, new JobDriver(aPlan()).gather(2).runToEnd().state, plain, { blobs });
 });
 
-it('the export writes the temperature, thresholds, tensors for serving, fold and missing samples', async (context) => {
+it('the export writes a file for each optional result, such as calibration and thresholds', async (context) => {
   const plan = aPlan({ calibrate: 'temperature', repeat: { serve: 'ifBetter', metric: 'accuracy' } });
   const state = { ...new JobDriver(plan).gather(2).runToEnd().state, thresholds: [0.25, 0.75] };
   const data = { ...plain.job.data, split: { ...plain.job.data.split, fold: { number: 1, of: 5 } } };
@@ -72,7 +72,7 @@ it('the export writes the temperature, thresholds, tensors for serving, fold and
   assert.deepEqual((await read('report')).missingSamples, { count: 1, listed: missing });
 });
 
-it('the report names the files of a pretrained model, and the first 200 of the missing samples', async (context) => {
+it("the report records the pretrained model's source and lists at most 200 missing samples", async (context) => {
   const pretrained = { source: 'hf:owner/name', commit: 'abc', licence: null, files: [] };
   const missing = Array.from({ length: 201 }, (_, i) => `${i}.png`);
   const { state } = new JobDriver(aPlan()).gather(2).runToEnd();

@@ -43,7 +43,7 @@ test('a layer named "slot" or "average" is not mistaken for optimizer or EMA sta
   assert.deepEqual(trainedTensors(state), state);
 });
 
-test("the weights digest hashes each tensor's name, shape and values, sorted by name", () => {
+test("the hash of the final weights covers each tensor's name, shape and values, in name order", () => {
   const hashed = (head: string, value: number) => [Buffer.from(head), Buffer.from(tensor(value).data.buffer)];
   const bytes = Buffer.concat([...hashed('["a",[2]]', 1), ...hashed('["b",[2]]', 2)]);
   assert.equal(weightsDigest(new Map(Object.entries({ b: tensor(2), a: tensor(1) }))), digestOf(bytes));

@@ -32,7 +32,7 @@ test('only a SourceNotFound error gets the hint about moved sources', () => {
     assert.equal(withMovedHint(other, '/out'), other);
 });
 
-test('the project folder is the nearest ancestor with all sources, including those given by --set', async (context) => {
+test("a moved project folder is found as the output's nearest ancestor that contains all source files", async (context) => {
   const folder = await folderWith(context, {
     model: '',
     'set.csv': '',

@@ -17,7 +17,7 @@ it('the job token is created once per output folder, readable only by its owner'
   assert.notEqual(await openToken(other), token);
 });
 
-it('a given token replaces the stored one, and a read error is reported', async (context) => {
+it('an explicitly given job token replaces the stored token', async (context) => {
   const folder = await temporaryFolder(context);
   await openToken(folder);
   assert.deepEqual([await openToken(folder, 'given'), await readToken(folder)], ['given', 'given']);

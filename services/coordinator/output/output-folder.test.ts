@@ -174,7 +174,7 @@ it("removeStates deletes only a run's blobs, and is idempotent", async () => {
   assert.deepEqual((await readdir(out, { recursive: true })).sort(), ['.thaw', '.thaw/job.json']);
 });
 
-it('a job marker of another version is rejected, and a path below a file has no marker or address', async () => {
+it('claimOutput rejects a folder whose job marker has an unknown version, even with overwrite', async () => {
   await claimOutput(out, claim);
   const { jobMark } = resultFiles(out);
   await writeFile(jobMark, '{"version":2}');

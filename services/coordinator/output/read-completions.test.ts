@@ -8,7 +8,7 @@ import { writeModel, writeTinyChat } from '../../../test/support/fixtures/tiny-t
 import type { JobState } from '../core/state/state.ts';
 import { readCompletions } from './read-completions.ts';
 
-it('chat prompts are shown without the template, and replies up to the end token or marked as truncated', async (context) => {
+it('chat samples are decoded without the chat template, and unfinished replies are marked as truncated', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   const [file, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) => path.join(folder, 'llama', name));

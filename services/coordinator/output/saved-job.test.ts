@@ -89,7 +89,7 @@ for (const [part, field, value] of [
   });
 }
 
-it('firstDifference reports a field group that only one of the jobs has', () => {
+it('firstDifference reports a settings section that is present in only one of two jobs', () => {
   const [off, on] = [{ mixup: null }, { mixup: { alpha: 1 } }];
   assert.deepEqual(firstDifference(off, on), { path: 'mixup', before: null, now: { alpha: 1 } });
   assert.deepEqual(firstDifference(on, off), { path: 'mixup', before: { alpha: 1 }, now: null });
@@ -99,7 +99,7 @@ it('readSavedJob rejects a folder in which no run was started', async () => {
   await assert.rejects(readSavedJob('/nowhere'), { code: 'OutputConflict', message: /no run .*given-job\.json/ });
 });
 
-it('the saved job keeps the model commit and --set overrides, and a newer file version is rejected', async (context) => {
+it("the saved job file records the model's hub commit and the --set overrides", async (context) => {
   const out = await temporaryFolder(context);
   const pinned = { ...prepared, pretrained: { commit: 'abc' } } as PreparedJob;
   await writeSavedJob(out, { ...text, set: ['train.seed=8'] }, pinned);

@@ -4,7 +4,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fakeProcess } from '@thaw/common/testing/fake-process.ts';
 import { reportEnd, reportError } from './ending.ts';
 
-test('an ended job prints only its phase and failure, which determine the exit status', async () => {
+test("a finished coordinator prints the job's outcome and exits with the matching status", async () => {
   for (const [phase, failure, status, complaints] of [
     ['Succeeded', null, 0, []],
     ['Cancelled', null, 130, []],

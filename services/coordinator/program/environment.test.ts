@@ -18,7 +18,7 @@ const all = {
 };
 const read = (env: NodeJS.ProcessEnv) => readEnvironment({ ...least, ...env });
 
-test('by default a coordinator listens only on loopback, and caches up to 10 GiB of stages', () => {
+test('a coordinator without environment settings uses loopback addresses and a 10 GiB stage cache', () => {
   assert.deepEqual(read({}), {
     ...{ jobFile: '/jobs/a.yaml', out: '/out', sources: null, certificates: null, cacheDirectory: '/xdg/thaw' },
     ...{ launched: false, natsUrls: { coordinator: 'nats://a', trainer: 'nats://a' }, overrides: {} },
@@ -47,7 +47,7 @@ test('all environment variables are read, and relative paths resolve against the
   });
 });
 
-test('an empty environment variable counts as unset, and only "1" enables a flag', () => {
+test('an environment variable counts as unset if it is empty, or if a flag\'s value is not "1"', () => {
   const empty = Object.fromEntries(Object.keys(all).map((name) => [name, '']));
   const switches = { THAW_LAUNCHED: 'true', THAW_REPLACED: '0', THAW_INSECURE_PLAINTEXT: 'yes' };
   const env = { ...empty, ...least, ...switches, THAW_LOG_FILE: undefined, THAW_TOKEN: ' \n' };

@@ -9,7 +9,7 @@ test('a notification to the launcher is one line of JSON', async () => {
   assert.deepEqual(await happened(), [['stdout', '{"warning":"two\\nlines"}\n']]);
 });
 
-test("the launcher's first stdin line gives the broker URLs, and end of input means the launcher exited", async () => {
+test("the coordinator reads the broker URLs from stdin, and treats EOF as the launcher's exit", async () => {
   const { stdin, note, happened } = fakeProcess();
   const { natsUrls, gone } = readLauncher(stdin);
   void natsUrls.then(note);

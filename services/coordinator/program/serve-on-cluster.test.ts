@@ -38,7 +38,7 @@ async function served(context: TestContext, takeOver: boolean, errors: Error[] =
   return await happened();
 }
 
-test('on a cluster, a job starts once its files are uploaded, and SIGTERM exits with status 0', async (context) => {
+test('on a cluster, a job starts only after its files have been uploaded', async (context) => {
   const wait = /^spec\.data\.source: file:images .*workspace/;
   assertMatches(await served(context, false), [[wait], ['served'], ['exit', 0]]);
 });
@@ -47,7 +47,7 @@ test('a coordinator that takes over a job does not wait for uploads', async (con
   assert.deepEqual(await served(context, true), [['served'], ['exit', 0]]);
 });
 
-test('an unreachable model hub is retried, and any other error ends the job', async (context) => {
+test('on a cluster, job startup is retried if the model hub is unreachable, but not on other errors', async (context) => {
   const away = new ThawError('SourceNotFound', 'no model', { cause: new HubUnreachable('nobody answers') });
   assert.deepEqual(await served(context, true, [away]), [['served'], ['no model'], ['served'], ['exit', 0]]);
   await assert.rejects(served(context, true, [new ThawError('JobInvalid', 'wrong')]), { code: 'JobInvalid' });

@@ -36,7 +36,7 @@ const noChoices = {
   ...{ pause: undefined, finish: undefined, allowEngineChange: undefined, brokerMilliseconds: undefined },
 };
 
-test("serveOptions passes on the environment and the job file's text, with all overrides off by default", async (context) => {
+test('serveOptions passes on the environment settings and the job file, with no overrides by default', async (context) => {
   const { at, least, optionsWith } = await aCoordinator(context);
   const { jobFile, logFile, logLevel, certificates, ...passed } = readEnvironment(least);
   const { runToken, coordinatorId, ...options } = await optionsWith();
@@ -115,7 +115,7 @@ test('progress is reported on stdout, and a signal stops the job', async (contex
   assert.deepEqual(await happened(), [['stop', 'SIGINT']]);
 });
 
-test('the launcher answers the claim with the broker URLs, and its exit cancels the job', async (context) => {
+test('a launched coordinator gets the broker URLs from its launcher, and cancels the job if the launcher exits', async (context) => {
   const { stdin, optionsWith, ways, happened } = await aCoordinator(context);
   const options = await optionsWith({ THAW_LAUNCHED: '1' });
   options.onShutdownHandle(ways);
@@ -126,7 +126,7 @@ test('the launcher answers the claim with the broker URLs, and its exit cancels 
   assertMatches(await happened(), [['cancel', /launcher/]]);
 });
 
-test('on a cluster a job keeps its uid, waits ten minutes for a broker, and is not stopped by SIGTERM', async (context) => {
+test('on a cluster, SIGTERM to the coordinator does not stop the job', async (context) => {
   const { own, optionsWith, ways, note, happened } = await aCoordinator(context);
   const options = await optionsWith(onCluster);
   assert.deepEqual(choicesOf(options), { ...noChoices, overwrite: true, brokerMilliseconds: 600_000 });
@@ -146,7 +146,7 @@ test('a job that has already started in the output folder is taken over only on 
   assert.equal((await optionsWith(onCluster)).takeOver, true);
 });
 
-test('the log is filtered by level and written to its file, and on a cluster also to the output folder', async (context) => {
+test("the coordinator's log is also written to the output folder, but only on a cluster", async (context) => {
   const { at, optionsWith } = await aCoordinator(context);
   for (const [place, env] of Object.entries({ machine: {}, cluster: onCluster })) {
     const log = (await optionsWith({ ...env, THAW_LOG_FILE: at('log'), THAW_LOG_LEVEL: 'warn' })).openLog();

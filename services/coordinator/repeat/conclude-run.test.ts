@@ -31,7 +31,7 @@ it('a run is served only if it succeeded and won the comparison with the current
   assert.equal(await servedAfter(better), runOf(2));
 });
 
-it('old runs are deleted, except the served, running and current runs and similarly named folders', async (context) => {
+it("cleanup deletes a recurring job's old runs, but never a served or running one", async (context) => {
   const folder = await temporaryFolder(context);
   const at = (name: string): string => path.join(folder, name);
   await Promise.all([

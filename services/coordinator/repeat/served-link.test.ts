@@ -6,7 +6,7 @@ import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temp
 import { requireLinkPath, servedRun, serveRun } from './served-link.ts';
 import { once, runOf, writeRun } from './testing/some-runs.ts';
 
-it('the symlink resolves to the last served run, if that run exists and belongs to this job', async (context) => {
+it('the serving symlink resolves only to an existing run of the same job', async (context) => {
   const folder = await temporaryFolder(context);
   const link = path.join(folder, 'films');
   assert.equal(await servedRun(link), null);
@@ -25,7 +25,7 @@ it('the symlink resolves to the last served run, if that run exists and belongs 
   assert.deepEqual((await readdir(folder)).sort(), ['films', runOf(1), 'songs-300101-020000']);
 });
 
-it("a non-recurring job's output at the symlink path is renamed only when a run is served", async (context) => {
+it("an earlier one-off run at the serving symlink's path is renamed only when a new run is served", async (context) => {
   const folder = await temporaryFolder(context);
   const link = await writeRun(path.join(folder, 'films'), once);
   await requireLinkPath(link);
@@ -36,7 +36,7 @@ it("a non-recurring job's output at the symlink path is renamed only when a run 
   assert.equal(await servedRun(link), runOf(1));
 });
 
-it('a symlink path that is an unrelated folder or not writable is rejected', async (context) => {
+it("the serving symlink's path is rejected if it is an unrelated folder or cannot be created", async (context) => {
   const folder = await folderWith(context, { 'films/holiday.mp4': '', file: '' });
   await assert.rejects(requireLinkPath(path.join(folder, 'films')), { code: 'OutputConflict' });
   await assert.rejects(requireLinkPath(path.join(folder, 'file', 'films')), { code: 'StorageFailed' });

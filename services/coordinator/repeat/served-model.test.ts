@@ -52,7 +52,7 @@ function scaledBy(scale: number, offset: number): PreparedJob {
   return { ...withModel({ head: [{ kind: 'rescaling', scale, offset }] }), graph };
 }
 
-it('a first recurring run gets only serving rules and needs a free symlink path; other jobs are unchanged', async (context) => {
+it('the first run of a recurring job gets serving rules, but no served model to compare against', async (context) => {
   const folder = await temporaryFolder(context);
   const out = path.join(folder, runOf(1));
   assert.equal(await withServed(once, out), once);
@@ -125,14 +125,14 @@ it('a served model is tested with its own thresholds, and with 0.5 for labels th
   assert.deepEqual(plan.repeat?.served, { run: runOf(1), thresholds: [0.5, 0.25] });
 });
 
-it("the saved tensors have the state's kind and version, and are marked as served", async (context) => {
+it('trained tensors saved for serving keep only the format metadata and a "served" marker', async (context) => {
   const out = await temporaryFolder(context);
   await saveTrainedTensors(out, writeSafetensors(new Map(), { kind: 'thaw-state', version: '3', step: '8' }));
   const { metadata } = readSafetensors(await readFile(resultFiles(out).trained), 'what was kept');
   assert.deepEqual(metadata, { kind: 'thaw-state', version: '3', of: 'served' });
 });
 
-it('a new run inherits the defaults of the served one', async (context) => {
+it("a recurring job's new run uses the same version of default settings as the served run", async (context) => {
   const folder = path.dirname((await afterFirstRun(context, { ...nightly, defaults: 1 })).out);
   assert.deepEqual(await servedDefaults(path.join(folder, runOf(2))), { defaults: 1 });
   assert.deepEqual(await servedDefaults(path.join(folder, 'other')), {});

@@ -12,7 +12,7 @@ const [first, second, stranger] = [incarnationOf(0), incarnationOf(1), incarnati
 const only = (seconds: Partial<ActivitySeconds>) => activitySecondsOf((activity) => seconds[activity] ?? 0);
 const aLedger = () => activityLedger({ members: [] }, 1000);
 
-it("an activity's time is the mean over the trainers, and the remaining wall time counts as startup", () => {
+it('time per activity is averaged over the trainers, and unattributed wall time counts as startup', () => {
   const ledger = aLedger();
   ledger.observe(state, first, { steps: 2 });
   ledger.observe(state, first, { steps: 6, exchange: 1, startup: 50 });
@@ -42,14 +42,14 @@ it('export time is counted, but not time while suspended or after the job ends',
   assert.deepEqual(ledger.advance({ phase: 'Succeeded' }, 70_000), only({ startup: 1, export: 2 }));
 });
 
-it('startup time is never negative, and the totals match the wall time again once it catches up', () => {
+it('startup time is never negative, even if trainers report more time than has elapsed', () => {
   const ledger = aLedger();
   ledger.observe(state, first, { steps: 6 });
   assert.deepEqual(ledger.advance(state, 2000), only({ steps: 3 }));
   assert.deepEqual(ledger.advance(state, 5000), only({ steps: 3, startup: 1 }));
 });
 
-it("the next coordinator continues the totals, without counting its members' earlier time again", () => {
+it('time per activity is not counted twice after a coordinator failover', () => {
   const ledger = activityLedger({ ...state, activitySeconds: only({ steps: 100, startup: 5 }) }, 0);
   for (const steps of [100, 104]) ledger.observe(state, first, { steps });
   assert.deepEqual(ledger.advance(state, 3000), only({ steps: 102, startup: 6 }));

@@ -23,7 +23,7 @@ function holds(holders: BlobHolders, holder: Holder, now = 0): void {
   holders.hold(holder, { stored: [digest], fetching: [], now });
 }
 
-it('simultaneous blob downloads form a chain, and later ones are spread over all holders', () => {
+it('simultaneous downloads of a blob form a peer chain, and later ones are spread over all peers', () => {
   const holders = createBlobHolders();
   const first = [1, 2, 3].map((index) => locate(holders, trainer(index)));
   assert.deepEqual(first, ['coordinator', 'trainer-1', 'trainer-2']);
@@ -55,7 +55,7 @@ it('locate ignores a downloading peer whose source is unknown after a restart', 
   assert.equal(locate(holders, trainer(2)), 'coordinator');
 });
 
-it('a downloading peer stays available as a source while it refreshes its entry', () => {
+it('a peer that is still downloading a blob stays available as a source while it sends keep-alives', () => {
   const holders = createBlobHolders();
   locate(holders, trainer(1));
   holders.hold(trainer(1), { stored: [], fetching: [digest], now: holdMilliseconds });
@@ -117,14 +117,14 @@ it('locate prefers a peer with the complete blob to a downloading one, and ignor
   assert.equal(locate(holders, trainer(3)), 'trainer-2');
 });
 
-it('a trainer that repeats locate keeps its slot at the same source', () => {
+it('a trainer that repeats its locate request is assigned the same source peer', () => {
   const holders = createBlobHolders();
   holds(holders, trainer(1));
   const all = [2, 3, 3].map((index) => locate(holders, trainer(index), { failed: ['i2', 'i3'] }));
   assert.deepEqual(all, ['trainer-1', 'trainer-1', 'trainer-1']);
 });
 
-it('a peer expires as a source if it stops refreshing its download or restarts a finished one', () => {
+it('a downloading peer stops being offered as a source once its download entry expires', () => {
   const [stopped, anew] = [createBlobHolders(), createBlobHolders()];
   locate(stopped, trainer(1));
   stopped.hold(trainer(1), { stored: [], fetching: [digest], now: 0 });

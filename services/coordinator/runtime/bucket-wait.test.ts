@@ -15,7 +15,7 @@ function aWait(problem: string | null = null) {
   return { told, ...createBucketWait({ of }, { log, warn: () => told.push('user'), ownRequests: { problem } }) };
 }
 
-test('a running job shows a bucket wait while a trainer or the coordinator has a bucket problem', () => {
+test("a running job's status shows that it waits for the bucket while bucket access fails", () => {
   const jobs = [jobWith('ab'), jobWith('a'), jobWith('ab', 'Failed'), jobWith('ab', 'Suspended')];
   assert.deepEqual(jobs.map(aWait().status), [bucketWaitStatus('503'), null, null, null]);
   assert.deepEqual(aWait('no keys').status(jobWith('a')), bucketWaitStatus('no keys'));

@@ -25,7 +25,7 @@ async function afterMessages(coordinator: Coordinator, ...messages: readonly obj
   return state;
 }
 
-it('training continues after the cached stages and epochs, whose bad samples are counted once', async () => {
+it('training continues after cached stages and epochs without counting their bad samples twice', async () => {
   const planOf = (steps: number) =>
     aPlan({ replicas: 1, stages: [aStage(), aStage({ facts: `${steps} steps`, epochFacts: 'epochs', steps })] });
   const [first, shorter] = new JobDriver(planOf(8)).gather(1).runToEnd().cachedStages();
@@ -65,7 +65,7 @@ it('a job that has lost all trainers keeps its requested trainer count and its b
   assert.deepEqual([resumed.times, wanted, badSamples.listed], [1, 3, [bad('a')]]);
 });
 
-it("a release directive has the job's term, a new revision and the reason", async () => {
+it('the command that releases a trainer carries the leader term, a new revision and the reason', async () => {
   const state = { ...training(2).state, term: 3 };
   const sent: unknown[] = [];
   const quiet = { disconnect: () => undefined, refuse: () => undefined, open: () => 0, closeAll: () => undefined };
@@ -75,7 +75,7 @@ it("a release directive has the job's term, a new revision and the reason", asyn
   assert.deepEqual(sent, [{ directive: { term: 3, revision: state.directivesIssued + 1, finish } }]);
 });
 
-it('job state writes are counted and timed, and irrelevant messages cause no write', async () => {
+it('job state writes are counted and timed, without writes for messages that change nothing', async () => {
   let now = 100_000;
   const save = async (): Promise<void> => {
     now += 250;

@@ -44,7 +44,7 @@ it('a trainer has ten seconds to reconnect after a coordinator failover', async 
   assert.deepEqual(disconnected(), ['disconnect 1']);
 });
 
-it('a directive is resent every second until it is acknowledged, and no checkpoint is requested early', async (context) => {
+it('a command is resent to a trainer every second until the trainer acknowledges it', async (context) => {
   const { coordinator, journal, pass, says } = await takenOver(context);
   says(0, { ack: { revision: coordinator.state.directive?.revision } });
   await pass(2500);
@@ -55,7 +55,7 @@ it('a directive is resent every second until it is acknowledged, and no checkpoi
   assert.equal(coordinator.directivesResent, 2);
 });
 
-it('the checkpoint age counts from the first unsaved step, and excludes feature extraction', async (context) => {
+it('the checkpoint age metric counts from the first unsaved training step, not from feature extraction', async (context) => {
   const { coordinator, pass, says } = await takenOver(context);
   const ageAfter = async (seconds: number, heartbeat: object): Promise<number> => {
     for (let ticks = 0; ticks < seconds; ticks++) {
@@ -103,7 +103,7 @@ it('a slow gradient exchange is logged only once, but shown in the status whenev
   assert.deepEqual([shares, new Set(logged.map(({ id }) => id)).size], [[0.75, undefined, 0.8], 1]);
 });
 
-it('sessions are closed when the last trainer has left, or after a second and a half', async () => {
+it('after the job ends, the coordinator waits at most 1.5 seconds for trainers to disconnect', async () => {
   for (const [leftAt, expected] of [
     [1000, 1000],
     [5000, 1500],
@@ -133,7 +133,7 @@ it('a stall of the coordinator does not count against trainers', async (context)
   assert.equal(coordinator.state.members.length, 2);
 });
 
-it('a trainer whose session has closed is lost after a second, and recorded as a departure', async (context) => {
+it('a trainer is recorded as lost one second after its connection closes', async (context) => {
   const { coordinator, pass } = await takenOver(context);
   coordinator.closed(incarnationOf(1));
   await pass(1000);

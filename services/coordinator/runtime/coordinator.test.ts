@@ -102,7 +102,7 @@ describe("the coordinator's event loop", () => {
     assert.deepEqual(journal, []);
   });
 
-  it('resumes a stopped job before any other event, even a signal', async () => {
+  it("processes a job's resume before a signal that arrives during startup", async () => {
     const { state } = new JobDriver(aPlan()).gather(2);
     const nothing = { checkpoint: null, restorePoints: [], badSamples: [], damaged: [] };
     const firstEvent: FirstEvent = {
@@ -240,7 +240,7 @@ describe('the export', () => {
     assert.ok(!world.journal.includes('withdraw'));
   });
 
-  it('is awaited and then removed if the job fails meanwhile', async () => {
+  it('is deleted after it completes if the job failed in the meantime', async () => {
     const { state, last } = aJobNearItsEnd();
     const slow = aSlowExport(() => world.journal);
     const world = aWorld(state, { exporter: slow.exporter });
@@ -259,7 +259,7 @@ describe('the export', () => {
     ]);
   });
 
-  it('fails the job with its own error if it fails', async () => {
+  it("fails the job with the export's error if exporting fails", async () => {
     const { state, last } = aJobNearItsEnd();
     const exporter = { export: () => Promise.reject(new ThawError('StorageFailed', 'disk full')) };
     const { coordinator, journal } = aWorld(state, { exporter });
@@ -297,7 +297,7 @@ describe('checkpoints', () => {
     return { ...world, run };
   }
 
-  it('are requested at the configured interval by a stored sync point, and advance the restore point', async () => {
+  it('are requested at the configured interval and recorded as resume points', async () => {
     const { coordinator, journal, saved, run } = await aLongEpoch(async () => `sha256:${'5'.repeat(64)}`);
     const asked = journal.indexOf('syncPoint 1 to 0');
     assert.ok(asked > 0, journal.join(', '));
@@ -311,7 +311,7 @@ describe('checkpoints', () => {
     await run;
   });
 
-  it('of a superseded coordinator do not advance the restore point, and that coordinator exits', async () => {
+  it('are not recorded as resume points by a coordinator that has been replaced', async () => {
     const save = async ({ restorePoints }: JobState): Promise<void> => {
       if (restorePoints.length > 0) throw new ThawError('TermSuperseded', 'another reigns');
     };
@@ -321,7 +321,7 @@ describe('checkpoints', () => {
     assert.ok(!journal.includes('stream snapshotStored'), journal.join(', '));
   });
 
-  it('that cannot be stored fail the job and leave the restore point unchanged', async () => {
+  it('that cannot be stored fail the job and are not recorded as resume points', async () => {
     const { run } = await aLongEpoch(() => Promise.reject(new ThawError('StorageFailed', 'disk full')));
     const { failure, restorePoints } = await run;
     assert.deepEqual([failure?.code, restorePoints], ['StorageFailed', []]);
@@ -329,7 +329,7 @@ describe('checkpoints', () => {
 });
 
 describe('training progress', () => {
-  it('is cached at the end of a stage, with the unreadable samples', async () => {
+  it('is cached at the end of a stage, along with the list of unreadable samples', async () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2);
     let [before, reports] = [play.state, play.reports()];
     for (; play.cachedStages().length === 0; play.reportAll()) [before, reports] = [play.state, play.reports()];
@@ -347,7 +347,7 @@ describe('training progress', () => {
     assert.deepEqual(kept, [['head', samples]]);
   });
 
-  it('is restored only after the checkpoint that is being written has been stored', async () => {
+  it('is restored only after an in-progress checkpoint write has finished', async () => {
     const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
     const taken = aCheckpointReport(play.state, { step: 10, member: 0 });
     const [keep] = play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });
@@ -392,7 +392,7 @@ describe('a trainer that hangs', () => {
 });
 
 describe('trainer membership', () => {
-  it('scaling down releases trainers, and a number outside the limits is refused', async () => {
+  it('scaling down releases trainers, but a request below the minimum is refused', async () => {
     const play = new JobDriver(aPlan()).gather(2);
     const { coordinator, journal } = aWorld({ ...play.state, outbox: [] });
     const run = coordinator.run();
@@ -425,7 +425,7 @@ describe('trainer membership', () => {
 });
 
 describe('a waiting job', () => {
-  it('logs suspend and resume once each, and explains why an invalid request is refused', async () => {
+  it('logs a suspend and a resume event once each, ignoring invalid requests', async () => {
     const { coordinator, journal } = aWorld(freshState());
     const run = coordinator.run();
     assert.match(coordinator.resume() ?? '', /not suspended/);
@@ -441,7 +441,7 @@ describe('a waiting job', () => {
     );
   });
 
-  it("refuses another job's trainer, and its coordinator exits if a trainer has seen a later term", async () => {
+  it('ends its coordinator with TermSuperseded if a trainer has seen a higher leader term', async () => {
     const { coordinator, journal } = aWorld(freshState());
     coordinator.post({ kind: 'hello', hello: aHello(0, { jobDigest: 'sha256:other' }) });
     coordinator.post({ kind: 'hello', hello: aHello(1, { highestTerm: 3 }) });

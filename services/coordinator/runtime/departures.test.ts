@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { createDepartures } from './departures.ts';
 
-it('trainer exits are counted by name and reason, and aggregated beyond the cardinality limit', () => {
+it('trainer exits are counted by name and reason, with an "others" bucket beyond 100 entries', () => {
   const reason = 'killed by SIGKILL';
   const lost = (trainer: string, why = reason) => ({ kind: 'trainerLost', trainer, pid: 1, reason: why }) as const;
   const departures = createDepartures([lost('trainer-0')]);

@@ -75,7 +75,7 @@ function assertAbout(found: number | undefined, expected: number, tolerance = 0.
   assert.ok(Math.abs(Number(found) - expected) <= tolerance * expected, `found ${found}, expected ${expected}`);
 }
 
-it("the time left, the percentage and the throughput follow the measured rate, and not the plan's", () => {
+it('remaining time, percentage and throughput follow the measured speed instead of the planned speed', () => {
   const { remainingSeconds, ratio, ...outlook } = aPass(1).run(200);
   assertAbout(remainingSeconds, 800);
   assertAbout(ratio, 0.2);
@@ -84,7 +84,7 @@ it("the time left, the percentage and the throughput follow the measured rate, a
   assert.deepEqual([outlook.operation, outlook.action, outlook.samplesPlanned], ['Extracting', 'extracted', 2000]);
 });
 
-it('progress neither falls nor jumps through scaling, a lost trainer, an outage and a new coordinator', () => {
+it('the progress percentage rises smoothly through scaling, trainer loss, an outage and a failover', () => {
   const { play, run, scale, restart, ratios } = aPass(1);
   run(200);
   scale(1, 4);
@@ -153,7 +153,7 @@ for (const [spentOn, bottleneck] of [
   });
 }
 
-it('doubling the trainers is estimated to halve feature extraction, minus their startup time', () => {
+it('doubling the trainers is estimated to save about half of the remaining feature extraction time', () => {
   assertAbout(aPass(1).run(200).doublingSavedSeconds, 400);
 });
 
@@ -164,12 +164,12 @@ it('doubling the trainers is estimated to save nothing if earlier scaling did no
   assert.equal(run(100, { spentOn: 'bucket', rowsPerSecond: 1 }).doublingSavedSeconds, 0);
 });
 
-it('doubling the trainers is estimated to save nothing at trainers.max, or if they share decoding cores', () => {
+it('doubling the trainers is estimated to save nothing at trainers.max or if shared CPUs limit decoding', () => {
   assert.equal(aPass(2, { trainersMax: 2 }).run(100).doublingSavedSeconds, 0);
   assert.equal(aPass(1, {}, 8).run(100, { spentOn: 'decoding' }).doublingSavedSeconds, 0);
 });
 
-it("the test's remaining time uses only its own heartbeats, and progress during export is below 100%", () => {
+it('the remaining time of the test evaluation ignores heartbeats from the preceding validation', () => {
   const { play, run, progress } = aPass(1, { usualTimes: { ...usualTimes, testSeconds: 270, cachedTestSeconds: 270 } });
   run(1001);
   while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll();

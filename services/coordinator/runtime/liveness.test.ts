@@ -67,7 +67,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
   }
 
   for (const phase of ['features', 'compute', 'evaluate']) {
-    it(`the trainer is lost if its progress ticks stall in phase ${phase}`, () => {
+    it(`the trainer is marked as lost if its progress counter stalls in phase ${phase}`, () => {
       assert.deepEqual(
         watched(limit + 5, () => ({ phase })),
         [`${limit} s: hung in ${phase}: no progress for ${limit} s`],
@@ -76,7 +76,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
   }
 
   for (const phase of ['loading', 'idle', 'exchange', 'apply']) {
-    it(`the trainer is kept in phase ${phase}, which has no progress ticks`, () =>
+    it(`the trainer is kept in phase ${phase}, which has no progress counter`, () =>
       assert.deepEqual(
         watched(10 * limit, () => ({ phase })),
         [],
@@ -92,7 +92,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.deepEqual(losses, [`${100 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('a stall before a wait does not lengthen the timeout', () => {
+  it('a stall that precedes a wait for a peer does not lengthen the timeout', () => {
     const losses = watched(3 * limit, (second) => ({ waitingFor: second === 50 ? 'trainer-1' : '' }));
     assert.deepEqual(losses, [`${51 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
@@ -108,7 +108,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.equal(liveness.check(1000 * (103 + limit), 0).length, 1);
   });
 
-  it('idle or waiting time between two progress ticks does not lengthen the timeout', () => {
+  it('idle or waiting time between two progress updates does not lengthen the timeout', () => {
     const phaseAt = (second: number): string => (second < 2 ? 'loading' : second <= 100 ? 'idle' : 'compute');
     const ticksAt = (second: number): number => (second < 100 ? Math.min(second, 1) : 2);
     const idle = watched(300, (second) => ({ phase: phaseAt(second), ticks: ticksAt(second) }));
@@ -120,7 +120,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.deepEqual([idle, waiting], [[`${101 + limit} s: ${hung}`], [`${100 + limit} s: ${hung}`]]);
   });
 
-  it('a bucket outage that ends with a progress tick does not lengthen the timeout', () => {
+  it('a bucket outage between two progress updates does not lengthen the timeout', () => {
     const losses = watched(500, (second) => ({
       ticks: second < 300 ? Math.min(second, 1) : 2,
       waitingFor: second > 6 && second < 300 ? 'the bucket' : '',
@@ -133,7 +133,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.deepEqual(losses, [`${30 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('the timeout grows to ten times the slowest progress tick', () => {
+  it('the timeout grows to ten times the longest interval between progress updates', () => {
     const slow = (second: number) => ({ ticks: Math.min(3, Math.floor(second / 20)) });
     assert.deepEqual(watched(300, slow), ['260 s: hung in compute: no progress for 200 s']);
     assert.deepEqual(
@@ -142,7 +142,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     );
   });
 
-  it('the initial timeout is ten times the slowest block of the determinism check', () => {
+  it('the initial timeout is ten times the longest progress interval of the startup determinism check', () => {
     const probing = (second: number) => ({ phase: 'loading', ticks: Math.min(2, Math.floor(second / 20)) });
     const work = (second: number) => (second < 50 ? probing(second) : { phase: 'features', ticks: 2 });
     assert.deepEqual(watched(300, work), ['250 s: hung in features: no progress for 200 s']);

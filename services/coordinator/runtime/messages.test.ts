@@ -20,7 +20,7 @@ test('an unreadable sample counts once per split, even across a resume', () => {
   assert.equal(seen.all().length, 2);
 });
 
-test('a trainer message becomes a core event only if a decision depends on it', () => {
+test('a trainer message reaches the state machine only if it can affect a decision', () => {
   const event = (message: object) => coreEvent('x', message as never, (samples) => samples.slice(1));
   const hello = aHello(1);
   assert.deepEqual(event({ hello }), { kind: 'hello', hello });
@@ -41,7 +41,7 @@ test('a trainer message becomes a core event only if a decision depends on it', 
   assert.equal(event({ badSamples: { samples: samples.slice(1) } }), null);
 });
 
-test("only the training members' heartbeats are used, or those of all members before training", () => {
+test('once training has started, only the heartbeats of trainers in the training group are used', () => {
   const play = new JobDriver(aPlan({ replicas: 2 }), null);
   play.gather(2);
   const beats = createHeartbeats();
@@ -59,7 +59,7 @@ test("only the training members' heartbeats are used, or those of all members be
   assert.equal(beats.of(incarnationOf(5)), null);
 });
 
-test('a directive is resent only to trainers that have not acknowledged it', () => {
+test('a command is resent only to trainers that have not acknowledged it', () => {
   const { state } = new JobDriver(aPlan({ replicas: 2 })).gather(2);
   const sent: string[] = [];
   const directives = createDirectives({ send: (to: string) => sent.push(to) } as never);
@@ -74,7 +74,7 @@ test('a directive is resent only to trainers that have not acknowledged it', () 
   assert.equal(directives.resent, 1);
 });
 
-test('an open sync point is sent only to members, and resent even after they acknowledge the directive', () => {
+test("an open checkpoint request is resent to the job's trainers even after they acknowledge their command", () => {
   const play = new JobDriver(aPlan({ replicas: 1 })).gather(1);
   play.dispatch({ kind: 'checkpointDue' });
   const sent: string[] = [];

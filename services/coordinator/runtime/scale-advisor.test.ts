@@ -25,7 +25,7 @@ function adviceOn({ state }: Pick<JobDriver, 'state'>, observe: readonly Heartbe
   return advisor.advice;
 }
 
-it('scaling advice is capped by shards or trainer slots, and includes the time saved', () => {
+it('the advised number of trainers is capped by the shards or the available trainer slots', () => {
   assert.deepEqual(adviceOn(aJob(), beats()), { trainers: 8, savedSeconds: 900 * (4 - 1) - 4, limit: 'computing' });
   assert.deepEqual(adviceOn(aJob(), beats(), 4), { trainers: 4, savedSeconds: 900 * (4 - 2) - 4, limit: 'computing' });
 });
@@ -35,7 +35,7 @@ it('without trainers.max, scaling advice stays within the autoscaling limit or t
   assert.equal(adviceOn(aJob({ autoscaleMax: 1 }), beats()), null);
 });
 
-it('no scaling is advised until all requested trainers have timed a step in the current generation', () => {
+it('no scaling is advised until all requested trainers have timed a step since the last membership change', () => {
   const play = aJob();
   for (const observe of [beats().slice(1), beats({ generation: 0 }), beats({ ownSeconds: 0, exchangeSeconds: 1 })]) {
     assert.equal(adviceOn(play, observe), null);
@@ -49,7 +49,7 @@ it('fewer trainers are advised only if they share their feature cache', () => {
   assert.equal(adviceOn(aJob(), slow)?.trainers, 1);
 });
 
-it('scaling advice for feature extraction starts after three seconds, and ends with the extraction', () => {
+it('scaling advice for feature extraction appears only after three seconds of measurements', () => {
   const play = aJob({ chunks: 10 });
   const passing = (phaseSeconds: number) => beats({ phase: 'features', done: 30, total: 1030, phaseSeconds });
   const advisor = scaleAdvisor();
@@ -75,7 +75,7 @@ it('scaling advice persists through an evaluation, but not through a suspension'
 /** Heartbeats of which only the second one has these changes. */
 const unlike = (changes: Partial<Heartbeat__Output>) => [...beats().slice(1), ...beats(changes).slice(1)];
 
-it('scaling advice waits for a trainer without a timed step, but not for one that only lags', () => {
+it('scaling advice requires a step time from every trainer, but tolerates a trainer that lags behind', () => {
   const play = aJob();
   for (const changes of [{ generation: 0 }, { ownSeconds: 0 }]) assert.equal(adviceOn(play, unlike(changes)), null);
   for (const changes of [{ step: 90 }, { total: 50 }, { phase: 'features' }]) {
@@ -104,7 +104,7 @@ it('a number of trainers that was faster before is advised again', () => {
   assert.deepEqual(advisor.advice, { trainers: 2, savedSeconds: 900 * (8 - 4), limit: 'computing' });
 });
 
-it("scaling advice is reset by a new stage, and then counts that stage's remaining steps", () => {
+it("scaling advice is recomputed for each new stage from that stage's remaining steps", () => {
   const play = aJob({
     stages: [aStage({ stepsPerEpoch: 500, steps: 500 }), aStage({ stepsPerEpoch: 500, steps: 1500 })],
   });
@@ -156,7 +156,7 @@ function observing(play: JobDriver) {
   return { play, advisor, train };
 }
 
-it('idle trainers are tried only after two minutes, and are not released before that', () => {
+it('an idle trainer is added to the training group on trial only after two minutes', () => {
   const { play, advisor, train } = observing(aJob({ stageSeconds: [[10, 100]] }).reportAll());
   const generation = play.state.generation?.number ?? 0;
   assert.deepEqual([train(1, 120, { generation }), advisor.advice], [null, null]);
@@ -168,7 +168,7 @@ it('one unusually fast step does not shrink the trainer group', () => {
   assert.deepEqual([train(1, 20, {}), train(21, 21, { ownSeconds: 1 })], [null, null]);
 });
 
-it('a slow trainer group shrinks once measured, and autoscaling is advised to release the idle trainer', () => {
+it('a training group with a slow gradient exchange shrinks, and releasing the idle trainer is advised', () => {
   const { play, advisor, train } = observing(aJob());
   const slow = { ownSeconds: 0.4, exchangeSeconds: 10 };
   const [early, size] = [train(1, 12, slow), train(13, 13, slow)];

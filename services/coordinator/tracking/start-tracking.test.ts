@@ -67,7 +67,7 @@ test('an HTTP tracking URI opens a server store without sending a request', asyn
     await assert.doesNotReject(openStore({ trackingUri, credentialsFile: '' }, systemClock));
 });
 
-test('an unwritable MLflow folder causes a warning, and a second one for the unrecorded outcome', async (context) => {
+test('an unwritable MLflow folder causes one warning at the start and another for the unrecorded outcome', async (context) => {
   const { out, warnings } = await tracked(context, (folder) => resultFiles(folder).events);
   const missed = new RegExp(`outcome .* ${resultFiles(out).events};`);
   assertMatches([warnings.length, warnings.at(-1)], [2, missed]);

@@ -38,7 +38,7 @@ function listener(): Tracker & { readonly heard: RunUpdate[] } {
 }
 
 for (const kind of ['stageReused', 'stageContinued']) {
-  test(`trackers receive the cached epochs of ${kind}, then new events, and no epoch twice`, async () => {
+  test(`trackers receive each cached epoch exactly once after a ${kind} event`, async () => {
     const tool = listener();
     const { run, write } = aRun({ [kind]: tool });
     await write({ kind, stage: 0 });
@@ -116,7 +116,7 @@ test('retention metrics are tracked as a separate split', async () => {
   ]);
 });
 
-test('a tracker receives events logged during a flush, with their time, and is closed once', async () => {
+test('events that are logged during a flush reach the tracker before the tracker is closed', async () => {
   const heard: unknown[] = [];
   const { run, write } = aRun({
     closing: {

@@ -7,7 +7,7 @@ const video = (name: string, path: string | null = name) => ({ name, path, secon
 const jump = (start: number, end: number) => ({ class: 'jump', score: 0.5, start, end });
 const all = (page: string, pattern: RegExp) => [...page.matchAll(pattern)].map(([, found]) => found);
 
-it('the segments page has a section and link per video with segments, and lists the other videos', () => {
+it('the action segments page has a section for each video with segments, and lists the other videos', () => {
   const page = segmentsPage('sports', [
     { video: video('a.mp4'), moments: [] },
     { video: video('b.mp4'), moments: [jump(1, 2), jump(3, 9)] },
@@ -23,7 +23,7 @@ it('the segments page has a section and link per video with segments, and lists 
   assert.match(page, /without detections<\/h2><ul><li>a\.mp4<\/li><\/ul>/);
 });
 
-it('sorts segments by start, then by end', () => {
+it('the action segments page sorts segments by start time, then by end time', () => {
   const page = segmentsPage('sports', [{ video: video('a.mp4'), moments: [jump(3, 4), jump(1, 5), jump(1, 2)] }]);
   assert.deepEqual(all(page, /<td class="number" data-value="(\d)">0:/g), ['2', '5', '4']);
   assert.doesNotMatch(page, /<nav|id="empty"|No actions|<summary>/);

@@ -235,7 +235,7 @@ test('epoch charts number epochs from 1, and show stages as background bands', (
   assert.match(kept, /previous task: from 87\.5 % in epoch 0 to 75 % in epoch 3\./);
 });
 
-test('the second chart shows the latest main validation metric, with its training curve if available', () => {
+test('the metric chart plots the main validation metric, with the training curve if available', () => {
   const between = (...given: object[]) =>
     epochCharts({ epochs: given.map((one, epoch) => anEpoch(epoch, 0, one)), stages: [], chosenEpoch: null })
       .charts.slice(1, -1)
@@ -313,7 +313,7 @@ test('a confusion matrix cell shows its share of the row, and long column labels
   );
 });
 
-test("a running job's charts have no chosen-epoch marker, and no band for a stage that has not started", () => {
+test("a running job's charts mark neither an exported epoch nor stages that have not started", () => {
   const run = {
     epochs: [anEpoch(0, 0)],
     stages: ['head', 'all'].map((name) => ({ name, bestEpoch: null })),

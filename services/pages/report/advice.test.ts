@@ -179,7 +179,7 @@ for (const [what, given, figures, reason] of [
   });
 }
 
-test('with fewer classes, a confused pair needs a larger share of the errors to suggest wrong labels', () => {
+test('with fewer classes, two confused classes must cause more of the errors to suggest label noise', () => {
   const isNamed = (figures: ReturnType<typeof level>, classes: number, count: number, total: number) => {
     const others = Array.from({ length: total - count }, (_, i) => ({
       truth: `${i}`,
@@ -205,7 +205,7 @@ function sloped(from: number, to: number, { accuracy = 0.5, steps = 500 } = {}):
   return { ...(trained(epochs).stages[0] as StageReport), steps };
 }
 
-test('a model no better than the baseline gets a diagnosis from its training curves', () => {
+test('a model that does not beat the baseline is diagnosed from its training curves', () => {
   const concerns = [{ kind: 'noBetterThanBaseline', reason: '' }] as const;
   for (const [stage, cause, set] of [
     [sloped(1, 2), /diverged/, undefined],

@@ -105,7 +105,7 @@ it("the model card explains how to rescale a PEFT adapter's output if the head h
   assert.doesNotMatch(card(job.model.head), /Multiply/);
 });
 
-it('the model card describes test views, adapters, the calibration temperature and the exports using it', () => {
+it('the model card describes test-time augmentation, adapters and temperature calibration', () => {
   const calibrated = { temperature: 1.5, samples: 20, errorBefore: 0.25, errorAfter: 0.125 } as never;
   const { job, report } = someData({ test: { calibrated }, report: { testViews: { clips: 1, crops: 3 } } });
   const card = (formats: Format[]) =>
@@ -166,7 +166,7 @@ it("the model card reports each stage's training settings, the data and the engi
   assert.match(cardOf(), /^- augmentation: none$.*^- engine: cpu 1 on cpu$/ms);
 });
 
-it('example code uses the activation of the loss for classifiers, and decodes the output of a detector', () => {
+it("the model card's example code applies the output activation or decoding that fits the task", () => {
   assert.match(cardOf(), /model\(pixels\)\.softmax/);
   assert.match(
     cardOf({ train: { ...usual.job.train, loss: { kind: 'binaryCrossEntropy' } as never } }),

@@ -69,7 +69,7 @@ const stateFile = (digest: string): string => path.join(stageFolder(cacheDirecto
 const fileOf = ({ key }: StageResult): string => resultFile(stageFolder(cacheDirectory), key);
 
 describe('cached stages', () => {
-  it('are found even if they were rolled back to the pretrained weights', async () => {
+  it('are found even if the stage was rolled back to the pretrained weights', async () => {
     const job = aJob('job');
     const stage = await withStates(first, job, 'first');
     const best = { epoch: 0, value: 0.5, stored: null };
@@ -78,7 +78,7 @@ describe('cached stages', () => {
     assert.deepEqual((await search(aJob('other'), [undone])).results, [undone]);
   });
 
-  it('are found by their epochs key, so that a longer stage can extend them', async () => {
+  it('are found by a job with more epochs, which can continue from them', async () => {
     const job = aJob('job');
     const stage = await withStates(first, job, 'first');
     const shorter = { ...stage, record: { ...stage.record, epochsKey } };
@@ -147,7 +147,7 @@ describe('cached stages', () => {
     assert.deepEqual(warnings, []);
   });
 
-  it('leave no partial files', async () => {
+  it('leave no temporary files in the cache folder', async () => {
     await keepBoth();
     const names = await readdir(cacheDirectory, { recursive: true });
     assert.deepEqual(
@@ -188,7 +188,7 @@ describe('cached stages', () => {
     assert.deepEqual((await search(aJob('other'), [kept])).results, [kept]);
   });
 
-  it('are used by a fresh run only if they were trained after its start', async () => {
+  it('are ignored by a fresh run if they were trained before that run started', async () => {
     const [kept] = await keepBoth();
     const endedAt = kept.record.endedAt as number;
     const fresh = aJob('job', { since: endedAt + 1 });
@@ -237,7 +237,7 @@ describe('caching a finished stage', () => {
   });
 });
 
-describe('the cache lookup for a stage with more epochs than a cached one', () => {
+describe('the cache lookup for a stage that is cached with fewer epochs', () => {
   /** Caches both stages, the second also under its epochs key. Returns a lookup for a longer second stage. */
   async function keepShorter(changes: Partial<StageResult['record']> = {}) {
     const [before, last] = await keepBoth();
@@ -248,7 +248,7 @@ describe('the cache lookup for a stage with more epochs than a cached one', () =
     return { before, last, other, find };
   }
 
-  it('fetches the states of both the shorter stage and the preceding stage', async () => {
+  it('fetches the training states of both the shorter cached stage and the preceding stage', async () => {
     const { before, last, other, find } = await keepShorter();
     const { results, shorter, badSamples } = await find();
     assert.deepEqual([results, shorter?.latestState, badSamples], [[before], last.latestState, bad]);
@@ -292,7 +292,7 @@ describe('stage cache eviction', () => {
     assert.ok(left.includes(fileNameOf(sized.latestState.digest)), 'a state that the new one shares stays');
   });
 
-  it('orders stages by last use, which a cache hit updates', async () => {
+  it('treats a stage as most recently used after a cache hit', async () => {
     const kept = await keepBoth();
     for (const [i, one] of kept.entries()) await utimes(fileOf(one), 1, now / 1000 - 100 + i);
     await search(aJob('other', { wall: () => now }), kept.slice(0, 1));
@@ -300,7 +300,7 @@ describe('stage cache eviction', () => {
     assert.equal(newest?.key, first.key);
   });
 
-  it('lists stages of equal age by key, counts shared states once, and ignores unrelated files', async () => {
+  it('counts a training state shared by two stages only once toward the cache size', async () => {
     const job = aJob('job');
     const kept = [await withStates(first, job, 'same'), await withStates(second, job, 'same')];
     for (const one of kept) await job.stages.keep(one, []);
@@ -328,7 +328,7 @@ describe('stage cache eviction', () => {
     assert.equal((await readdir(states)).length, 2);
   });
 
-  it('removes old orphaned files, but not recent ones that may still be written', async () => {
+  it('removes old temporary files, but keeps recent ones whose write may be in progress', async () => {
     await keepBoth();
     const { states } = stageFolder(cacheDirectory);
     const [dead, alive] = ['incoming.1.part', 'incoming.2.part'].map((name) => path.join(states, name)) as [

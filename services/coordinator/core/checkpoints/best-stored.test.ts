@@ -79,7 +79,7 @@ const bestOf = ({ stages }: Pick<Checkpoint['schedule'], 'stages'>) => stages.at
 const instruction = ({ state }: JobDriver) => directiveMessage(state)?.best;
 
 describe('a new best epoch', () => {
-  it('does not delay training, and every directive asks for its upload until it is stored', () => {
+  it('is uploaded in the background while training continues', () => {
     const play = uploading();
     assert.deepEqual([play.work('train').train.epoch, bestOf(play.state)], [1, undefined]);
     assert.deepEqual(instruction(play), { epoch: 0, member: 0, isTested: true });
@@ -88,7 +88,7 @@ describe('a new best epoch', () => {
     assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 0, isTested: true }, stateOfEpoch(0)]);
   });
 
-  it("stays in the trainers' memory after its upload only if the test needs it", () => {
+  it("stays in the trainers' memory after its upload only if the test evaluation needs its weights", () => {
     for (const changes of [{ weights: 'last' as const }, { stages: [aStage(), aStage()] }]) {
       const play = uploading(changes);
       assert.deepEqual(instruction(play), { epoch: 0, member: 0, isTested: false });
@@ -96,13 +96,13 @@ describe('a new best epoch', () => {
     }
   });
 
-  it('is logged once and not deleted if its report is repeated', () => {
+  it('is logged once and kept if a trainer reports its upload twice', () => {
     const play = uploading();
     for (const _ of [1, 2]) upload(play, 0);
     assert.deepEqual([logged(play, 'stateStored').length, commit(play, takeCheckpoint(play, 6)[0])], [1, []]);
   });
 
-  it('must be uploaded before its stage ends, and the directive is reissued if the report was lost', () => {
+  it('must be uploaded before its stage ends, even if the first upload report was lost', () => {
     const play = uploading({ stages: [aStage(), aStage()] });
     const { revision = 0 } = play.reportAll().reportAll().state.directive ?? {};
     assert.deepEqual([play.reportAll().kind(), play.state.directive?.revision], ['store', revision + 1]);
@@ -112,7 +112,7 @@ describe('a new best epoch', () => {
   });
 });
 
-describe('a checkpoint whose best epoch is not uploaded yet', () => {
+describe("a checkpoint taken before the best epoch's weights are uploaded", () => {
   it('waits for the upload', () => {
     const play = uploading();
     assert.deepEqual(takeCheckpoint(play, 6), []);
@@ -122,7 +122,7 @@ describe('a checkpoint whose best epoch is not uploaded yet', () => {
     assert.ok(play.state.restorePoints[0]?.states.some((digest) => digest === stateOfEpoch(0)));
   });
 
-  it('is completed by the upload even if a better epoch has followed', () => {
+  it('is completed by that upload even if a better epoch has finished since', () => {
     const play = uploading();
     takeCheckpoint(play, 6);
     const report = aBestReport(play.state, 0);
@@ -132,7 +132,7 @@ describe('a checkpoint whose best epoch is not uploaded yet', () => {
     assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 1, member: 0, isTested: true }, undefined]);
   });
 
-  it('is deleted at the next restore point if that upload is skipped', () => {
+  it('is deleted after the next stored checkpoint if that upload is skipped', () => {
     const play = uploading();
     takeCheckpoint(play, 6);
     assert.deepEqual(upload(play.reportAll().reportAll(rising), 1), []);
@@ -140,7 +140,7 @@ describe('a checkpoint whose best epoch is not uploaded yet', () => {
     assert.deepEqual([commit(play, takeCheckpoint(play, 10)[0]), play.state.pending.checkpoints], [[abandoned], []]);
   });
 
-  it('resumes at the start of the next epoch if it was taken at the end of a new best epoch', () => {
+  it('resumes at the next epoch if it was taken at the very end of the best epoch', () => {
     const play = uploading();
     assert.deepEqual(takeCheckpoint(play, 8), []);
     const [checkpoint] = upload(play.reportAll().reportAll(rising), 1);
@@ -155,20 +155,20 @@ describe('a checkpoint whose best epoch is not uploaded yet', () => {
   });
 });
 
-describe("the trainers' in-memory copies of the best epoch", () => {
-  it('another trainer takes over the upload if the uploader is lost', () => {
+describe("the best epoch's weights, held in trainer memory", () => {
+  it('are uploaded by another trainer if the uploading trainer is lost', () => {
     const play = setSteps(lose(uploading(), 0), { 1: 6 }).reportAll();
     assert.deepEqual([membersOf(play), instruction(play)?.member, play.work('train').train.firstStep], [[1], 0, 7]);
     assert.equal(bestOf(play.storeBest().state), stateOfEpoch(0));
   });
 
-  it('losing the last copy rolls the job back before the upload, but not after it', () => {
+  it('cause a job rollback if their last copy is lost before the upload', () => {
     const play = lose(withOneCopy(), 0);
     assert.deepEqual([play.state.phase, play.effects.at(-1)], ['Gathering', { kind: 'takeUp' }]);
     assert.equal(lose(withOneCopy().storeBest(), 0).kind(), 'halt');
   });
 
-  it('a leaving trainer with the last copy stays until it has uploaded the copy', () => {
+  it('are uploaded before the only trainer that has them may leave', () => {
     const play = withOneCopy();
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.deepEqual([play.kind(), membersOf(play), play.state.syncPoint], ['train', [0, 5], null]);
@@ -176,7 +176,7 @@ describe("the trainers' in-memory copies of the best epoch", () => {
     assert.deepEqual([play.work('train').train.firstStep, membersOf(play)], [7, [5]]);
   });
 
-  it('an upload report from before a rollback is ignored', () => {
+  it('do not count as uploaded if the upload report predates a rollback', () => {
     const play = uploading();
     const stale = aBestReport(play.state, 0);
     resume(lose(play, 0, 1), null)
@@ -187,7 +187,7 @@ describe("the trainers' in-memory copies of the best epoch", () => {
     assert.equal(bestOf(play.storeBest().state), stateOfEpoch(0));
   });
 
-  it('a graceful shutdown waits for the upload', () => {
+  it('are uploaded before a graceful shutdown completes', () => {
     const play = setSteps(uploading(), { 0: 6, 1: 6 });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     play.reportAll().reportAll();
@@ -198,7 +198,7 @@ describe("the trainers' in-memory copies of the best epoch", () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 6]);
   });
 
-  it('after a coordinator failover, checkpoints still wait for the same upload', () => {
+  it('are still awaited by checkpoints after a coordinator failover', () => {
     const play = takeOver(uploading());
     assert.deepEqual([instruction(play)?.member, takeCheckpoint(play, 6)], [0, []]);
     assert.equal(upload(play, 0)[0]?.step, 6);
@@ -211,7 +211,7 @@ describe('the last stage', () => {
     return play;
   };
 
-  it("is tested from the trainers' in-memory best weights, then stored, and only then cached", () => {
+  it('is tested with the best weights in trainer memory before it is stored and cached', () => {
     const play = untilTest(uploading());
     const { isOfBest, restoreDigest } = play.work('evaluate');
     assert.deepEqual([isOfBest, restoreDigest, play.state.latestState], [true, '', null]);
@@ -223,27 +223,27 @@ describe('the last stage', () => {
     assert.deepEqual(cached, [[stateOfEpoch(3), stateOfEpoch(0)]]);
   });
 
-  it("is calibrated from the trainers' in-memory best weights", () => {
+  it('is calibrated with the best weights in trainer memory', () => {
     const play = uploading({ calibrate: 'temperature' });
     while (play.kind() !== 'evaluate' || play.work('evaluate').temperatures.length === 0) play.reportAll();
     const [fit, test] = [play.work('evaluate'), play.reportAll().work('evaluate')];
     assert.deepEqual([fit.split, fit.isOfBest, test.split, test.isOfBest], ['validation', true, 'test', true]);
   });
 
-  it('is tested with the current weights if the job exports the last ones', () => {
+  it("is tested with the final epoch's weights if the job exports those instead of the best", () => {
     const play = untilTest(uploading({ weights: 'last' }));
     const { isOfBest, restoreDigest } = play.work('evaluate');
     assert.deepEqual([isOfBest, restoreDigest, play.reportAll().state.test?.epoch], [undefined, '', 3]);
   });
 
-  it('is stored before the test if a trainer has to restore the best epoch', () => {
+  it('is stored before the test evaluation if a trainer has to reload the best weights', () => {
     const play = untilTest(withOneCopy().storeBest());
     const { isOfBest, restoreDigest } = play.work('evaluate');
     assert.deepEqual([isOfBest, restoreDigest, play.cachedStages().length], [true, stateOfEpoch(0), 1]);
     assert.equal(play.reportAll().state.phase, 'Exporting');
   });
 
-  it('survives a failover during the test, but a failover after the test loses the test metrics', () => {
+  it('survives a coordinator failover during the test, but loses unsaved test metrics in a later failover', () => {
     const play = takeOver(untilTest(uploading().storeBest()));
     assert.equal(isLostWithProcess(play.state), false);
     assert.equal(isLostWithProcess(play.reportAll().state), true);

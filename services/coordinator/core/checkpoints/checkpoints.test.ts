@@ -55,7 +55,7 @@ function answerAll(play: JobDriver, step: number, changes: Partial<CheckpointTak
 }
 
 describe('a checkpoint', () => {
-  it('is requested from all trainers by a numbered sync point, one at a time and only during training', () => {
+  it('is requested from all trainers during training, with at most one request open at a time', () => {
     const play = new JobDriver(longEpochs).gather(2);
     assert.deepEqual(play.dispatch({ kind: 'checkpointDue' }), [
       { kind: 'syncPoint', to: [incarnationOf(0), incarnationOf(1)] },
@@ -72,7 +72,7 @@ describe('a checkpoint', () => {
     assert.deepEqual(play.dispatch({ kind: 'checkpointDue' }), []);
   });
 
-  it('advances the restore point only when all digests match and its file is stored', () => {
+  it('becomes the resume point only after all trainers report the same state hash and its file is written', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.dispatch({ kind: 'checkpointDue' });
     const [first, second] = [0, 1].map((member) => aCheckpointReport(play.state, { step: 10, member, syncPoint: 1 }));
@@ -88,7 +88,7 @@ describe('a checkpoint', () => {
     assert.equal(play.kinds().at(-1), 'snapshotStored');
   });
 
-  it('taken after reused stages references only states that were fetched from the cache', () => {
+  it('taken after cached stages references no training state that is missing from the blob store', () => {
     const stages = ['a', 'b', 'c'].map((digit) => aStage({ name: digit, facts: `sha256:${digit.repeat(64)}` }));
     const kept = new JobDriver(aPlan({ stages })).gather(2).runToEnd([6, 5, 7, 8, 9, 7]).cachedStages().slice(0, 2);
     const play = new JobDriver(aPlan({ stages }), kept).gather(2);
@@ -105,7 +105,7 @@ describe('a checkpoint', () => {
     );
   });
 
-  it('that is older than the current restore point is discarded', () => {
+  it('that is older than the newest stored checkpoint is discarded', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const older = answerAll(play, 10).checkpoint;
     takeSnapshot(play, 20);
@@ -116,7 +116,7 @@ describe('a checkpoint', () => {
     assert.deepEqual(digestsDropped(effects), [fileOf(10), older.state.digest]);
   });
 
-  it('is deduplicated if a member reports it again while its file is written', () => {
+  it('is written only once if trainers report it again during the write', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const { checkpoint } = answerAll(play, 10);
     assert.ok(checkpoint);
@@ -130,7 +130,7 @@ describe('a checkpoint', () => {
     assert.deepEqual(play.state.pending.checkpoints, []);
   });
 
-  it("of a finished epoch contains that epoch's schedule", () => {
+  it('of a finished epoch contains the stage progress as of that epoch', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const taken = [0, 1].map((member) => aCheckpointReport(play.state, { step: 100, member }));
     play.reportAll().reportAll();
@@ -144,7 +144,7 @@ describe('a checkpoint', () => {
     assert.deepEqual([cursor.epoch, cursor.step, stages[0]?.epochsDone, latestState], [0, 0, 0, null]);
   });
 
-  it('reported long after its stage ended is ignored, and its unreferenced state is deleted', () => {
+  it('is discarded if it is reported long after its stage has ended', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const late = aCheckpointReport(play.state, { step: 50, member: 0 });
     while (play.state.cursor.stage === 0) play.reportAll();
@@ -157,7 +157,7 @@ describe('a checkpoint', () => {
     assertIgnored(training(2).reportAll(), { kind: 'checkpointDue' });
   });
 
-  it('with a diverging member fails the job, names the member and is not stored', () => {
+  it("fails the job if one trainer's state has diverged, and the error names that trainer", () => {
     const play = new JobDriver(aPlan({ replicas: 3, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(3);
     const effects = [0, 1, 2].flatMap((member) => {
       const changes = member === 1 ? { stateDigest: 'other' } : {};
@@ -170,7 +170,7 @@ describe('a checkpoint', () => {
     assert.ok(effects.some(({ kind }) => kind === 'discard'));
   });
 
-  it('evicts older checkpoints and their unshared states, but keeps a referenced best state', () => {
+  it('evicts the oldest checkpoints, but keeps best weights that are still referenced', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const dropped: string[] = [];
     for (const step of [10, 20, 30, 40]) {
@@ -192,8 +192,8 @@ describe('a checkpoint', () => {
   });
 });
 
-describe('a checkpoint that members report', () => {
-  it("combines only the reports of the same step, and records the slowest member's pause", () => {
+describe('a checkpoint reported by the trainers', () => {
+  it('is assembled only from reports of the same training step', () => {
     const play = new JobDriver(longEpochs).gather(2);
     say(play, aCheckpointReport(play.state, { step: 10, member: 0 }), 0);
     const stored = aCheckpointReport(play.state, { step: 20, member: 0, pauseSeconds: 1 });
@@ -207,7 +207,7 @@ describe('a checkpoint that members report', () => {
     });
   });
 
-  it('is logged with its position, size and pause, and not written twice', () => {
+  it('is logged once with its stage, epoch, step, size and training pause', () => {
     const play = new JobDriver(longEpochs).gather(2).reportAll().reportAll();
     takeSnapshot(play, 120, { pauseSeconds: 3 });
     assert.deepEqual(logged(play, 'snapshotStored'), [
@@ -216,21 +216,21 @@ describe('a checkpoint that members report', () => {
     for (const step of [110, 120]) assert.deepEqual(answerAll(play, step).effects, []);
   });
 
-  it("fails the job if the members' states match but their metric sums differ", () => {
+  it("fails the job if the trainers' states match but their metric sums differ", () => {
     const play = new JobDriver(longEpochs).gather(2);
     for (const member of [0, 1])
       say(play, aCheckpointReport(play.state, { step: 10, member, sums: sumsAfter(member) }), member);
     assert.equal(play.state.failure?.code, 'StateDiverged');
   });
 
-  it('does not close a newer sync point than the one it answers', () => {
+  it('does not close a checkpoint request that is newer than the one it answers', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.dispatch({ kind: 'checkpointDue' });
     takeSnapshot(play, 10, { syncPoint: 0 });
     assert.equal(syncPointMessage(play.state)?.number, 1);
   });
 
-  it('without a stored state or metric sums is ignored, and its sync point is closed', () => {
+  it('is ignored if the reports lack the stored state or the metric sums', () => {
     for (const changes of [{ bytes: 0 }, { sums: null }]) {
       const play = new JobDriver(longEpochs).gather(2);
       play.dispatch({ kind: 'checkpointDue' });
@@ -255,8 +255,8 @@ describe('a checkpoint that members report', () => {
   });
 });
 
-describe('the best state that a checkpoint references', () => {
-  it('is kept even if a better epoch arrives while the checkpoint is written', () => {
+describe('the best weights that a checkpoint references', () => {
+  it('are kept even if a better epoch finishes while the checkpoint is being written', () => {
     const stages = [aStage({ stepsPerEpoch: 100, steps: 100 * (schedulesKeptMax + 3) })];
     const rising = [1, 2, 3, 4, 5, 6, 7, 8, 9];
     const play = new JobDriver(aPlan({ stages })).gather(2);
@@ -272,7 +272,7 @@ describe('the best state that a checkpoint references', () => {
     assert.ok(!digestsDropped(play.effects.slice(seen)).includes(best));
   });
 
-  it('is kept if the checkpoint is reported after a better epoch, and deleted once it is unreferenced', () => {
+  it('are kept until the checkpoint is evicted, even if it is reported after a better epoch', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.reportAll([5, 9]).reportAll([5, 9]);
     const best = play.state.latestState?.digest;
@@ -297,7 +297,7 @@ describe('the state blob of an incomplete checkpoint', () => {
     [schedulesKeptMax - 1, true],
     [schedulesKeptMax, false],
   ] as const) {
-    it(`is ${isAwaited ? 'kept' : 'dropped'} when the last member reports ${epochs} epochs late`, () => {
+    it(`is ${isAwaited ? 'kept' : 'dropped'} when the last trainer reports ${epochs} epochs late`, () => {
       const play = training(2, { stages: [aStage({ steps: 4 * (epochs + 1) })] });
       const first = aCheckpointReport(play.state, { step: 4, member: 0 });
       say(play, first, 0);
@@ -308,7 +308,7 @@ describe('the state blob of an incomplete checkpoint', () => {
     });
   }
 
-  it('is deleted once, and only after the restore point has passed its step', () => {
+  it('is deleted exactly once, after a checkpoint of a later step has been stored', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const abandoned = aCheckpointReport(play.state, { step: 30, member: 0 });
     say(play, abandoned, 7);
@@ -369,7 +369,7 @@ describe('a graceful shutdown', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('is not completed by a checkpoint from before the end of the epoch', () => {
+  it('during evaluation does not settle for an older mid-epoch checkpoint', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const { checkpoint } = answerAll(play, 10);
     assert.ok(checkpoint);
@@ -382,7 +382,7 @@ describe('a graceful shutdown', () => {
     ['stop', 'Cancelled'],
     ['suspend', 'Suspended'],
   ] as const) {
-    it(`by ${kind} is immediate during evaluation if the evaluated step is already checkpointed`, () => {
+    it(`by a ${kind} request is immediate during evaluation if the last step is already checkpointed`, () => {
       const play = new JobDriver(longEpochs).gather(2);
       takeSnapshot(play, 100);
       play.reportAll().dispatch({ kind, reason: 'asked' });
@@ -398,7 +398,7 @@ describe('a graceful shutdown', () => {
     assert.deepEqual([play.state.phase, play.state.failure?.message], ['Cancelled', 'SIGINT']);
   });
 
-  it('waits for a checkpoint of the halted step that is already being written', () => {
+  it('waits for the write in progress if that checkpoint is of the step at which training halted', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const taken = [0, 1].map((member) => aCheckpointReport(play.state, { step: 10, member, syncPoint: 1 }));
     const [keep] = taken.flatMap((one, member) => say(play, one, member));
@@ -410,7 +410,7 @@ describe('a graceful shutdown', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('does not wait for a checkpoint that a member one step behind never takes', () => {
+  it('does not wait for a checkpoint of a step that one trainer never reached', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const taken = aCheckpointReport(play.state, { step: 10, member: 0, syncPoint: 1 });
     play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });

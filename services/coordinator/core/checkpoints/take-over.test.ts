@@ -96,7 +96,7 @@ describe('a replacement coordinator', () => {
     ]);
   });
 
-  it('stores a checkpoint that members report again', () => {
+  it('stores a checkpoint that the trainers report again', () => {
     const play = new JobDriver(plan).gather(members);
     play.dispatch({ kind: 'checkpointDue' });
     const answers = Array.from({ length: members }, (_, member) => aCheckpointReport(play.state, { step: 2, member }));
@@ -111,7 +111,7 @@ describe('a replacement coordinator', () => {
     );
   });
 
-  it('issues a new checkpoint sync point even if the previous one is unanswered', () => {
+  it("requests a new checkpoint even if its predecessor's request is unanswered", () => {
     const play = new JobDriver(plan).gather(members);
     play.dispatch({ kind: 'checkpointDue' });
     replaced(play);
@@ -135,7 +135,7 @@ describe('a replacement coordinator', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('loses in-memory data: the test metrics and a checkpoint being loaded', () => {
+  it("cannot recover test metrics or a checkpoint load that existed only in its predecessor's memory", () => {
     const play = new JobDriver(plan).gather(members);
     assert.equal(isLostWithProcess(play.state), false);
     const tested = new JobDriver(plan).gather(members).runToEnd(script);

@@ -40,8 +40,8 @@ const chunksOf = (play: JobDriver) =>
   membersOf(play).map((index) => chunksFor(play.state, incarnationOf(index))?.chunks);
 const statusOf = ({ state }: JobDriver) => jobStatus(state, [], 0);
 
-describe('the feature extraction pass', () => {
-  it('assigns only the missing chunks, and only to trainers that have asked for them', () => {
+describe('feature extraction', () => {
+  it('assigns only uncached chunks of samples, and only to trainers that have requested work', () => {
     const play = report(gathered(2), 0, [1, 2]);
     assert.deepEqual(chunksOf(play), [[0, 3], undefined]);
     assert.deepEqual(chunksOf(report(report(play, 1), 0, [1, 2, 0])), [
@@ -50,11 +50,11 @@ describe('the feature extraction pass', () => {
     ]);
   });
 
-  it('gives no trainer more than an equal share', () => {
+  it('gives no trainer more than an equal share of the chunks', () => {
     assert.deepEqual(chunksOf(report(gathered(2), 0, [], { capacity: 100 })), [[0, 1, 2, 3], undefined]);
   });
 
-  it('gives a joining trainer new chunks without interrupting the others or lowering the progress', () => {
+  it('assigns chunks to a joining trainer without interrupting the other trainers', () => {
     const play = report(report(gathered(1), 0), 0, [0, 1]);
     const [{ directive }, before] = [play.state, statusOf(play).progress];
     play.dispatch({ kind: 'scale', replicas: 2 });
@@ -74,7 +74,7 @@ describe('the feature extraction pass', () => {
     });
   }
 
-  it('releases the trainers in excess of the shard count when it ends', () => {
+  it('ends by releasing the trainers that exceed the number of data shards', () => {
     const play = gathered(3);
     assert.deepEqual([play.kind(), membersOf(play), statusOf(play).trainersWanted], ['pass', [0, 1, 2], 3]);
     report(play, 2, allChunks);
@@ -90,7 +90,7 @@ describe('the feature extraction pass', () => {
     assert.equal(play.runToEnd().kind(), 'finish');
   });
 
-  it('is followed by training without a halt if all its trainers stay', () => {
+  it('is followed by training without a pause if no trainer is released', () => {
     const play = report(gathered(2, { shards: 8 }), 0, allChunks);
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 1]]);
   });
@@ -102,7 +102,7 @@ describe('the feature extraction pass', () => {
     assert.deepEqual(kinds, [undefined, 'pass']);
   });
 
-  it('is suspended at once, and keeps its finished chunks', () => {
+  it('keeps its finished chunks when the job is suspended', () => {
     const play = report(gathered(2), 0, [0, 1, 2, 3, 4]);
     play.dispatch({ kind: 'suspend', reason: 'asked' });
     assert.deepEqual(
@@ -117,7 +117,7 @@ describe('the feature extraction pass', () => {
     assert.deepEqual([isOver(false), isOver(true)], [undefined, true]);
   });
 
-  it('waits for block ranking, which uses at most one trainer per shard', () => {
+  it('does not start while blocks are being ranked for unfreezing', () => {
     const stages = [aStage(), aStage({ name: 'block', ranked: 1 })];
     const kept = report(gathered(1, { stages }), 0, allChunks).runToEnd().cachedStages().slice(0, 1);
     const play = new JobDriver(aPlan({ ...extracting, replicas: 3, stages }), kept).gather(3);

@@ -6,7 +6,7 @@ import { assignShards } from './assignment.ts';
 const memberSets = fc.uniqueArray(fc.integer({ min: 0, max: 20 }), { minLength: 1, maxLength: 8 });
 const names = (indices: readonly number[]): string[] => indices.map((i) => `m${String(i).padStart(2, '0')}`).sort();
 
-it('assignShards gives each member a contiguous range, with sizes that differ by at most one', () => {
+it('assignShards gives each trainer a contiguous range, with sizes that differ by at most one', () => {
   fc.assert(
     fc.property(memberSets, fc.integer({ min: 8, max: 64 }), (indices, shards) => {
       const members = names(indices);
@@ -18,7 +18,7 @@ it('assignShards gives each member a contiguous range, with sizes that differ by
   );
 });
 
-it('assignShards moves the minimum number of shards when the members change', () => {
+it('assignShards moves the minimum number of shards when the trainers change', () => {
   fc.assert(
     fc.property(memberSets, memberSets, fc.integer({ min: 8, max: 64 }), (before, after, shards) => {
       const previous = assignShards(null, names(before), shards);
@@ -34,22 +34,22 @@ it('assignShards moves the minimum number of shards when the members change', ()
   );
 });
 
-it('assignShards keeps the assignment if the members are unchanged', () => {
+it('assignShards keeps the assignment if the trainers are unchanged', () => {
   const members = names([1, 2, 3]);
   const owners = assignShards(null, members, 8);
   assert.deepEqual(assignShards(owners, members, 8), owners);
 });
 
-it('assignShards leaves the extra shard with the member that had the most shards', () => {
+it('assignShards gives the remainder shard to the trainer that had the most shards before', () => {
   assert.deepEqual(assignShards(['c', 'a', 'b', 'b', 'b'], ['a', 'b'], 5), ['a', 'a', 'b', 'b', 'b']);
 });
 
-it('assignShards rejects zero members, and more members than shards', () => {
+it('assignShards rejects zero trainers, and more trainers than shards', () => {
   assert.throws(() => assignShards(null, [], 2), /0 members for 2 shards/);
   assert.throws(() => assignShards(null, ['a', 'b', 'c'], 2), /3 members for 2 shards/);
 });
 
-it('assignShards gives extra shards to the first members, unless a later member had more before', () => {
+it('assignShards gives remainder shards to the first trainers, unless a later trainer had more before', () => {
   assert.deepEqual(assignShards(null, ['a', 'b', 'c'], 5), ['a', 'a', 'b', 'b', 'c']);
   assert.deepEqual(assignShards(['c', 'c', 'c', 'c'], ['a', 'b', 'c'], 4), ['c', 'c', 'a', 'b']);
 });

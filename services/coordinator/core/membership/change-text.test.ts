@@ -4,7 +4,7 @@ import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, JobDriver } from '../../testing/builders.ts';
 import { changeText, departingNames, stopText } from './change-text.ts';
 
-test('a membership change names who leaves, who joins and the requested number', () => {
+test('the log text of a membership change names leaving and joining trainers and the requested count', () => {
   const play = new JobDriver(aPlan({ replicas: 2 })).gather(2).reportAll([5]);
   assert.equal(changeText(play.state, play.state), 'with the same trainers');
   const alone = { ...play.state, wanted: 1 };

@@ -13,7 +13,7 @@ function greet(play: JobDriver, index: number, changes: Parameters<typeof aHello
   play.dispatch({ kind: 'ready', from: incarnationOf(index), ready: aReady() });
 }
 
-it('scaling down keeps the lowest-numbered trainers, and guest trainers do not count toward the target', () => {
+it('scaling down keeps the lowest-numbered trainers and all guest trainers', () => {
   const play = new JobDriver(aPlan({ replicas: 4 })).gather(0);
   for (const [index, name] of ['trainer-10', 'trainer-2', 'trainer-1'].entries()) greet(play, index, { name });
   greet(play, 3, { name: 'a-guest', isGuest: true });
@@ -32,7 +32,7 @@ it('during a shutdown, the current trainers stay and no new trainer joins', () =
     assert.deepEqual(namesOf(chosenMembers({ ...state, wanted })), ['trainer-0', 'trainer-1']);
 });
 
-it('isGeneration is true only for exactly the members of the current generation', () => {
+it('isGeneration is true only if the given trainers are exactly the current training group', () => {
   const { state } = training(2);
   const [first, second] = state.members as [Member, Member];
   const other = { ...second, incarnation: incarnationOf(5) };

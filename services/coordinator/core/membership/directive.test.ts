@@ -4,7 +4,7 @@ import { aHello, aPlan, aStage, incarnationOf, JobDriver } from '../../testing/b
 import { lose, training } from '../../testing/driver-actions.ts';
 import { directiveFor, directiveMessage, issueDirective } from './directive.ts';
 
-it('members that restore a state are identified by their indices in the generation', () => {
+it('a training command identifies the trainers that must reload a state by their rank', () => {
   const play = new JobDriver(aPlan({ replicas: 3 })).gather(3);
   const restoring = (...indices: number[]) => {
     const train = { ...play.work('train').train, restoring: indices.map(incarnationOf) };
@@ -14,7 +14,7 @@ it('members that restore a state are identified by their indices in the generati
   assert.throws(() => restoring(7), /not in generation 1/);
 });
 
-it('the directive for each kind of work has all required fields', () => {
+it('the command sent to trainers has all required fields for each kind of work', () => {
   const play = training(2, { shards: 3, stages: [aStage({ steps: 4 }), aStage({ name: 'block', ranked: 1 })] });
   const members = [0, 1].map((index) => ({ incarnation: incarnationOf(index), name: `trainer-${index}` }));
   const head = { term: 1, generation: { number: 1, members, shardOwners: [0, 0, 1], firstStep: 1 }, rankedBlocks: [] };
@@ -62,7 +62,7 @@ for (const [event, finish, failure] of [
   });
 }
 
-it('a checkpoint sync point stays open when the next directive is issued', () => {
+it('a checkpoint request stays open when the trainers receive their next command', () => {
   const play = training(2);
   play.dispatch({ kind: 'checkpointDue' });
   assert.equal(play.reportAll().state.syncPoint?.kind, 'checkpoint');

@@ -30,13 +30,13 @@ const differing = {
   'other math functions': { runtimeDigest: 'other' },
 };
 
-it('a trainer with other library versions and equal digests is accepted, and the job keeps its versions', () => {
+it('a trainer with other library versions is accepted if its numerical results are identical', () => {
   const play = abandoned({});
   assert.ok(joins(play, 1, withClass({ version: 'node 24' })));
   assert.deepEqual([play.state.engine?.engineClass, play.state.engineChange], [first.engineClass, undefined]);
 });
 
-it('a job without a runtime digest takes that of its next trainer', () => {
+it('a job without a runtime fingerprint adopts the fingerprint of the next trainer that joins', () => {
   const play = abandoned({}, { runtimeDigest: '' });
   assert.deepEqual([joins(play, 1), joins(play, 2, { runtimeDigest: 'other' })], [true, false]);
 });
@@ -45,20 +45,20 @@ for (const [what, changes] of Object.entries(differing)) {
   describe(`a trainer with ${what}`, () => {
     it('is refused', () => assert.equal(joins(abandoned({}), 1, changes), false));
 
-    it("replaces the job's engine if that is allowed, once for all trainers", () => {
+    it('switches the whole job to its engine if engine changes are allowed', () => {
       const play = abandoned({ allowsEngineChange: true });
       assert.deepEqual([joins(play, 1, changes), joins(play, 2), joins(play, 3, changes)], [true, false, true]);
       assert.equal(play.state.engineChange?.step, 1);
       assert.deepEqual(logged(play, 'engineChanged'), [{ kind: 'engineChanged', ...play.state.engineChange }]);
     });
 
-    it("does not replace the job's engine if the trainer is a guest", () => {
+    it("cannot switch the job's engine if it is a guest trainer", () => {
       assert.equal(joins(abandoned({ allowsEngineChange: true }), 1, changes, true), false);
     });
   });
 }
 
-it('a job caches no stage after its engine has changed', () => {
+it('a job caches no stages after a switch to a numerically different engine', () => {
   const cachedAfter = (changes: Partial<Ready__Output>): number => {
     const play = abandoned({ allowsEngineChange: true });
     for (const index of [1, 2]) joins(play, index, changes);

@@ -32,21 +32,21 @@ for (const [what, changes, members] of [
   test(what, () => assert.deepEqual(membersOf(started(changes)), members));
 }
 
-test('idle trainers are told to wait, stay members, and appear in the status', () => {
+test('idle trainers stay in the job and are counted in its status', () => {
   const { state } = started();
   const { idle, trainersReady, trainersWanted } = jobStatus(state, [], 0);
   assert.deepEqual([idle?.trainers, trainersReady, trainersWanted], [2, 3, 3]);
   assert.deepEqual(directiveFor(state, incarnationOf(2))?.wait, { reason: idle?.reason });
 });
 
-test('idle trainers prepare and join when the next stage is faster with them', () => {
+test('idle trainers join the training group when the next stage is faster with more trainers', () => {
   const play = started();
   while (play.state.cursor.stage === 0) play.reportAll().storeBest();
   assert.deepEqual([play.state.idle, play.state.preparation?.joining], [undefined, [1, 2].map(incarnationOf)]);
   assert.deepEqual(membersOf(play.prepared(...[1, 2].map(incarnationOf))), [0, 1, 2]);
 });
 
-test('a measured optimal group size overrides the estimate and activates idle trainers', () => {
+test('idle trainers are activated if measurements show that a larger training group is faster', () => {
   const play = started();
   play.dispatch({ kind: 'groupMeasured', size: { stage: 0, trainers: 2, reason: 'measured' } });
   assert.deepEqual(
@@ -55,7 +55,7 @@ test('a measured optimal group size overrides the estimate and activates idle tr
   );
 });
 
-test('an idle trainer replaces a lost one, and scaling down releases idle trainers first', () => {
+test('idle trainers are the first to replace a lost trainer and the first to be released on scale-down', () => {
   const play = started();
   play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
   assert.deepEqual(membersOf(play.reportAll()), [1]);

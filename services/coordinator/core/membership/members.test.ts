@@ -23,7 +23,7 @@ function newsOf(index: number): CoreEvent[] {
 }
 
 describe('a joining trainer', () => {
-  it('is admitted if job and term match, and is sorted by incarnation', () => {
+  it("is admitted if its job digest and leader term match the coordinator's", () => {
     const play = new JobDriver(aPlan());
     const known = { jobDigest: play.state.plan.jobDigest, highestTerm: play.state.term };
     for (const index of [2, 0, 1]) play.dispatch({ kind: 'hello', hello: aHello(index, known) });
@@ -33,7 +33,7 @@ describe('a joining trainer', () => {
     );
   });
 
-  it('has its ready message ignored if it is a duplicate or has no engine class', () => {
+  it('has its ready message ignored if the message is a duplicate or does not describe the engine', () => {
     const play = new JobDriver(aPlan()).gather(1);
     play.dispatch({ kind: 'hello', hello: aHello(1) });
     assertIgnored(
@@ -43,7 +43,7 @@ describe('a joining trainer', () => {
     );
   });
 
-  it('is refused if its engine class differs, even with the same determinism check digest', () => {
+  it('is refused if its engine or device differs, even if its determinism check matches', () => {
     const play = new JobDriver(aPlan()).gather(1);
     const engineClass = {
       engine: 'tensorflow',
@@ -77,7 +77,7 @@ describe('a joining trainer', () => {
     assert.deepEqual(play.state.failure, { code: failure.code, message: 'trainer-0: no addon', trainer: 'trainer-0' });
   });
 
-  it('that is a guest does not delay the start, and trains from the first step if it is ready by then', () => {
+  it('that is a guest trains from the first step if ready, but never delays the start', () => {
     const play = new JobDriver(aPlan()).gather(1);
     for (const index of [7, 8]) play.dispatch({ kind: 'hello', hello: aHello(index, { isGuest: true }) });
     play.dispatch({ kind: 'ready', from: incarnationOf(7), ready: aReady() });
@@ -88,7 +88,7 @@ describe('a joining trainer', () => {
 });
 
 describe('a departing trainer', () => {
-  it('is marked as lost only if the exited process matches both its name and its PID', () => {
+  it("is marked as lost only if the exited process matches both the trainer's name and PID", () => {
     const play = training(2);
     const exited = { kind: 'exited', name: 'trainer-1', pid: 101, reason: 'SIGKILL' } as const;
     assertIgnored(play, { ...exited, pid: 100 }, { ...exited, name: 'trainer-7' });
@@ -98,7 +98,7 @@ describe('a departing trainer', () => {
     ]);
   });
 
-  it('that sends a goodbye is logged as having left, and the others continue without it', () => {
+  it('that exits gracefully is logged as having left, and the others continue', () => {
     const play = training(2);
     play.dispatch({ kind: 'goodbye', from: incarnationOf(0), reason: 'done' });
     assert.deepEqual(logged(play, 'trainerLeft'), [
@@ -152,14 +152,14 @@ it('after training has finished, new trainers are refused and trainer events are
   assertMatches([play.dispatch({ kind: 'hello', hello: aHello(6) }), play.state], [[refusal], state]);
 });
 
-it('a late trainer has its metrics port recorded, and recomputes features only as a guest', () => {
+it('a trainer that joins a running job has its metrics port recorded', () => {
   const play = training(1);
   play.dispatch({ kind: 'scale', replicas: 2 });
   assert.equal(play.join(1, 5).state.members[1]?.metricsPort, 9000);
   assert.ok(logged(play, 'trainerReady').every((entry) => !('computesApart' in entry)));
 });
 
-it("a trainer's failure includes only the stage, step and tensor that the trainer reported", () => {
+it("a trainer's failure record omits the stage, step or tensor if the trainer did not report it", () => {
   const failure = { code: 'NonFinite', message: 'NaN', stage: 1, step: 7, tensor: '' };
   const member = { name: 'trainer-1' } as Parameters<typeof failureOf>[0];
   const named = { code: 'NonFinite', message: 'trainer-1: NaN', trainer: 'trainer-1' };

@@ -68,7 +68,7 @@ describe('scaling advice for training steps', () => {
     assert.equal(adviseOnSteps(beats(1), room, { ...steps, left: 3 }), null);
   });
 
-  it('uses the slowest compute time, the shortest exchange time and the startup time', () => {
+  it("bases the time saved on the slowest trainer's compute time and the shortest exchange time", () => {
     const uneven = [
       { ownSeconds: 2, exchangeSeconds: 1, gradientBytes: 0 },
       { ownSeconds: 3, exchangeSeconds: 7 / 64, gradientBytes: 0 },
@@ -105,7 +105,7 @@ describe('scaling advice for training steps', () => {
     assert.deepEqual(advice, { trainers: 1, savedSeconds: 1250 - 500, limit: 'exchange' });
   });
 
-  it('adds trainers only for a gain of at least 5%, and removes them even without a gain', () => {
+  it('prefers fewer trainers unless more trainers are at least 5% faster', () => {
     const advised = (...seconds: number[]) => {
       const tried = new Map(seconds.map((one, i) => [i + 1, one]));
       return adviseOnSteps(beats(2), { ...room, max: 4, startSeconds: 0 }, { ...steps, tried })?.trainers;

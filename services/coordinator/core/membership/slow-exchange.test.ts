@@ -24,7 +24,7 @@ const remedies = (beats: typeof slow, changes: Partial<RunningStage> = {}, min =
   return found && [found.localSteps, found.trainers];
 };
 
-it('a slow gradient exchange is reported with its time share, and suggests local steps and fewer trainers', () => {
+it('a slow gradient exchange is reported with the advice to use local steps and fewer trainers', () => {
   const found = findSlowExchange([beat(0.25, 0.75), beat(0.25, 0.75)], { min: 1, isOneMachine: false }, stage);
   assert.deepEqual(found, { stage: 'all', share: 0.75, localSteps: 64, trainers: 1 });
 });
@@ -34,12 +34,12 @@ it('slow-exchange advice suggests fewer trainers only if that is clearly faster 
   assert.deepEqual(remedies([beat(0.25, 0.75), beat(0.25, 0.75)], {}, 2), [64, 0]);
 });
 
-it('waiting for a straggler, or an exchange of only half the step time, is not a slow exchange', () => {
+it('a gradient exchange is not reported as slow if it waits for a straggler or takes only half the step', () => {
   assert.equal(remedies([beat(0.1, 0.95), beat(1, 0.05)]), null);
   assert.equal(remedies([beat(0.25, 0.25), beat(0.25, 0.25)]), null);
 });
 
-it("slow-exchange advice suggests local steps only if that raises the stage's current number", () => {
+it('slow-exchange advice suggests local steps only if the stage currently uses fewer', () => {
   assert.deepEqual(remedies(slow, { exchangesPerStep: 1 / 2 }), [64, 0]);
   assert.deepEqual(remedies([beat(0.25, 0.75), beat(0.25, 0.75)], { exchangesPerStep: 1 / 64 }), [0, 1]);
   assert.equal(remedies(slow, { exchangesPerStep: 1 / 64 }), null);

@@ -28,14 +28,14 @@ function told({ state }: JobDriver): StateTransfer {
   return transfer;
 }
 
-describe('a state transfer', () => {
+describe('a training state transfer to joining trainers', () => {
   it('names the sender, the receivers, the state size and the part size', () => {
     const play = joined(2);
     assert.equal(play.work('train').train.firstStep, 3);
     assert.deepEqual(told(play), { member: 0, receiving: [1, 2], bytes: 3500, partBytes });
   });
 
-  it('continues from a receiver that confirmed it if the sender is lost', () => {
+  it('continues from a trainer that has already received the state if the sender is lost', () => {
     const play = joined(2);
     const before = directiveMessage(play.state);
     play.stateReceived(5);
@@ -52,26 +52,26 @@ describe('a state transfer', () => {
     assert.equal(training(2).stateReceived(1).work('train').train.transfer, null);
   });
 
-  it('retains a leaving member only if that member holds the state', () => {
+  it("delays a trainer's departure only if that trainer is needed to send the state", () => {
     const play = joined(2);
     for (const index of [0, 5]) play.dispatch({ kind: 'leaving', from: incarnationOf(index), reason: 'SIGTERM' });
     assert.deepEqual(membersOf(play), [0, 6]);
   });
 
-  it('admits no replacement for a leaving member without a free shard', () => {
+  it('admits no replacement for the leaving sender while every shard is assigned', () => {
     const play = joined(1, { shards: 2 });
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.deepEqual(membersOf(play.join(1, 7).prepared()), [0, 5]);
   });
 
-  it('causes a rollback if the only holder of the state is lost', () => {
+  it('causes a rollback if the only trainer that has the state is lost', () => {
     const play = lose(joined(1), 0);
     stand(play, 5, 4);
     play.reportAll();
     assert.equal(play.effects.at(-1)?.kind, 'takeUp', 'rolls back to the newest checkpoint');
   });
 
-  it('completes before another trainer joins', () => {
+  it('must complete before the next trainer may join', () => {
     const play = joined(1);
     play.dispatch({ kind: 'scale', replicas: 3 });
     play.join(1, 7).prepared();
@@ -87,7 +87,7 @@ describe('a state transfer', () => {
     assert.deepEqual(membersOf(play.stateReceived(5)), [5]);
   });
 
-  it('retains the member that holds the state when scaling down', () => {
+  it('keeps the trainer that has the state when the job scales down', () => {
     const play = new JobDriver(aPlan({ replicas: 2, trainersMin: 1, transferPartBytes: partBytes })).gather(2);
     lose(play, 0);
     stand(play, 1, 2);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { aPlan, JobDriver } from '../../testing/builders.ts';
 import { welcomeMessage } from './welcome.ts';
 
-test('an admitted trainer receives the locations of all artifacts', () => {
+test('an admitted trainer is told where to find the job, model graph, weights and dataset', () => {
   const plan = aPlan();
   const artifacts = { ...plan.artifacts, sharedFolder: '/shared', previousGraph: 'sha256:old' };
   const { state } = new JobDriver({ ...plan, artifacts });

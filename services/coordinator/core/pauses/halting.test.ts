@@ -4,7 +4,7 @@ import { aCheckpointReport, incarnationOf, sumsAfter } from '../../testing/build
 import { lose, setSteps, training } from '../../testing/driver-actions.ts';
 import { directiveMessage, issueDirective } from '../membership/directive.ts';
 
-it('halted trainers with different metric sums fail the job, unless no step was applied yet', () => {
+it('the job fails if paused trainers report different metric sums after at least one step', () => {
   const haltedAfter = (appliedStep: number) => {
     const play = setSteps(lose(training(3), 1), { 0: appliedStep });
     play.positions.set(incarnationOf(2), { appliedStep, sums: sumsAfter(3) });
@@ -28,7 +28,7 @@ for (const [what, place] of [
   });
 }
 
-it('members that had to restore a state are directed to do so again after a halt', () => {
+it('a pending state restore is requested again after training was paused', () => {
   const play = training(3);
   const train = { ...play.work('train').train, restoreDigest: 'sha256:held', restoring: [incarnationOf(2)] };
   play.state = issueDirective(play.state, { kind: 'train', train }).state;
@@ -42,7 +42,7 @@ it('a graceful shutdown saves no checkpoint if no halted trainer holds the curre
   assert.deepEqual([phase, restorePoints], ['Cancelled', []]);
 });
 
-it('training restarts at step 1 if a halted trainer reports that step without metric sums', () => {
+it('training restarts at step 1 if a paused trainer reports step 1 without metric sums', () => {
   const play = setSteps(lose(training(3), 1), { 0: 0 });
   play.positions.set(incarnationOf(2), { appliedStep: 1, sums: null });
   assert.equal(play.reportAll().work('train').train.firstStep, 1);
@@ -56,7 +56,7 @@ it('in a graceful shutdown, the trainer that is furthest ahead stores the state'
   assert.deepEqual([keep?.step, keep?.state.bytes, keep?.sums], [3, 10, sumsAfter(3)]);
 });
 
-it('a checkpoint that is in progress is finished while the same members halt', () => {
+it('a checkpoint in progress is completed during a pause if the trainers are unchanged', () => {
   const play = training(2);
   const [first, second] = [0, 1].map((member) => ({
     kind: 'checkpointTaken' as const,
@@ -68,7 +68,7 @@ it('a checkpoint that is in progress is finished while the same members halt', (
   assert.deepEqual([play.kind(), play.state.pending.writing[0]?.step], ['halt', 2]);
 });
 
-describe('members that have started to take steps', () => {
+describe('trainers that have started training', () => {
   it('halt at once for a graceful shutdown', () => {
     const play = training(2);
     play.dispatch({ kind: 'reached', step: 1 });
@@ -76,7 +76,7 @@ describe('members that have started to take steps', () => {
     assert.deepEqual([play.kind(), play.state.syncPoint], ['halt', null]);
   });
 
-  it('receive a halt sync point with a new number if a checkpoint sync point is open', () => {
+  it('receive a pause request that supersedes an open checkpoint request', () => {
     const play = training(2);
     play.dispatch({ kind: 'reached', step: 1 });
     play.dispatch({ kind: 'checkpointDue' });

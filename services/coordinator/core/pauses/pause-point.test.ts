@@ -58,7 +58,7 @@ function takeUp(play: JobDriver): void {
   });
 }
 
-describe('a run with a pause point', () => {
+describe('a run that is set to pause after some epochs', () => {
   for (const isWrittenLate of [false, true]) {
     it(`stops after the given number of epochs, with a checkpoint written ${isWrittenLate ? 'late' : 'early'}`, () => {
       const play = paused({ stage: 0, epochs: 1 });
@@ -106,18 +106,18 @@ describe('a run with a pause point', () => {
   });
 });
 
-describe('a trial whose coordinator outlives its trainers', () => {
+describe('a sweep trial whose coordinator keeps running during a pause', () => {
   const pause = { stage: 0, epochs: 1, comparedBy: 'accuracy' };
 
   for (const isWrittenLate of [false, true]) {
-    it(`is suspended at its comparison point, with a checkpoint written ${isWrittenLate ? 'late' : 'early'}`, () => {
+    it(`is suspended at the epoch where trials are compared, with a checkpoint written ${isWrittenLate ? 'late' : 'early'}`, () => {
       const play = paused(pause);
       trainEpoch(play, isWrittenLate);
       assert.deepEqual([play.state.phase, scoreAtPause(play.state)?.epochs], ['Suspended', 1]);
     });
   }
 
-  it('shows the metrics of its last epoch, although its checkpoint does not have them', () => {
+  it("shows its last epoch's validation metrics even though the checkpoint lacks them", () => {
     const play = paused(pause);
     trainEpoch(play);
     const judged = metricsBySplit(play.state, []);
@@ -130,7 +130,7 @@ describe('a trial whose coordinator outlives its trainers', () => {
     assert.equal(displayedState(play.state), play.state);
   });
 
-  it('reports its score, even after a failover, and continues to its next pause point', () => {
+  it('keeps its score across a coordinator failover, then resumes until the next pause', () => {
     const play = paused(pause);
     trainEpoch(play);
     takeUp(play);
@@ -149,7 +149,7 @@ describe('a trial whose coordinator outlives its trainers', () => {
     assert.equal(scoreAtPause(play.state)?.epochs, 2);
   });
 
-  it('caches its last stage before anything is deleted, and is tested only when resumed', () => {
+  it('pauses after its last stage, and runs the test evaluation only when resumed', () => {
     const play = paused({ ...pause, epochs: 100 });
     while (play.state.phase !== 'Suspended') trainEpoch(play);
     const order = play.effects.map(({ kind }) => kind);
@@ -164,7 +164,7 @@ describe('a trial whose coordinator outlives its trainers', () => {
   });
 });
 
-describe('a trial whose pause epoch is evaluated before its checkpoint is stored', () => {
+describe('a sweep trial that finishes validation before its pause checkpoint is stored', () => {
   const pause = { stage: 0, epochs: 1, comparedBy: 'accuracy' };
 
   /** Trains the epoch before the pause. Returns the members' checkpoint reports without delivering them. */
@@ -191,7 +191,7 @@ describe('a trial whose pause epoch is evaluated before its checkpoint is stored
   };
   const judgements = (play: JobDriver): number => play.kinds().filter((kind) => kind === 'epochEvaluated').length;
 
-  it('does not wait for a checkpoint whose schedule was lost in a coordinator failover', () => {
+  it('is suspended without the checkpoint if a coordinator failover made that checkpoint unusable', () => {
     const play = paused(pause);
     const taken = trained(play);
     replaced(play);
@@ -200,7 +200,7 @@ describe('a trial whose pause epoch is evaluated before its checkpoint is stored
     assert.deepEqual([play.state.phase, scoreAtPause(play.state)?.epochs], ['Suspended', 1]);
   });
 
-  it('keeps the checkpoint of an epoch in which its coordinator was replaced', () => {
+  it('still writes the checkpoint if the coordinator was replaced earlier in the epoch', () => {
     const play = paused(pause);
     replaced(play);
     const taken = trained(play);
@@ -209,7 +209,7 @@ describe('a trial whose pause epoch is evaluated before its checkpoint is stored
     assert.deepEqual([play.state.phase, play.state.pending.writing[0]?.step], ['Storing', 4]);
   });
 
-  it('evaluates the epoch once, and needs a rollback if the coordinator fails before the write', () => {
+  it('must roll back if the coordinator fails before the checkpoint is written', () => {
     const play = paused(pause);
     trained(play);
     judge(play);
@@ -224,7 +224,7 @@ describe('a trial whose pause epoch is evaluated before its checkpoint is stored
     assertMatches([play.state.phase, play.state.reason], ['Storing', /checkpoint/]);
   });
 
-  it('stops waiting for the checkpoint only if a trainer is lost before reporting it', () => {
+  it('stops waiting for the checkpoint only if a trainer is lost before reporting its part', () => {
     const play = paused(pause);
     const taken = trained(play);
     judge(play);
@@ -245,7 +245,7 @@ describe('a trial whose pause epoch is evaluated before its checkpoint is stored
   });
 });
 
-describe('a trial that is compared from its second stage on', () => {
+describe('a sweep trial that is compared with other trials in its second stage', () => {
   const pause = { stage: 1, epochs: 1, comparedBy: 'accuracy' };
 
   /** The state of such a trial at its pause. Its first stage was better than the second one is. */
@@ -255,13 +255,13 @@ describe('a trial that is compared from its second stage on', () => {
     return { ...withPause(play.state, pause), suspended: 'paused', paused: pausedAt(play.state, pause) as Paused };
   }
 
-  it("is scored on that stage's epochs, and shows each epoch of all stages once", () => {
+  it('is scored only on the epochs of the second stage', () => {
     const state = atPause();
     assert.deepEqual(scoreAtPause(state), { epochs: 1, value: 0.6, loss: 0.4, hasValue: true, isTrained: false });
     assert.deepEqual(displayedState(state).stages, state.stages);
   });
 
-  it('has no score while it trains, or after its pause point changes or is removed', () => {
+  it('has no score unless it is suspended at its currently configured pause epoch', () => {
     const state = atPause();
     const others = [{ ...pause, stage: 0 }, { ...pause, epochs: 2 }, undefined].map((one) => withPause(state, one));
     for (const other of [{ ...state, suspended: null }, ...others]) {

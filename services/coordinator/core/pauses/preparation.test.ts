@@ -19,7 +19,7 @@ function trainersOf(play: JobDriver): number {
 }
 
 describe('trainers that join while others train', () => {
-  it('are admitted together, once all of them are prepared', () => {
+  it('are admitted together, once all of them have warmed up their feature caches', () => {
     const play = growing(3).join(2, 1);
     assert.deepEqual([play.kind(), trainersOf(play)], ['train', 1]);
     play.prepared(incarnationOf(1));
@@ -29,7 +29,7 @@ describe('trainers that join while others train', () => {
     assert.equal(play.state.preparation, null);
   });
 
-  it('receive their future generation and the step range of a whole epoch', () => {
+  it("are told their future shard assignment and the epoch's step range in advance", () => {
     const play = growing(3).join(2, 1);
     const told = directiveFor(play.state, incarnationOf(2));
     play.prepared();
@@ -41,14 +41,14 @@ describe('trainers that join while others train', () => {
     assert.ok(Number(told?.revision) < Number(play.state.directive?.revision), 'so that the halt replaces it');
   });
 
-  it('receive the prepare directive only once they have finished loading', () => {
+  it('are told to warm up their feature caches only once they have finished loading', () => {
     const play = growing(3).join(1, 1);
     play.dispatch({ kind: 'hello', hello: aHello(2) });
     assert.deepEqual(Object.fromEntries(revisionsToSend(play.state)), { [incarnationOf(0)]: 1, [incarnationOf(1)]: 2 });
     assert.equal(directiveFor(play.state, incarnationOf(2)), null);
   });
 
-  it('count as prepared once, and only if they were asked and report `prepared`', () => {
+  it('count as warmed up only after a `prepared` reply to a cache warm-up request', () => {
     const play = growing(3)
       .join(2, 1)
       .prepared(...[1, 1, 7].map(incarnationOf));
@@ -57,7 +57,7 @@ describe('trainers that join while others train', () => {
     assert.deepEqual(play.state.preparation?.prepared, [incarnationOf(1)]);
   });
 
-  it('get a new prepare directive when another trainer joins later', () => {
+  it('get a new cache warm-up request when another trainer joins later', () => {
     const play = growing(3).join(1, 1);
     const before = play.state.preparation;
     play.join(1, 2).prepared(incarnationOf(2));
@@ -67,13 +67,13 @@ describe('trainers that join while others train', () => {
     assert.deepEqual([play.kind(), trainersOf(play)], ['halt', 3]);
   });
 
-  it('do not wait for a joining trainer that is lost', () => {
+  it('are admitted without waiting for another joining trainer that was lost', () => {
     const play = growing(3).join(2, 1).prepared(incarnationOf(1));
     play.dispatch({ kind: 'lost', from: incarnationOf(2), reason: 'gone' });
     assert.deepEqual([play.kind(), trainersOf(play)], ['halt', 2]);
   });
 
-  it('prepare for the stage that has started meanwhile', () => {
+  it('warm up their feature caches for the next stage if that stage has started in the meantime', () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4 })];
     const play = growing(2, { stages }).join(1, 1);
     while (play.state.stages.length < 2) play.reportAll();
@@ -82,7 +82,7 @@ describe('trainers that join while others train', () => {
     assert.equal(play.kind(), 'halt');
   });
 
-  it('skip preparation if no trainers, or fewer than trainers.min, are left', () => {
+  it('skip the cache warm-up if fewer than trainers.min trainers are still training', () => {
     const alone = growing(2).join(1, 1);
     alone.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
     assert.deepEqual([alone.kind(), trainersOf(alone), alone.state.preparation], ['halt', 1, null]);
@@ -101,7 +101,7 @@ describe('trainers that join while others train', () => {
   });
 });
 
-it('a trainer that joins mid-epoch prepares for the whole epoch, without a restore or optimizer reset', () => {
+it('a trainer that joins mid-epoch warms up its feature cache for the whole epoch', () => {
   const play = training(2, { stages: [aStage({ steps: 4 }), aStage({ name: 'block' })] });
   while (play.state.stages.length < 2) play.reportAll();
   const { train } = play.work('train');
@@ -110,7 +110,7 @@ it('a trainer that joins mid-epoch prepares for the whole epoch, without a resto
   assert.equal(play.state.directivesIssued, play.state.preparation?.revision);
 });
 
-it('a joining trainer gets no prepare directive during a shutdown', () => {
+it('a joining trainer gets no cache warm-up request during a shutdown', () => {
   const play = growing(2).join(1, 1);
   play.dispatch({ kind: 'stop', reason: 'SIGINT' });
   assert.equal(directiveFor(play.state, incarnationOf(1)), null);

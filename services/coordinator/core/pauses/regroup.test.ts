@@ -61,7 +61,7 @@ describe('losing a trainer during training', () => {
     }
   });
 
-  it('transfers the state to a member that is one step behind', () => {
+  it('transfers the training state to a trainer that is one step behind', () => {
     const play = setSteps(lose(training(3), 1), { 0: 2, 2: 3 }).reportAll();
     const next = play.work('train').train;
     assert.deepEqual([next.firstStep, next.priorSums, next.restoreDigest, next.restoring], [4, sumsAfter(3), '', []]);
@@ -76,14 +76,14 @@ describe('losing a trainer during training', () => {
     assert.deepEqual(play.work('train').train, train);
   });
 
-  it('leaves only the epoch report to send if all steps were applied', () => {
+  it('repeats no step if the remaining trainer had already finished the epoch', () => {
     const play = setSteps(lose(training(2), 0), { 1: 4 }).reportAll();
     assert.deepEqual([play.work('train').train.firstStep, play.work('train').train.lastStep], [5, 4]);
     play.reportAll();
     assert.equal(play.kind(), 'evaluate');
   });
 
-  it("repeats a stage's optimizer reset only if no step of the stage was applied", () => {
+  it("repeats a stage's optimizer reset only if the stage has not completed a step yet", () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, optimizerState: 'reset' })];
     for (const applied of [4, 5, 7]) {
       const play = training(3, { stages });
@@ -111,7 +111,7 @@ describe('losing a trainer during training', () => {
     );
   });
 
-  it('abandons incomplete checkpoints, and requests new ones only from the remaining trainers', () => {
+  it('abandons the checkpoint in progress, and later checkpoints involve only the remaining trainers', () => {
     const play = training(2);
     play.dispatch({ kind: 'checkpointDue' });
     const taken = aCheckpointReport(play.state, { step: 2, member: 0, syncPoint: 1 });
@@ -143,7 +143,7 @@ describe('losing a trainer during training', () => {
 });
 
 describe('losing a trainer outside of training steps', () => {
-  it('reassigns its evaluation parts to the other trainers', () => {
+  it("reassigns the lost trainer's evaluation chunks to the other trainers", () => {
     const play = training(3).reportAll();
     const [[from, report] = ['', undefined]] = play.reports();
     assert.ok(report);
@@ -154,7 +154,7 @@ describe('losing a trainer outside of training steps', () => {
     assert.equal(play.reportAll().work('train').train.epoch, 1);
   });
 
-  it('abandons an epoch checkpoint that still awaits its report', () => {
+  it('abandons an end-of-epoch checkpoint that the lost trainer had not reported', () => {
     const play = training(2);
     const taken = aCheckpointReport(play.state, { step: 4, member: 0 });
     play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });
@@ -167,7 +167,7 @@ describe('losing a trainer outside of training steps', () => {
     assert.equal(play.kind(), 'storeHalted', 'where it stands is stored once more');
   });
 
-  it('makes another trainer store the state', () => {
+  it('reassigns the upload of the training state to another trainer', () => {
     const play = training(2, { stages: [aStage({ steps: 4 }), aStage()] })
       .reportAll()
       .reportAll();
@@ -192,7 +192,7 @@ describe('losing a trainer outside of training steps', () => {
     assert.equal(play.state.phase, 'Succeeded');
   });
 
-  it('rolls the job back to its newest checkpoint if none is left, and new trainers resume from there', () => {
+  it('rolls the job back to its newest checkpoint if no trainer is left', () => {
     const play = training(2);
     const effects = play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: gone });
     assert.ok(!effects.some(({ kind }) => kind === 'takeUp'));
@@ -301,14 +301,14 @@ describe('a trainer that joins', () => {
     assert.deepEqual([play.kind(), play.state.failure, play.kinds().at(-1)], ['train', null, 'trainerLost']);
   });
 
-  it('does not fail the job by an error even if all other trainers are gone', () => {
+  it('does not fail the job by reporting an error, even if all other trainers are gone', () => {
     const play = lose(training(2), 0, 1).join(1, 1);
     assert.equal(play.state.phase, 'Gathering');
     play.dispatch({ kind: 'failure', from: incarnationOf(1), failure: failureOf('Internal') });
     assert.deepEqual([play.state.phase, play.kinds().at(-1)], ['Gathering', 'trainerLost']);
   });
 
-  it('and then only loses its connection does not fail the job, even during training', () => {
+  it('does not fail the job by losing its coordinator connection during training', () => {
     const play = training(2);
     play.dispatch({ kind: 'failure', from: incarnationOf(1), failure: failureOf('CoordinatorLost') });
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
@@ -336,7 +336,7 @@ describe('a non-urgent membership change', () => {
     return play;
   }
 
-  it('waits for a step boundary that all members agree on', () => {
+  it('waits for a step boundary that all trainers agree on', () => {
     const play = stepping(3);
     const { directive } = play.state;
     const effects = play.dispatch({ kind: 'scale', replicas: 2 });
@@ -353,7 +353,7 @@ describe('a non-urgent membership change', () => {
     assert.equal(reasonsOf(play).at(-1), 'without trainer-2 (2 requested)');
   });
 
-  it('does not wait for the departing trainers to halt', () => {
+  it('takes effect as soon as the remaining trainers have paused, without waiting for leaving ones', () => {
     const play = stepping(3);
     play.dispatch({ kind: 'scale', replicas: 2 });
     assert.deepEqual(membersOf(endStep(play, 2, [0])), [0, 1, 2], 'one who stays is still at it');
@@ -445,7 +445,7 @@ describe('scaling a job', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
   });
 
-  it('admits guests up to trainers.max, and never releases them by scaling', () => {
+  it('admits guest trainers up to trainers.max, and never releases them when scaling down', () => {
     const play = training(1, { trainersMax: 3 });
     const greet = (index: number): void => {
       const guest = { name: `a-guest-${index}`, isGuest: true };

@@ -203,7 +203,7 @@ describe('a job that is stopped and resumed', () => {
     }
   });
 
-  it('waits for a replacement if a trainer is lost before training resumes, with or without a checkpoint', () => {
+  it('waits for a replacement if a trainer is lost before training restarts', () => {
     for (const events of [1, 4]) {
       const disk = new Disk();
       playFor(new JobDriver(plan).gather(2), disk, { events, snapshotAt: 2 });
@@ -238,7 +238,7 @@ describe('a job that is stopped and resumed', () => {
     assert.ok(Number(remainingSeconds) > 0 && Number(remainingSeconds) < stoodStill / 1000, `${remainingSeconds} s`);
   });
 
-  it('ignores members and reports from before the stop', () => {
+  it('ignores reports from the trainers that ran before the stop', () => {
     const disk = new Disk();
     const play = new JobDriver(plan).gather(2);
     const [[from, report] = ['', undefined]] = play.reports(script);
@@ -272,7 +272,7 @@ describe('a job that is resumed', () => {
     assert.deepEqual(takeUp(play).state.resumed, { times: 2, stepsRedone: 3 + 2, at: null });
   });
 
-  it('after it ended keeps its identity and counters, deletes nothing, and resets the rest', () => {
+  it('after a cancellation keeps its id and counters, but resets the rest of its state', () => {
     const play = training(1).reportAll().reportAll();
     play.dispatch({ kind: 'checkpointDue' });
     play.dispatch({ kind: 'scale', replicas: 3 });
@@ -290,13 +290,13 @@ describe('a job that is resumed', () => {
     assert.deepEqual(effects.slice(seen), [{ kind: 'findStages' }]);
   });
 
-  it('by the same coordinator keeps the trainer count of the last scale request', () => {
+  it('by the same coordinator keeps the most recently requested number of trainers', () => {
     const play = training(1);
     play.dispatch({ kind: 'scale', replicas: 3 });
     assert.equal(takeUp(play, { isSameProcess: true }).state.reason, '1 of 3 trainers ready');
   });
 
-  it('before any trainer was ready looks up no cached stages, and logs no corrupt checkpoints', () => {
+  it('before any trainer was ready does not look up cached stages', () => {
     const play = takeUp(new JobDriver(plan).gather(0));
     assert.deepEqual([play.effects, logged(play, 'jobResumed').map((entry) => 'damaged' in entry)], [[], [false]]);
   });
@@ -312,7 +312,7 @@ describe('a job that is resumed', () => {
     assert.equal(play.join(1, 5).reportAll().state.stages[0]?.epochs[0]?.trainSeconds, 30 + 1);
   });
 
-  it('does not repeat the feature extraction pass', () => {
+  it('does not repeat feature extraction', () => {
     const play = training(1, { artifacts: { ...plan.artifacts, sharedFolder: '/features' } }).reportAll();
     assert.equal(takeUp(play).join(1, 5).kind(), 'train');
   });

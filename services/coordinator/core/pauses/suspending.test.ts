@@ -71,7 +71,7 @@ describe('a job that is suspended', () => {
     });
   }
 
-  it('and resumed immediately does not train until its checkpoint is loaded', () => {
+  it('and immediately resumed waits for its checkpoint to load before training', () => {
     const play = training(1);
     play.dispatch({ kind: 'suspend', reason: '' });
     storeAt(play, 3);
@@ -82,7 +82,7 @@ describe('a job that is suspended', () => {
     assert.equal(play.work('train').train.firstStep, 4);
   });
 
-  it('before training releases joining trainers, and starts training when resumed', () => {
+  it('before training has started releases joining trainers until it is resumed', () => {
     const play = new JobDriver(aPlan({ replicas: 1 }));
     play.dispatch({ kind: 'started' });
     play.dispatch({ kind: 'suspend', reason: 'later' });
@@ -107,13 +107,13 @@ describe('a job that is suspended', () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Suspended', 3]);
   });
 
-  it('before training loads no checkpoint, and ignores a second suspend request', () => {
+  it('before training has started does not load a checkpoint', () => {
     const play = new JobDriver(aPlan()).gather(0);
     assert.deepEqual(play.dispatch({ kind: 'suspend', reason: 'for the night' }), []);
     assertIgnored(play, { kind: 'suspend', reason: 'again' });
   });
 
-  it('only accepts valid requests: resume is ignored while training, and suspend during a shutdown', () => {
+  it('ignores a resume request during training and a suspend request during a shutdown', () => {
     const play = training(1);
     assertIgnored(play, { kind: 'resume' });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
@@ -128,7 +128,7 @@ describe('a job that is suspended', () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 2]);
   });
 
-  it('is cancelled instead if a stop request arrives while its state is being stored', () => {
+  it('ends as cancelled if a stop request arrives while its checkpoint is being saved', () => {
     const play = training(1);
     play.dispatch({ kind: 'suspend', reason: '' });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
@@ -218,7 +218,7 @@ describe('a trainer that asks to leave', () => {
     assert.deepEqual([train.firstStep, train.priorSums, train.restoring], [3, sumsAfter(2), []]);
   });
 
-  it('before training is released at once', () => {
+  it('before training has started is released at once', () => {
     const play = new JobDriver(aPlan({ replicas: 2 }));
     play.dispatch({ kind: 'started' });
     play.join(1);

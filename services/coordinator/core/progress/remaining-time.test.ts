@@ -16,7 +16,7 @@ const training = (state: TimedState, measured: Partial<Measurements> = {}): numb
   sumOf(timesOf(state, measured).stages.map(({ seconds }) => seconds));
 const near = (found: number | undefined, expected: number): void => assertNear([found ?? Number.NaN], [expected]);
 
-describe('the step time', () => {
+describe('the estimated step time', () => {
   const plan = aPlan({ stages: [aStage(), aStage({ name: 'blocks' })] });
   const stepOf = (stages: readonly StageRecord[], stepSeconds = 0) =>
     timesOf({ plan, stages }, { stepSeconds, betweenSeconds: 0 }).stages.at(-1)?.stepSeconds;
@@ -30,13 +30,13 @@ describe('the step time', () => {
   it('excludes the feature extraction time of the first epoch', () =>
     near(stepOf([stage({ epochs: [epoch(3620, 3600)] })]), 2));
 
-  it('is the median of the newest three epochs, also for the next stage', () => {
+  it('is the median over the last three epochs, and carries over to the next stage', () => {
     const ended = stage({ endedAt: 1, epochs: [1, 1, 80, 30, 900].map((seconds) => epoch(seconds)) });
     near(stepOf([ended]), 8);
     near(stepOf([ended, stage()]), 8);
   });
 
-  it('follows the latest steps, unless short epochs have finished or the stage has ended', () => {
+  it('comes from the most recent steps, unless the stage has ended or its epochs are short', () => {
     near(stepOf([stage({ epochs: [epoch(20)] })], 7), 7);
     near(stepOf([stage({ epochs: [epoch(3000), epoch(3000)] })], 7), 7);
     near(stepOf([stage({ epochs: [epoch(20), epoch(10)] })], 7), 1);
@@ -64,18 +64,18 @@ describe("the remaining time from the plan's estimates", () => {
     near(maxJobSeconds(plan) ?? 0, 30 + 100 * 0.02 + 50 * 1.02 + 2 * 0.1 + 5);
   });
 
-  it("counts the test set's features toward the extraction pass, and not toward the test", () => {
+  it("counts the test set's feature extraction as extraction time, not as test time", () => {
     const { features, test } = timesOf({ plan: { ...plan, chunks: 4 }, stages: [] });
     assertNear([features, test], [(60 + 8) / 2, 2 / 2]);
   });
 
-  it("includes a GPU job's training before its first step, and calibrates only the matmul time", () => {
+  it('of a GPU job scales the matmul time by the measured speed, but not the fixed overhead', () => {
     const { usualTimes: _, ...gpuPlan } = { ...plan, engineTimes: { ...usualTimes, shardOverheadSeconds: 0.01 } };
     const seconds = training({ plan: gpuPlan, stages: [stage()] }, { computeSecondsPerRow: 50 });
     near(seconds, 150 * (0.02 + 4 * 0.01) + 0.2 + 50 * 100);
   });
 
-  it('does not scale the download and decoding time for a slow GPU', () => {
+  it('does not inflate the download and decoding time when the GPU is slow', () => {
     const state = { plan: { ...plan, usualTimes: { ...usualTimes, inputSeconds: 1000 } }, stages: [] };
     assertNear([timesOf(state).features, timesOf(state, { computeSecondsPerRow: 50 }).features], [500, 3000]);
   });
@@ -85,7 +85,7 @@ describe("the remaining time from the plan's estimates", () => {
     near(timesOf(unstarted, { computeSecondsPerRow: 1.5 }).test, 15);
   });
 
-  it('is calibrated by a compute-bound step, but not by a step that mostly waits', () => {
+  it('is calibrated by the measured step time only if the step is compute-bound', () => {
     // A step usually computes for 1 s in the first stage, and for 2 s in the second.
     const computing = [0.25, 0.5].map((shardSeconds) => ({ passSeconds: 0, shardSeconds }));
     const state = { plan: { ...plan, usualTimes: { stages: computing, testSeconds: 0 } }, stages: [stage()] };
@@ -94,13 +94,13 @@ describe("the remaining time from the plan's estimates", () => {
     near(training(state, { stepSeconds: 3 }), 100 * 3 + 50 * 4 + 0.2);
   });
 
-  it("can be lowered by a stage's first step, but never raised", () => {
+  it('is lowered by a fast first step of a stage, but not raised by a slow one', () => {
     const state = { plan, stages: [stage({ epochs: [epoch(0.2)], endedAt: 1 }), stage()] };
     const after = (firstStepSeconds: number) => training(state, { stepShare: 100 / 150, firstStepSeconds });
     assertNear([after(0), after(30), after(0.5)], [50 * 1.02 + 0.1, 50 * 1.02 + 0.1, 50 * 0.5 + 0.1]);
   });
 
-  it("does not assume the head stage's fast step time for the stage that trains blocks", () => {
+  it('does not apply the fast step time of head-only training to a stage that trains the backbone', () => {
     const head = stage({ epochs: [epoch(40, 30), epoch(1)], epochsDone: 2 });
     near(training({ plan, stages: [head] }, { stepShare: 20 / 150 }), 80 * 0.1 + 50 * 1.1 + 0.2);
   });

@@ -124,7 +124,7 @@ it('the slowest trainer determines the phase and the step time', () => {
   assert.equal(jobProgress(training(2).state, [begun], 0).phaseRemainingSeconds, 0);
 });
 
-it('progress metrics come from heartbeats only for current training steps, else from the last epoch', () => {
+it('live training metrics come from up-to-date trainer heartbeats, or else from the last epoch', () => {
   const validating = training(1).reportAll().state;
   const { state } = training(1).reportAll().reportAll();
   const live = { step: 4, metrics: { loss: 0.25, accuracy: 0.75 }, learningRate: 0.125, samplesPerSecond: 9 };
@@ -139,7 +139,7 @@ it('progress metrics come from heartbeats only for current training steps, else 
   }
 });
 
-it("job progress excludes steps skipped by early stopping, and counts steps from the epoch's start", () => {
+it('job progress excludes the steps that early stopping skipped', () => {
   const advanceOn = { metric: 'accuracy', mode: 'max', patience: 1, minDelta: 0 } as const;
   const stages = [aStage({ steps: 40, advanceOn }), aStage({ name: 'all', stepsPerEpoch: 6, steps: 10 })];
   const play = new JobDriver(aPlan({ stages })).gather(0);
@@ -171,7 +171,7 @@ it('the remaining time includes feature extraction until the trainers have finis
   }
 });
 
-it('retention metrics come from the last epoch that measured them', () => {
+it('the status shows the retention metrics of the last epoch that measured them', () => {
   const sets = { samples: { ...aPlan().samples, retention: 30 }, parts: { validation: 3, test: 3, retention: 3 } };
   const play = training(1, {
     ...sets,

@@ -71,7 +71,7 @@ it('the bad sample limit is printed without floating-point error', () => {
   assert.equal(play.state.failure?.message, message);
 });
 
-it('a badSamples event lists up to 12 KiB of ids and reasons, and only counts further samples', () => {
+it('a badSamples event lists at most 12 KiB of samples, and gives only a count for the rest', () => {
   const sample = bad('x'.repeat(4096 - 'cut short'.length));
   const play = training(2, { maxBadSamples: 1 });
   const samples = [sample, sample, sample];

@@ -17,7 +17,7 @@ const work: FeatureWork__Output = {
   diskHits: 4,
 };
 
-test('feature cache statistics are summed over trainers, and memory is the peak of their total', () => {
+test('feature cache statistics are summed over trainers, with memory reported as the peak total', () => {
   const first = addFeatureWork(noFeatureGain, [work, { ...work, memoryBytes: 300 }]);
   const both = addFeatureWork(first, [{ ...work, corrupt: 1 }]);
   assert.deepEqual(both, {
@@ -35,7 +35,7 @@ test('feature cache statistics are summed over trainers, and memory is the peak 
   });
 });
 
-test('identical read-or-compute choices for a feature level merge into one entry with mean times', () => {
+test("repeated decisions to read or recompute a layer's features merge into one entry with mean timings", () => {
   const reading = { level: 'pool', reads: true, otherBits: false, readSeconds: 1, computeSeconds: 10 };
   const computing = { ...reading, reads: false, readSeconds: 4 };
   const first = addFeatureWork(noFeatureGain, [

@@ -155,7 +155,7 @@ describe('the best epoch', () => {
     });
   }
 
-  it('may be an epoch that improves by less than minDelta and so uses up patience', () => {
+  it('can be an epoch whose improvement is below minDelta, although that epoch counts against patience', () => {
     const advanceOn = { metric: 'accuracy', mode: 'max', patience: 2, minDelta: 0.25 } as const;
     const epochs = [0.5, 0.625, 0.75].map((value) => withMetric('accuracy', value));
     const judgements = judged(aStage({ advanceOn, steps: 40 }), epochs, false);
@@ -189,7 +189,7 @@ describe('a new stage', () => {
     assert.equal(play.state.test?.epoch, 5);
   });
 
-  it('with restoreBest starts from the previous best epoch, the earlier one in a tie', () => {
+  it("with restoreBest starts from the previous stage's best epoch, choosing the earlier of two ties", () => {
     const play = new JobDriver(aPlan({ stages })).gather(2);
     while (play.state.cursor.stage === 0) play.reportAll(script);
     assert.equal(play.work('train').train.restoreDigest, `sha256:${(1).toString(16).padStart(64, 'e')}`);
@@ -200,7 +200,7 @@ function withMetric(metric: string, value: number): Validation {
   return { metrics: { loss: 1, accuracy: 0, macroF1: 0, auc: 0, count: 8, [metric]: value } };
 }
 
-it('an epoch before minEpochs neither stays the best nor uses up patience', () => {
+it('early stopping starts tracking the best epoch and patience only at minEpochs', () => {
   const advanceOn = { metric: 'loss', mode: 'min', patience: 2, minDelta: 0, minEpochs: 3 } as const;
   const epochs = [1, 2, 5, 4, 6, 7, 0].map((loss) => ({ metrics: { loss, count: 8 } }));
   const judgments = judged(aStage({ stepsPerEpoch: 1, steps: 9, metric: 'loss', advanceOn }), epochs, false);

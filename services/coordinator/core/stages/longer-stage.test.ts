@@ -33,7 +33,7 @@ describe('a stage that is cached with a different number of epochs', () => {
     assert.equal(play.state.phase, 'Exporting');
   });
 
-  it('is logged with the job that trained the cached epochs, and their metrics', () => {
+  it('is logged with the source job and the metrics of the cached epochs', () => {
     const { startedAt, endedAt, epochs } = shorter.state.stages[0] as StageRecord;
     assert.deepEqual(logged(new JobDriver(planOf(4), shorter.cachedStages()).gather(1), 'stageContinued'), [
       {
@@ -99,7 +99,7 @@ describe('a stage that is cached with a different number of epochs', () => {
   });
 });
 
-it('an extended stage has its own length, the remaining patience and the time already spent', () => {
+it('a stage that continues from cached epochs inherits their early-stopping state and elapsed time', () => {
   const advanceOn = { metric: 'accuracy', mode: 'max', patience: 3, minDelta: 0.5 } as const;
   const play = new JobDriver(planOf(4, { name: 'longer', advanceOn }), shorter.cachedStages()).gather(1);
   assert.deepEqual(logged(play, 'stageStarted'), [

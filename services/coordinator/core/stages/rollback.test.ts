@@ -84,7 +84,7 @@ describe('retention rollback', () => {
     assert.equal(ended.state.test?.epoch, 1);
   });
 
-  it('the next stage starts from the state before the rolled-back stage, but continues its counters', () => {
+  it('the stage after a rollback starts from the restored weights, but continues the step and epoch counts', () => {
     for (const { next, restored } of [
       { next: { ...all, onEnter: 'restoreBest' as const }, restored: stateOf(0) },
       { next: all, restored: stateOf(0) },
@@ -144,7 +144,7 @@ describe('retention rollback', () => {
     assert.match(ended.state.failure?.message ?? '', /rolled back \("all", "block"\).*0\.2/);
   });
 
-  it('a stage within maxDrop is kept, and onExceed: stop stores no state before the first stage', () => {
+  it('a stage whose accuracy drop on the previous task is within maxDrop is kept', () => {
     const kept = play([head, block], [...good, ...good]);
     assert.ok(kept.state.stages.every(({ rolledBack }) => rolledBack === undefined));
     const plan = aRuledPlan([head, block]);
@@ -158,7 +158,7 @@ describe('a cached stage that was rolled back', () => {
   const kept = cached([head, block, all], [...good, ...bad, ...good]);
 
   for (const reused of [1, 2, 3]) {
-    it(`is reused like any other stage, with ${reused} of three stages cached`, () => {
+    it(`is reused like any other stage, when ${reused} of three stages are cached`, () => {
       const again = play([head, block, all], [...good, ...bad, ...good], { kept: kept.slice(0, reused) });
       assert.equal(again.kinds().filter((kind) => kind === 'stageReused').length, reused);
       const [one, other] = [first, again].map(({ state }) =>
@@ -228,7 +228,7 @@ describe('early stopping with the previous stage as its baseline', () => {
     });
   }
 
-  it('also applies to the cached epochs of a shorter stage', () => {
+  it('also counts epochs that were reused from the cache against patience', () => {
     const validation = [6, 8, 5, 7, 8, 9, 9];
     const shorter = new JobDriver(planOf(baseline, 1)).gather(2).runToEnd(validation).cachedStages();
     const extended = new JobDriver(planOf(baseline), shorter).gather(2);
@@ -236,7 +236,7 @@ describe('early stopping with the previous stage as its baseline', () => {
   });
 });
 
-it('the pretrained state is not stored for rollback if training starts from a cached stage', () => {
+it('the pretrained weights are not saved for rollback if training starts from a cached stage', () => {
   const again = new JobDriver(aRuledPlan([head, block]), cached([head], good)).gather(2).reportAll([9]);
   assert.equal(again.work('train').train.restoreDigest, stateOf(0));
 });

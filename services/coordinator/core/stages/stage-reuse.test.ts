@@ -95,7 +95,7 @@ describe('a job whose first stages are cached', () => {
     assert.equal(stage?.endedAt, fresh.state.stages[0]?.endedAt);
   });
 
-  it("derives the next cache key from the previous stage's last state, best state, epoch and steps", () => {
+  it("derives a stage's cache key from the result of the previous stage", () => {
     const [first, second] = kept as [StageResult, StageResult];
     const key = keyAfter(first);
     const { record, latestState } = first;
@@ -141,7 +141,7 @@ describe("a stage's cache key", () => {
     });
   }
 
-  it('does not change with later stages if the determinism check is per stage', () => {
+  it('does not depend on the determinism checks of later stages', () => {
     const ready = (probeDigest: string, ...stageProbeDigests: string[]) => aReady({ probeDigest, stageProbeDigests });
     const key = keyOf(plan, ready('whole', 'head', 'block', 'all'));
     assert.equal(keyOf(aPlan({ stages: stages.slice(0, 1) }), ready('other', 'head')), key);
@@ -149,7 +149,7 @@ describe("a stage's cache key", () => {
     assert.notEqual(keyOf(plan, aReady({ probeDigest: 'other' })), keyOf(plan));
   });
 
-  it('changes with the engine class', () => {
+  it('changes with the engine or device', () => {
     const engineClass = { engine: 'cpu', version: '2', device: 'cpu', cpuFeatures: 'avx2', threads: 1, gpu: '' };
     assert.notEqual(keyOf(plan, aReady({ engineClass })), before);
   });
@@ -242,7 +242,7 @@ function keyOf(changed: JobPlan, ready = aReady()): string | undefined {
   return play.state.stages[0]?.key;
 }
 
-it("a job's cursor is at the end of the last reused stage", () => {
+it("a job's epoch and step counters continue from the end of the last reused stage", () => {
   const { cursor } = new JobDriver(plan, kept).gather(2).state;
   assert.deepEqual(cursor, { stage: 2, epochInStage: 1, epoch: 5, step: 24, stageFirstStep: 17, epochStartedAt: 0 });
 });

@@ -79,7 +79,7 @@ describe('migrating the field names of job state version 10 and checkpoint versi
     });
   });
 
-  it('a rank directive becomes a rankBlocks directive', () => {
+  it('a stored "rank" command is renamed to "rankBlocks"', () => {
     assert.deepEqual(decoded({ directive: { work: { kind: 'rank' } } }).directive, { work: { kind: 'rankBlocks' } });
   });
 

@@ -19,7 +19,7 @@ const stages = [
 const plan = aPlan({ stages });
 const stateOf = (epoch: number): string => `sha256:${epoch.toString(16).padStart(64, 'e')}`;
 
-describe('the block ranking', () => {
+describe('the ranking of blocks for unfreezing', () => {
   for (const [what, norms, order] of [
     [
       'the largest gradient-to-weight ratio first',
@@ -64,7 +64,7 @@ describe('the block ranking', () => {
     });
   }
 
-  it('lists every block once by descending ratio, and is unchanged when all gradients are doubled', () => {
+  it('sorts all blocks by descending gradient-to-weight ratio, independent of the gradient scale', () => {
     const norm = fc.double({ min: 0, max: 1e3, noNaN: true });
     const norms = fc.array(fc.record({ gradient: norm, weights: norm }), { minLength: 1, maxLength: 20 });
     fc.assert(
@@ -101,7 +101,7 @@ function measured(kept?: JobDriver['cachedStages']): JobDriver {
   return play;
 }
 
-describe('a job that trains ranked blocks', () => {
+describe('a job that unfreezes blocks by gradient-to-weight ratio', () => {
   it('ranks the blocks once, with the best weights of the preceding stage', () => {
     const play = measured();
     assert.deepEqual(play.work('rankBlocks'), { kind: 'rankBlocks', restoreDigest: stateOf(0) });
@@ -121,7 +121,7 @@ describe('a job that trains ranked blocks', () => {
     });
   });
 
-  it('sends the ranking with every later directive', () => {
+  it('sends the block order to the trainers with every later command', () => {
     const play = measured().reportAll();
     assert.equal(play.kind(), 'train');
     for (; play.kind() !== 'finish'; play.reportAll([6, 5])) {
@@ -133,7 +133,7 @@ describe('a job that trains ranked blocks', () => {
     ['restoreBest', 0],
     ['continue', 1],
   ] as const) {
-    it(`restores the next stage's starting state after ranking, with onEnter: ${onEnter}`, () => {
+    it(`restores the next stage's starting weights after ranking the blocks, with onEnter: ${onEnter}`, () => {
       const [head, one] = stages as [(typeof stages)[0], (typeof stages)[0]];
       for (const script of [
         [6, 5],
@@ -149,7 +149,7 @@ describe('a job that trains ranked blocks', () => {
     });
   }
 
-  it('caches stages under keys that include their blocks', () => {
+  it('includes the block order in the cache keys of the stages that depend on it', () => {
     const play = measured().runToEnd([6, 5]);
     const { state } = play;
     const [first] = state.stages;
@@ -162,7 +162,7 @@ describe('a job that trains ranked blocks', () => {
     }
   });
 
-  it('fails if trainers measure different norms, and names them', () => {
+  it('fails if trainers measure different gradient or weight norms, and names the trainers', () => {
     const play = measured();
     const [block, ...others] = someNorms().blocks;
     for (const [from, report] of play.reports()) {
@@ -195,7 +195,7 @@ describe('a job that trains ranked blocks', () => {
   }
 });
 
-describe('a job whose blocks were ranked before', () => {
+describe('a job whose block unfreezing order was computed by an earlier run', () => {
   const fresh = measured().runToEnd([6, 5]);
   const kept = fresh.cachedStages();
   const keysOf = ({ state }: JobDriver): string[] => state.stages.map(({ key }) => key);

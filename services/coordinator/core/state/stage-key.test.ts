@@ -12,7 +12,7 @@ const { state } = training(1, {
   artifacts: { ...aPlan().artifacts, previousGraph: 'old graph' },
 });
 
-test('the keys of a stage and its epochs cover everything that affects them, including the numerics version', () => {
+test('stage cache keys cover the job, data, model, engine and numerics version', () => {
   const { facts: job, dataDigest: data, artifacts } = state.plan;
   const { engineClass, probeDigest: probe } = aReady();
   const { graph, previousGraph, weights } = artifacts;
@@ -21,7 +21,7 @@ test('the keys of a stage and its epochs cover everything that affects them, inc
   assert.equal(epochsKey(state, 1, input), digestOfJson({ ...decisive, kind: 'thaw-epochs', stage: 'of its epochs' }));
 });
 
-test('a stage that a GPU trained with the float64 update is not reused', () => {
+test('a stage cached by the older float64 optimizer update on a GPU is not reused', () => {
   const engine = state.engine ?? assert.fail();
   const [engineClass, probe] = [{ ...engine.engineClass, device: 'GPU' }, engine.probeDigest];
   const { facts: job, dataDigest: data, artifacts } = state.plan;
@@ -31,6 +31,6 @@ test('a stage that a GPU trained with the float64 update is not reused', () => {
   assert.notEqual(stageKey(onGpu, 1, input), digestOfJson({ ...decisive, kind: 'thaw-stage', stage: 'of the stage' }));
 });
 
-test('a stage whose epochs depend on the total epoch count has no epochs cache key', () => {
+test('a stage that depends on its total epoch count has no cache key for extending it with more epochs', () => {
   assert.equal(epochsKey(state, 0, null), null);
 });

@@ -38,7 +38,7 @@ test('a job state of exactly 512 KiB is encoded, and a larger one is rejected', 
   assert.throws(() => encodeState({ ...state, reason: `${reason}x` }), { message });
 });
 
-test('a job state is rewritten for every change except to pending reports and the event outbox', () => {
+test('the job state is not rewritten if only pending reports or outgoing events have changed', () => {
   const { state } = training(1);
   const changes = [{ pending: { ...state.pending } }, { outbox: [] }, { reachedStep: 3 }];
   assert.deepEqual(

@@ -34,7 +34,7 @@ function log(...events: readonly object[]) {
   return made;
 }
 
-test('the event list keeps the newest 200 events, omits stateStored, and shows only the last checkpoint', () => {
+test('the event list keeps the newest 200 events and only the latest checkpoint event', () => {
   const scaled = Array.from({ length: 203 }, (_, i) => ({ kind: 'trainersScaled', from: i, to: i + 1 }));
   const snapshot = (step: number) => ({ kind: 'snapshotStored', step, bytes: 1 });
   const made = log(...scaled, { kind: 'stateStored' }, snapshot(3), snapshot(4));
@@ -60,7 +60,7 @@ test('the event list shows twelve events, and an "earlier events" note only if t
   assert.deepEqual([endOf(12), endOf(13)], [first, `1 earlier event ${first}`]);
 });
 
-test('the run log numbers a stage using jobStarted, and keeps epoch events only for the charts', () => {
+test('the run log labels a stage as "1 of 3", and leaves epoch events to the charts', () => {
   const validation = { loss: 0.5, count: 8 };
   const made = log(
     {
@@ -244,14 +244,14 @@ test('the final summary shows only the test result if the model has no baseline'
   assert.match(textOf(endingMarkup(data({ state }, { state: 'Succeeded' }))), /^Succeeded test .*0\.1000/);
 });
 
-test('a suspended run shows its state in the page title and header, and guests count as trainers', () => {
+test('a suspended run shows its state in the page title and header', () => {
   const waiting = data({}, { progress, state: 'Suspended', reason: 'for the night', trainersReady: 1, guests: 1 });
   assert.equal(pageTitle(waiting), 'digits: suspended');
   assert.match(textOf(nowMarkup(waiting)), /^Suspended: for the night .* trainers 1 of 3 ready$/);
   assert.doesNotMatch(nowMarkup(waiting).text, /class="delays"/);
 });
 
-test('the current stage and a bad outcome are highlighted, and a cancelled run shows no error code', () => {
+test("the live page highlights the current stage and the run's outcome", () => {
   const classesIn = (part: unknown) =>
     Array.from((part as Markup).text.matchAll(/class="(current|other|end \w+)"/g), ([, name]) => name);
   const { state } = new JobDriver(aPlan({ stages: [aStage(), aStage({ name: 'all' })] })).gather(2);

@@ -25,7 +25,7 @@ test("the MLflow folder store writes metrics, params and meta.yaml in MLflow's f
     assert.ok(meta.split('\n').includes(line), `${line} is not in\n${meta}`);
 });
 
-test('the MLflow folder store uses experiment 0 as default, numeric statuses, and rejects unknown runs', async () => {
+test("the MLflow folder store follows MLflow's conventions for the default experiment and status codes", async () => {
   const root = path.join(folder, 'default');
   const store = mlflowFolder(root, () => 5);
   assert.deepEqual([await store.experimentOf('Default'), await readdir(root)], ['0', ['0']]);

@@ -75,7 +75,7 @@ test('the MLflow client distinguishes permanent from transient errors', async ()
   await assert.rejects(store.logBatch('a', {}), (thrown: unknown) => !(thrown instanceof MlflowRefusal));
 });
 
-test('the MLflow client accepts an empty body, truncates error text, and treats 401 and 403 as transient', async () => {
+test('the MLflow client treats HTTP 413 and 422 as permanent errors, but 401 and 403 as transient', async () => {
   const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
   answers.push([200]);
   await store.logBatch('a', {});
@@ -94,7 +94,7 @@ test('the MLflow client accepts an empty body, truncates error text, and treats 
   }
 });
 
-test('the MLflow client finds an experiment, even one created concurrently, and fails on HTTP 503', async () => {
+test('the MLflow client finds an experiment that another client created concurrently', async () => {
   const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
   const found = (id: string) => [200, { experiment: { experiment_id: id } }] as const;
   answers.push(found('3'), [404, {}], [400, { error_code: 'RESOURCE_ALREADY_EXISTS' }], found('4'), [503, { at: 1 }]);

@@ -135,7 +135,7 @@ test('a batch that MLflow rejects is skipped, and later batches are still sent',
   assert.match(opening.warnings.join(), /^MLflow at http:\/\/mlflow: HTTP status 400: no; .*skipped$/);
 });
 
-test("the last request respects MLflow's size limit, and the status is set even if it is rejected", async () => {
+test('an MLflow run gets its final status even if the last batch of metrics is full or rejected', async () => {
   const server = new Server();
   const opening = show(server, 'large');
   const tracker = await opening;
@@ -180,7 +180,7 @@ async function showToEnd(...given: Parameters<typeof show>): Promise<void> {
   await tracker.close();
 }
 
-test('another job or tracking URI starts a new run, in the experiment given by name, id or default', async () => {
+test('a different job or tracking URI starts a new MLflow run in the configured experiment', async () => {
   const server = new Server();
   const job = { uid: 'other', name: 'films', digest: 'sha256:0' };
   await showToEnd(server, 'own', { startedAt: 7, experiment: { id: '5', name: 'pets' } });
@@ -193,7 +193,7 @@ test('another job or tracking URI starts a new run, in the experiment given by n
   ]);
 });
 
-test('an existing MLflow run gets the parameters in batches of 100, with valid names and truncated values', async () => {
+test('parameters are sent to MLflow in batches of 100, with sanitized names and truncated values', async () => {
   const server = new Server();
   const runId = await server.createRun({ experimentId: '0', name: 'mine', user: 'bob', startTime: 0 });
   const numbers = Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`n${i}`, i]));

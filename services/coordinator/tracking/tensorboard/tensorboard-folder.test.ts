@@ -72,7 +72,7 @@ function inner(message: Fields | undefined, ...fields: readonly number[]): Field
   return fields.reduce((outer, field) => messagesOf(outer(field))[0] as Fields, message as Fields);
 }
 
-test('a file has one version record and one timestamped record per step; a split without metrics has no file', async (context) => {
+test('a TensorBoard event file has one version record, followed by timestamped records per step', async (context) => {
   const own = await temporaryFolder(context);
   const board = await openTensorboard({ folder: own, uid: 'A', now: 5000, parameters: {} });
   for (const news of [epochs(1), epochs(1, 2)]) await board.add(news);
@@ -142,7 +142,7 @@ test('each split is a separate TensorBoard run, and event files of other program
   assert.ok((await readdir(own)).includes('events.out.tfevents.1.laptop.v2'));
 });
 
-test('a run that failed and was resumed has only its final TensorBoard end status, or none if cancelled', async (context) => {
+test('TensorBoard records only the final outcome of a run that failed and was resumed', async (context) => {
   for (const [last, statuses] of [
     ['jobSucceeded', [1]],
     ['jobCancelled', []],

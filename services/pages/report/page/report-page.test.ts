@@ -248,7 +248,7 @@ it("the test loss tile names the job's loss function", () => {
   assert.equal(tile({ kind: 'mse' }), 'mean squared error');
 });
 
-it('the confusion matrix shades diagonal cells by row share, and errors by its square root', () => {
+it('the confusion matrix shades correct cells linearly and error cells on a square-root scale', () => {
   const cells = [
     heatClass(0, 9, true),
     heatClass(5, 10, true),
@@ -295,7 +295,7 @@ describe('near-duplicates', () => {
     assert.doesNotMatch(textOf(all), /most similar/);
   });
 
-  it('are reported as absent or as not checked', () => {
+  it('are reported as "none found" or "not checked", depending on whether the check ran', () => {
     const nearDuplicates = { compared, found: { validation: 0, test: 0 }, listed: [] };
     assert.match(textOf(someData({ report: { nearDuplicates } })), /None among the images compared: 9 of 100 in train/);
     assert.match(textOf(someData()), /Near-duplicatesNot checked\./);

@@ -244,7 +244,7 @@ test('the test section shows the test views, training samples per class and extr
   assert.match(words, / 10 70 dog \(1\) dog .* 10 – cat \(1\) By size size AP small 5$/);
 });
 
-test('the header shows whether the model is served, and the advice as --set options', () => {
+test('the report header shows the serving decision and suggested --set options', () => {
   const advice = { reason: 'it still learns', set: ['epochs=6', 'data.augment=[{flip: {}}]'] };
   const body = summaryHeader(data({ advice, serving: { isServed: false, reason: 'no better' } }));
   assert.match(
@@ -253,7 +253,7 @@ test('the header shows whether the model is served, and the advice as --set opti
   );
 });
 
-test('the epoch table omits optional metrics, and shows a dash for a missing value', () => {
+test('the epoch table shows only the main metrics, with a dash for a missing value', () => {
   const [first] = usual.history.epochs;
   const epochs = [
     { ...first, validation: null },
@@ -266,7 +266,7 @@ test('the epoch table omits optional metrics, and shows a dash for a missing val
   );
 });
 
-test('the cache section shows corrupt and mismatching entries, and nothing for an old report', () => {
+test('the feature cache section reports corrupt entries and features recomputed after a bitwise mismatch', () => {
   const choices = [
     { level: 'conv', chosen: 'compute', otherBits: true, times: 2, readSeconds: Number.NaN, computeSeconds: 0.001 },
   ] as const;
@@ -313,7 +313,7 @@ test("each stage's card shows its trainable layers, settings and time, with the 
   assert.match(words, / block 0\.0 s 2\.0 s 4\.0 s 1\.0 s 0\.2 s 1\.8 s 9\.0 s$/);
 });
 
-test("a stage's card shows a metric drop and the rollback target, and a best epoch only within that stage", () => {
+test("a rolled-back stage's card shows its metric drop and the state that was restored", () => {
   const [head, block] = usual.report.stages as [StageReport, StageReport];
   const card = (epoch: number, toEpoch: number | null) => {
     const undone = {
@@ -335,7 +335,7 @@ test('the header shows correct predictions, time, steps and trainers', () => {
   );
 });
 
-test('the header shows concerns first, and the confidence interval or that there is none', () => {
+test('the report header shows warnings before the test metric and its confidence interval', () => {
   const concerns = [{ kind: 'withinNoise', reason: 'too close' }] as const;
   const words = (units: number, intervals = {}) =>
     wordsOf({
@@ -361,7 +361,7 @@ test('with more than twenty classes, the thirty most confused pairs are listed',
   assert.match(wordsOf(section(21, { confusedPairs: [] })), /No misclassifications/);
 });
 
-test('a class without test samples sorts as zero, and the most frequent confusion is shown', () => {
+test('the per-class table shows dashes instead of NaN for a class without test samples', () => {
   const perClass = [{ class: 'no', precision: 0, recall: 0, f1: 0, support: 0 }];
   const confusedPairs = [5, 2].map((count) => ({ truth: 'no', prediction: `c${count}`, count, share: 0.1 }));
   const section = testResultsSection(data({}, { perClass, confusedPairs }));
@@ -393,7 +393,7 @@ test('regression, text and localization errors each have their own presentation'
   assert.match(JSON.stringify(section({ prediction: '1 missed' }).body), /mistakes large.*<p>1 missed<\/p>/);
 });
 
-test("epochs missing from the log count in the header's total, and are noted as having no time breakdown", () => {
+test("epochs missing from the event log still count toward the report header's epoch total", () => {
   const epochs = usual.history.epochs.map((one, i) => (i === 0 ? { ...one, parts: null } : one));
   const shown = { ...usual, history: { epochs, epochsMissing: 2 } };
   assert.match(summaryHeader(shown).text, /in 6 epochs/);
