@@ -82,7 +82,7 @@ test('step metrics appear after the first step', async () => {
   assert.deepEqual(found, [0.5, 0.25, 3, 4, 6, 7, 0.75, 1, 9, 4]);
 });
 
-test("the feature pass's time and sample count are exported, and phase time counters never decrease", async () => {
+test('feature extraction time and sample counts are exported as counters that never decrease', async () => {
   const registry = new Registry();
   const board = progressBoard(newBoardBuffer());
   let featureSeconds = 5;

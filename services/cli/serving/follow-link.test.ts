@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import { followLink, linkedFolder } from './follow-link.ts';
 
-it("the server switches to a symlink's new target and retries a model that failed to load", async (context) => {
+it("the server switches to a model symlink's new target, even if the first load fails", async (context) => {
   const folder = await realpath(await temporaryFolder(context));
   const at = (name: string): string => path.join(folder, name);
   for (const run of ['a', 'b']) await mkdir(at(run));
@@ -29,7 +29,7 @@ it("the server switches to a symlink's new target and retries a model that faile
   assert.deepEqual([from, told], [at('a'), ['b: Error: no memory', 'served b']]);
 });
 
-it('a dangling symlink keeps the current model, and a failed load is retried after a minute', async (context) => {
+it("the server waits for a dangling model symlink's target before trying to load it", async (context) => {
   const folder = await temporaryFolder(context);
   const [link, run] = [path.join(folder, 'link'), path.join(folder, 'run')];
   await symlink('run', link);
@@ -51,7 +51,7 @@ it('a dangling symlink keeps the current model, and a failed load is retried aft
   assert.equal(await linkedFolder(run), run);
 });
 
-it('symlink polling returns to every 2 s after a successful load and ignores symlinked parent folders', async (context) => {
+it('the model symlink is polled every 2 s, or after a minute if loading failed', async (context) => {
   const folder = await temporaryFolder(context);
   const link = path.join(folder, 'link');
   await mkdir(path.join(folder, 'run/model'), { recursive: true });

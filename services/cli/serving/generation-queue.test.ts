@@ -60,7 +60,7 @@ test('the generation queue counts pending requests and is full at 64', async () 
   assert.equal(queue.waiting(), 0);
 });
 
-test('keeps the worker after a rejected request and replaces it after running out of memory', async (context) => {
+test('a generation worker is replaced after an out-of-memory error, but not after an invalid request', async (context) => {
   withoutPauses(context);
   const models = scriptedModels(context, {
     generate({ request: { text } }) {

@@ -32,7 +32,7 @@ test('a body is rejected with 413 if its actual or declared length exceeds the l
   }
 });
 
-test('the server buffers eight maximum-size bodies at once and rejects more until one finishes', async () => {
+test('the server rejects requests as busy while eight maximum-size bodies are buffered', async () => {
   const { read } = createBodies(10, '');
   let release = (): void => undefined;
   const held = new Promise<void>((resolve) => {
@@ -45,7 +45,7 @@ test('the server buffers eight maximum-size bodies at once and rejects more unti
   assert.equal(await read(request(1), lengthOf), 1);
 });
 
-test('a body reserves only its Content-Length, and an oversized body is drained', async () => {
+test("a request reserves only its Content-Length from the server's buffer budget", async () => {
   const { read } = createBodies(10, '');
   const small = Array.from({ length: 40 }, () => read(request(2), lengthOf));
   await assert.rejects(read(request(1), lengthOf), /busy/);

@@ -187,7 +187,7 @@ test('the CORS wildcard allows every origin, and only a well-formed preflight ge
   assert.deepEqual(await options(method), { status: 405, ...named, 'access-control-allow-origin': '*' });
 });
 
-test('404 and 405 responses list the endpoints and methods, and the metrics omit GET requests', async (t) => {
+test('404 and 405 responses list the available endpoints and methods', async (t) => {
   const task = 'imageClassification';
   const answer = { status: 200, body: [] };
   const labels: Endpoint = { path: '/labels', serve: async (_, response) => sendJson(response, answer) ?? answer };

@@ -43,7 +43,7 @@ test('a prediction is shown with its ten most probable classes', () => {
   assert.deepEqual([call.shown?.(null), call.shown?.([1, 2]), call.shown?.(3)], ['null', '[1,2]', '3']);
 });
 
-test('detected objects are listed with numbers, and an RLE mask is drawn column by column', () => {
+test('the demo page numbers detected objects and draws their RLE masks', () => {
   const { call } = scriptOf('imageClassification');
   assert.equal(JSON.stringify(call.rowsOf?.({ objects: [{ class: 'cat', score: 0.5 }] })), '[["1 cat","50.0 %"]]');
   const filled: number[][] = [];
@@ -89,7 +89,7 @@ test('the demo page has the input fields of its task', () => {
   }
 });
 
-test('the demo page is titled after its model, and its CSP allows its own style and script', () => {
+test("the demo page's Content-Security-Policy allows its inline style and script", () => {
   const { html, policy } = servingPage({ name: 'digits', task: 'objectDetection' });
   assert.match(html, /<title>digits<\/title>.*canvas\{max-width/s);
   for (const part of ['style', 'script']) {

@@ -61,7 +61,7 @@ test('returns predictions in sample order, even with an unreadable sample', asyn
   assert.ok(second && 'error' in second);
 });
 
-test('a killed worker fails only its current requests, and another one serves the queue', async () => {
+test('killing a worker fails its in-flight requests but not the queued ones', async () => {
   const inWork = [queue.submit(images(blockSize)), queue.submit(images(blockSize))];
   const waiting = queue.submit(images(blockSize));
   const answering = (await children()).find((pid) => !processesBefore.includes(pid));
@@ -72,7 +72,7 @@ test('a killed worker fails only its current requests, and another one serves th
   assert.deepEqual(lost, ['OutOfMemory']);
 });
 
-test("a worker's batch takes at most its share of the waiting requests", () => {
+test("waiting requests are divided evenly among the workers' batches", () => {
   const taken = (samples: readonly number[], samplesAtOnce: number, processes: number): number =>
     nextBatch(samples.map((count) => ({ request: images(count) })), { samplesAtOnce, processes }).length; // biome-ignore format: a line
   assert.equal(taken([1, 1, 1, 1, 1, 1, 1, 1], 32, 1), 8);
@@ -82,7 +82,7 @@ test("a worker's batch takes at most its share of the waiting requests", () => {
   assert.equal(taken([1, 1, 1], 32, 2), 2);
 });
 
-test('a video is kept in a temporary file and counts as waiting while it is processed', async (context) => {
+test('an uploaded video is kept in a temporary file only while it is processed', async (context) => {
   const seen: { file: string; content: string; waiting: number }[] = [];
   scriptedModels(context, {
     async predict({ samples: [sample] }) {
@@ -116,7 +116,7 @@ test('batched images keep their own confidence thresholds', async (context) => {
   assert.deepEqual(answers, [{ from: 0.25 }, { from: undefined }, { from: 0 }]);
 });
 
-test('batched requests get their own predictions, and a failure does not kill the worker', async (context) => {
+test('requests that are batched together each get their own predictions', async (context) => {
   const models = scriptedModels(context, {
     prepare: () => ({ samplesAtOnce: 8 }),
     predict({ samples, isSoon }) {

@@ -5,7 +5,7 @@ import { expectedBody, samplesOf } from './request-samples.ts';
 
 const golden = goldenFile(import.meta.url);
 
-test('a text-pair model requires both texts, named as in transformers', async () => {
+test('a text-pair model requires both the "text" and "text_pair" fields', async () => {
   const submit = async (value: unknown, hasPairs: boolean): Promise<string[]> => {
     const body = Buffer.from(JSON.stringify(value));
     const { samples } = await samplesOf(body, 'application/json', { task: 'textClassification', hasPairs });
@@ -17,7 +17,7 @@ test('a text-pair model requires both texts, named as in transformers', async ()
   await assert.rejects(submit(pair, false), /expected .*\{"text": "…"\}/);
 });
 
-test('a request may have at most 256 samples, and a form at most one question and context', async () => {
+test('a request with more than 256 samples or a repeated form field is rejected', async () => {
   const texts = (count: number) => Buffer.from(JSON.stringify(Array(count).fill({ text: 'a' })));
   assert.equal((await samplesOf(texts(256), '', { task: 'textClassification' })).samples.length, 256);
   await assert.rejects(
@@ -33,7 +33,7 @@ test('a request may have at most 256 samples, and a form at most one question an
   );
 });
 
-test('samples are named by file or index, and only batches get an array response', async () => {
+test('samples in a batch request are named by their file name or array index', async () => {
   const named = async (body: string, type: string) => {
     const { samples, isList } = await samplesOf(Buffer.from(body), type, { task: 'textClassification' });
     return [isList, ...samples.map(({ name }) => name)];

@@ -10,7 +10,7 @@ import { planSweep } from './plan-sweep.ts';
 
 const golden = goldenFile(import.meta.url);
 
-test('a sweep plan accounts for shared stages and for how many trials train all epochs', async (context) => {
+test('a sweep plan accounts for stages shared between trials and for successive halving', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const { spec: job } = parse(aTinyJob()) as { readonly spec: object };
@@ -24,7 +24,7 @@ test('a sweep plan accounts for shared stages and for how many trials train all 
   golden('grid search', lines.slice(0, 7));
 });
 
-test('varying the first stage leaves no shared stage, and the estimate halves on a machine twice as fast', async (context) => {
+test("a sweep plan shares no stage between trials if the first stage's learning rate varies", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10, classes: ['a', 'b'], size: 8 } });
   const parameters = { 'train.schedule.stages[0].learningRate': { logUniform: { min: 0.001, max: 0.1 } } };

@@ -11,7 +11,7 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { prepareSweep, readSweepFile } from './read-sweep.ts';
 import { aSweepFile, rateField } from './testing/stored-sweep.ts';
 
-test("sources are relative to the job's folder, also for cross-validation", async (context) => {
+test("a sweep resolves model and data paths relative to its job file's folder", async (context) => {
   const cwd = await temporaryFolder(context);
   const [text, job] = [aSweepFile({ job: 'file:../jobs/a.yaml' }), aTinyJob({ spec: { data: { split: undefined } } })];
   await writeFiles(cwd, { 'sweeps/rates.yaml': text, 'jobs/a.yaml': job });
@@ -32,7 +32,7 @@ test("sources are relative to the job's folder, also for cross-validation", asyn
   });
 });
 
-test("the sources of an inline job are relative to the sweep's folder", async (context) => {
+test("a sweep with an inline job resolves model and data paths relative to the sweep file's folder", async (context) => {
   const cwd = await temporaryFolder(context);
   const [text, set] = [aSweepFile({ job: parse(aTinyJob()).spec }), ['train.seed=3']];
   await writeFiles(cwd, { 'sweeps/rates.yaml': text });
@@ -40,7 +40,7 @@ test("the sources of an inline job are relative to the sweep's folder", async (c
   assert.deepEqual(read, { text, fileName: 'sweeps/rates.yaml', baseDir: path.join(cwd, 'sweeps'), named: null, set });
 });
 
-test('a sweep over the seed, head, model source or data source marks these as affecting shared stages', async (context) => {
+test('trials cannot share stages if they differ in seed, head, model source or data source', async (context) => {
   const cwd = await temporaryFolder(context);
   const images = { perClass: 10, classes: ['a', 'b'], size: 8 };
   await writeTinyJob(cwd, { images });

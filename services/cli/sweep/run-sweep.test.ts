@@ -44,7 +44,7 @@ async function stored(out: string) {
   return { ...record, mark: [mark.state, mark.pid], states: record.trials.map(({ state }) => state) };
 }
 
-test('all trials train to the first rung, and only the best one continues and is tested', async (context) => {
+test('successive halving trains all trials briefly, then continues and tests only the best', async (context) => {
   const { folder, starts, run } = await aMachine(context, ({ number }) => [5, 9, 7][number - 1] as number);
   await writeTinyJob(folder, { images: { perClass: 10, classes: ['a', 'b'], size: 8 } });
   const parameters = { [rateField]: { values: [0.001, 0.002, 0.004] } };
@@ -98,7 +98,7 @@ test('every fold is tested, and the predictions are pooled', async (context) => 
   assert.match(page, / pooled folds .* accuracy 80\.0 % ± 17\.3 % 80\.0 % .* 30 samples, each tested once /);
 });
 
-test('Ctrl-C stops a sweep and its trial, and both resume', async (context) => {
+test('a sweep stopped with Ctrl-C resumes with its interrupted trial', async (context) => {
   const outcomes: Outcome[] = ['interrupted', 9, 9];
   const { folder, starts, run, resume } = await aMachine(context, () => outcomes.shift() as Outcome);
   const { out } = await storeSweep(folder, { trials: [aTrial(1, 0.5)] });
@@ -132,7 +132,7 @@ test('a sweep fails after too many failed trials and retries them on resume', as
   assert.equal((await stored(out)).trials[0]?.failure, undefined);
 });
 
-test('a tolerated trial failure is not retried, and a failed test of the best trial names that trial', async (context) => {
+test('a sweep fails and names the best trial if testing that trial fails', async (context) => {
   const { folder, numbers, resume } = await aMachine(context, () => 'fails');
   const trials = [aTrial(1, 0, { state: 'failed', standings: [] }), aTrial(2, 0.9)];
   const { out } = await storeSweep(folder, { text: aSweepFile({ failuresMax: 1 }), trials });
@@ -141,7 +141,7 @@ test('a tolerated trial failure is not retried, and a failed test of the best tr
   assert.deepEqual([numbers(), (await stored(out)).winner], [[2], null]);
 });
 
-test('resuming a failed sweep restarts only the failed trials, and Ctrl-C stops the final test', async (context) => {
+test('resuming a failed sweep retrains only the failed trials', async (context) => {
   const outcomes: Outcome[] = [5, 'interrupted'];
   const { folder, numbers, run } = await aMachine(context, () => outcomes.shift() as Outcome);
   const trials = [aTrial(1, 0, { state: 'failed', standings: [] }), aTrial(2, 0.9)];
@@ -171,7 +171,7 @@ test('a sweep starts over with --overwrite, or if the previous one is empty or f
   assert.match((await resume()).end.message, new RegExp(`^${out} .*no sweep.*--overwrite$`));
 });
 
-test("resuming adopts a finished trial's unrecorded test result, even after the project has moved", async (context) => {
+test("a resumed sweep reuses a finished trial's test result, even if the project folder has moved", async (context) => {
   const { folder, numbers, resume } = await aMachine(context, () => 'fails');
   const trials = [aTrial(1, 0.9), aTrial(2, 0.5)];
   const { out } = await storeSweep(folder, { trials, baseDir: path.join(folder, 'earlier') });
@@ -181,7 +181,7 @@ test("resuming adopts a finished trial's unrecorded test result, even after the 
   assert.equal(parse(await readFile(sweepFiles(out).bestJob, 'utf8')).spec.model.source, `file:${folder}/model`);
 });
 
-test('a second trial starts as soon as the first has trained their shared stage', waitsForOthers, async (context) => {
+test('a trial starts once another trial has trained the stage that they share', waitsForOthers, async (context) => {
   let begin = (): void => undefined;
   const hasBegun = new Promise<void>((resolve) => {
     begin = resolve;
@@ -213,7 +213,7 @@ test(
   },
 );
 
-test('a sweep is detected from its file, its resume folder or --folds, and has its own output folder', async (context) => {
+test('a sweep file, a resumed sweep folder or --folds starts a sweep with its own output folder', async (context) => {
   const cwd = await temporaryFolder(context);
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   await writeFiles(cwd, { 'rates.yaml': aSweepFile(), 'job.yaml': aTinyJob({ spec: { data: { split: undefined } } }) });
@@ -242,14 +242,14 @@ test('a sweep record from a newer version is rejected', async (context) => {
   await assert.rejects(readSweepRecord(out), { code: 'VersionUnknown', message: /version 2; .* version 1$/ });
 });
 
-test("the header comment of a trial's job file stays on one line, and a plain file has no sweep record", async (context) => {
+test("a line break in the header comment of a trial's job file is replaced by a space", async (context) => {
   const file = path.join(await temporaryFolder(context), 'job.yaml');
   await writeTrialJob(file, 'The best of a\nfile', { kind: 'FineTuneJob' });
   assert.equal(await readFile(file, 'utf8'), '# The best of a file\nkind: FineTuneJob\n');
   assert.equal(await readSweepRecord(file), null);
 });
 
-test('a sweep resumes with its original data folder, but not after it has succeeded', async (context) => {
+test('a resumed sweep resolves data paths against its original base folder', async (context) => {
   const { folder, resume } = await aMachine(context, () => 'fails');
   const baseDir = path.join(folder, 'jobs');
   const { out } = await storeSweep(folder, { trials: [aTrial(1, 0.9), aTrial(2, 0.5)], baseDir });

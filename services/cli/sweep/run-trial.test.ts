@@ -15,7 +15,7 @@ test("a trial's progress excludes the epochs of shared stages", () => {
   assert.deepEqual(standing, { epochs: 1, value: 0.5, loss: 1 });
 });
 
-test("a trial's progress includes epochs from earlier runs and counts a re-evaluated epoch once", () => {
+test('a resumed trial counts each epoch once, including the epochs before the resume', () => {
   const kept = { kind: 'stageContinued', stage: 1, epochs: 2, lastEpoch: 3, bestEpoch: 2, ...figures(0.8) };
   const more = { kind: 'epochEvaluated', stage: 1, epoch: 4, ...figures(0.7) };
   assert.deepEqual(progress(kept).standing, { epochs: 2, value: 0.8, loss: 1 });
@@ -23,7 +23,7 @@ test("a trial's progress includes epochs from earlier runs and counts a re-evalu
   assert.deepEqual(whole, { standing: { epochs: 3, value: 0.8, loss: 1 }, isTrained: true });
 });
 
-test('a trial whose stages are all reused counts as fully trained, with the reused epochs', () => {
+test('a trial that reuses all its stages from the cache counts as fully trained', () => {
   const last = { kind: 'stageReused', stage: 1, epochs: 3, lastEpoch: 4, bestEpoch: 3, ...figures(0.8) };
   assert.deepEqual(progress(last), { standing: { epochs: 3, value: 0.8, loss: 1 }, isTrained: true });
 });

@@ -107,7 +107,7 @@ test('resuming is suggested only for a sweep that has started', () => {
   assert.match(said(true) ?? '', /^error \[JobInvalid\] no\n.*`thaw run --resume out`\n$/);
 });
 
-test('a terminal shows running trials below the finished ones until they stop', () => {
+test('a terminal shows a live status line per running trial, below the finished trials', () => {
   const { stream, screen } = fakeTerminal({ columns: 41, rows: 24 });
   const guards = process.listenerCount('SIGTSTP');
   const view = createSweepView('live', { stdout: stream, stderr: stream });
@@ -144,7 +144,7 @@ test('a resumed sweep reports its earlier trials and the trial being tested', ()
   golden('resumed sweep', err ?? '');
 });
 
-test("JSON output starts with the sweep's settings, and messages go to stderr", () => {
+test("a sweep's JSON output starts with an event that lists its settings", () => {
   const { out, err } = shown('json', (view) => {
     view.begin(beginning);
     view.of(trial(3)).warn('too hot');
@@ -168,7 +168,7 @@ test('a sweep that ranks by loss lists the five trials with the lowest loss', ()
   assert.deepEqual(out.match(/(?<=^ {2})\d(?= {2}loss)/gm), ['2', '5', '4', '6', '1']);
 });
 
-test('if a fold fails, the summary covers the others and has no pooled metrics', () => {
+test('if a fold fails, the summary covers the remaining folds without pooled metrics', () => {
   const tested = [0.25, 0.75].map((loss, i) => trial(i + 1, { state: 'trained', test: { loss } }));
   const trials = [...tested, trial(3, { state: 'failed' })];
   const ending = { kind: 'succeeded', trial: tested[0], report, record: { ...record, trials } };

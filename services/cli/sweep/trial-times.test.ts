@@ -17,7 +17,7 @@ async function reckoning(context: TestContext) {
     );
 }
 
-test("two trainers halve a trial's estimated feature and test time, and its feature key depends on the split", async (context) => {
+test("two trainers halve a trial's estimated time for feature extraction and testing", async (context) => {
   const timesOf = await reckoning(context);
   const [one, two] = [await timesOf({}), await timesOf({ trainers: { replicas: 2 } })];
   const [head, block] = one?.stages ?? [];
@@ -30,7 +30,7 @@ test("two trainers halve a trial's estimated feature and test time, and its feat
   assert.equal(await timesOf({ trainers: { engine: 'wasm' } }), null);
 });
 
-test('folds share cached features, except after the earlier layers were trained differently', async (context) => {
+test('time estimates assume that folds share cached features only while their frozen weights are equal', async (context) => {
   const timesOf = await reckoning(context);
   const stagesOf = async (fold: string, learningRate: number) => {
     const stages = [
@@ -61,7 +61,7 @@ test('trial concurrency is rounded down so that all trainers of each trial fit o
   assert.deepEqual([trialConcurrency({ needs, order: [] }), trialConcurrency({ needs, order: [] }, 1)], [3, 7]);
 });
 
-test('trials share the CPU cores, but folds and trials with unknown resource needs run one at a time', () => {
+test('trials run concurrently only if their CPU and memory needs are known and fit the machine', () => {
   const needs = { trainers: 1, processors: 1, memoryBytes: 1 };
   const all = usableCpuCores();
   assert.equal(trialConcurrency({ needs, order: [] }), all);

@@ -63,7 +63,7 @@ it('the stage table shows "reused" instead of a duration for a reused stage', ()
   assert.match(narrow?.find((line) => line.startsWith(first.name)) ?? '', /, reused$/);
 });
 
-it("shows a language model's improvement, and completions before and after", () => {
+it("the summary compares a language model's perplexity and completions before and after fine-tuning", () => {
   const completions = [{ prompt: 'All rights', before: ' the\n\n  the', after: ' reserved.' }];
   const test = { loss: 2.9, perplexity: 18.2, count: 20, epoch: 1, badSamples: 0, worstMistakes: [] };
   const baseline = { loss: 3.5, perplexity: 33.1, count: 20 };

@@ -19,10 +19,10 @@ function atStep(step: number, loss: number, state = 'Training') {
   return { update: overTheWire({ status, events: [] }) };
 }
 
-describe('the events of a run', () => {
+describe("the view state built from a run's events", () => {
   const end = folded(run.updates);
 
-  it('yield the stages, each with its first and best epoch', () => {
+  it('lists the stages, each with its first and best epoch', () => {
     assert.deepEqual(
       end.stages.map(({ name, firstEpoch, best }) => [name, firstEpoch, best?.epoch, best?.validation.accuracy]),
       [
@@ -33,23 +33,23 @@ describe('the events of a run', () => {
     );
   });
 
-  it('number the epochs within each stage', () => {
+  it('numbers the epochs within each stage', () => {
     assert.deepEqual(
       [0, 3, 4, 5, 6, 7].map((epoch) => epochInStage(end, epoch)),
       [1, 4, 1, 2, 1, 2],
     );
   });
 
-  it('yield the count of bad samples', () => assert.equal(end.badSamples, 1));
+  it('has the count of bad samples', () => assert.equal(end.badSamples, 1));
 
-  it('are ignored when a reopened watch replays them', () => {
+  it('ignores events that are replayed after a reconnect', () => {
     const all = run.updates.flatMap(({ update }) => update.events);
     const again = foldUpdate(end, { status: end.status, events: all });
     assert.deepEqual(again.state, end);
     assert.deepEqual(again.history, []);
   });
 
-  it('are rejected if malformed, and the error quotes the input', () => {
+  it('rejects a malformed event with an error that quotes it', () => {
     for (const text of ['{"kind":', 'null', '{"kind":"tested"}']) {
       assert.throws(
         () => foldUpdate(start, { status: null, events: [text] }),
@@ -59,7 +59,7 @@ describe('the events of a run', () => {
     }
   });
 
-  it('are shown as a generic line if their kind is unknown', () => {
+  it('shows an event of an unknown kind as a generic line', () => {
     const text = JSON.stringify({ kind: 'snapshotTaken', sequence: 1, id: '1.1', at: new Date(0).toISOString() });
     const { history } = foldUpdate(start, { status: null, events: [text] });
     assert.deepEqual(history[0]?.content, {

@@ -82,7 +82,7 @@ it("shows the previous task's accuracy if the job monitors it", () => {
   assert.match(at(60)[1] ?? '', / val 0\.2000 +90\.0 %$/);
 });
 
-it('reports lost and departed trainers, the requested count, and stalled training', () => {
+it('the event history reports lost trainers, scaling and paused training', () => {
   const view = initialViewState({ monotonic: 0, wall: run.began });
   const common = { id: '1.1', sequence: 1, at: new Date(run.began).toISOString() };
   for (const [event, style, text] of [
@@ -110,7 +110,7 @@ it('reports lost and departed trainers, the requested count, and stalled trainin
   }
 });
 
-it('reports the order of unfreezing, and a stage that is rolled back', () => {
+it('the event history reports the order of unfreezing and rolled-back stages', () => {
   const seen = (index: number, name: string, firstEpoch: number) => ({ index, name, firstEpoch, best: null });
   const view = {
     ...initialViewState({ monotonic: 0, wall: run.began }),

@@ -71,7 +71,7 @@ for (const { ending, line } of endings) {
   });
 }
 
-it("only the first event has the live page's URL, and none does if the page needs port forwarding", () => {
+it("the first JSON event has the live dashboard's URL, unless the URL needs port forwarding", () => {
   const pagesOf = (place: { url: string; command?: string }): unknown[] => {
     const { view, stdout } = aView();
     view.page(place);
@@ -82,7 +82,7 @@ it("only the first event has the live page's URL, and none does if the page need
   assert.deepEqual(pagesOf({ url: 'http://a/', command: 'kubectl port-forward' }), [undefined, undefined]);
 });
 
-it('the JSON view puts export checks in its final line and writes the stop notice to stderr', () => {
+it('the JSON view includes the results of export checks in its final line', () => {
   const { view, stdout, stderr } = aView();
   const checks = [{ format: 'gguf', program: 'llama.cpp', outcome: 'unchecked', reason: 'it is missing' }] as const;
   view.stopping('stopping');

@@ -15,7 +15,7 @@ const anyDraw = fc.record({
   cleared: fc.boolean(),
 });
 
-it('after any sequence of redraws, the screen shows only the history in order and then the live block', () => {
+it('after any sequence of redraws, the screen shows the event history followed by the progress panel', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 12 }),

@@ -47,7 +47,7 @@ const moments = {
 };
 
 for (const width of [120, 80, 40, 20]) {
-  it(`the live block renders every phase at ${width} columns`, () => {
+  it(`the progress panel renders every phase at ${width} columns`, () => {
     const frames = Object.entries(moments).map(([name, { state, now }]) => {
       const lines = liveBlock(state, width, now).map((spans) => paint(spans, false));
       return [`# ${name}`, ...lines.slice(1), ''].join('\n');
@@ -56,12 +56,12 @@ for (const width of [120, 80, 40, 20]) {
   });
 }
 
-it('the live block keeps a constant height during a stage', () => {
+it('the progress panel keeps a constant height during a stage', () => {
   const { 'starting a process': _, 'gathering trainers': __, ...stages } = moments;
   for (const { state, now } of Object.values(stages)) assert.equal(liveBlock(state, 80, now).length, 6);
 });
 
-it('the live block shows trainer advice if it fits, and only the state if there is no progress', () => {
+it('the progress panel shows the recommended number of trainers only if the terminal is wide enough', () => {
   const { state, now } = moments['training a later stage'];
   const linesWith = (changes: object, width: number): string[] =>
     liveBlock({ ...state, status: { ...state.status, ...changes } as never }, width, now).map((spans) =>
@@ -201,7 +201,7 @@ it('no line is wider than the terminal, for any run and any width from 10 to 200
   );
 });
 
-it("the validation line omits the best epoch's loss if only its metric fits", () => {
+it("on a narrow terminal, the validation line shows the best epoch's metric without its loss", () => {
   const { state, now } = moments['training a later stage'];
   const validation = liveBlock(state, 60, now)[4] ?? [];
   assert.equal(paint(validation, false), 'validation  loss 0.1000  accuracy  90.0 %  best 90.0 %');

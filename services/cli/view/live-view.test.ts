@@ -35,7 +35,7 @@ function aView(terminal: FakeTerminal = fakeTerminal({ columns: 80, rows: 24 }))
   return { view, terminal, frame: () => frame(), play };
 }
 
-it('the live view writes only on frame ticks, with the history above the live block', () => {
+it('the live view draws the event history and the progress panel only on refresh ticks', () => {
   const { view, terminal, frame, play } = aView();
   play(0, 40);
   view.warn('the first\nand the second line');
@@ -67,7 +67,7 @@ it('after the run, only the history and the summary remain, and the cursor is vi
   assert.deepEqual([terminal.screen.cursorVisible, terminal.screen.cursor.column], [true, 0]);
 });
 
-it('shows a stop request in the next frame, and then hides steps and remaining time', () => {
+it('after a stop request, the live view shows a stop notice instead of steps and remaining time', () => {
   const { view, terminal, frame, play } = aView();
   play(0, 40);
   frame();
@@ -172,7 +172,7 @@ it('a terminal of unknown width is assumed to have 80 columns', () => {
   assert.deepEqual(terminal.screen.lines().slice(0, 2), [`warning: ${'a'.repeat(70)}`, 'b']);
 });
 
-it('the live view omits minor events and measures the elapsed time from its own start', () => {
+it('the live view leaves minor events out of the event history', () => {
   const { stream, screen } = fakeTerminal({ columns: 81, rows: 24 });
   let monotonic = 5000;
   const clock = { monotonic: () => monotonic, wall: () => run.began };

@@ -35,7 +35,7 @@ test('the test phase is labeled as testing, not as an epoch, even while it compu
   );
 });
 
-test('if the live page needs a forwarding command, that command is printed on its own line', () => {
+test('the port-forwarding command for the live dashboard is printed on its own line', () => {
   assert.deepEqual(pageLines({ url: 'http://a/' }), ['live page: http://a/']);
   assert.deepEqual(pageLines({ url: 'http://a/', command: 'forward' }), [
     'live page: http://a/ while this command runs:',

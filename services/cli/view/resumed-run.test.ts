@@ -36,7 +36,7 @@ function told(event: JobEvent) {
   return { state, text: lines.map((spans) => paint(spans, false)).join('\n') };
 }
 
-it("the resume event restores the view's stages and current epoch, and prints the resume point", () => {
+it('a resumed run shows the stage, epoch and step from which it continues', () => {
   const { state, text } = told(resumed);
   assert.deepEqual(
     [state.stagesTotal, state.stages.map(({ name }) => name), state.lastEpoch],
@@ -49,7 +49,7 @@ it("the resume event restores the view's stages and current epoch, and prints th
   assert.match(text, /resumed in stage 2 of 3 "block", epoch 2, after step 57, 3 trainers; about 12 steps repeated$/);
 });
 
-it('resuming without a checkpoint mentions the cached features and warns of a corrupt checkpoint', () => {
+it('a run resumed without a usable checkpoint reports that its cached features are reused', () => {
   const anew = { ...resumed, stages: [], stage: 0, epoch: 0, epochInStage: 0, step: 0, stepsRedone: 0 };
   assert.match(
     told({ ...anew, damaged: ['the snapshot after step 9 cannot be used'] }).text,

@@ -77,7 +77,7 @@ test('the one-line status shows the stage, or the reason why training is not run
   );
 });
 
-test('a sweep that tested all trials shows their combined metric instead of the best one', () => {
+test("a sweep that tested all trials shows the mean test metric instead of the best trial's", () => {
   const sweep = { name: 'a', running: false, state: 'Succeeded', tested: 'accuracy 80.0 % ± 5.0 %', test: { loss: 1 } };
   assert.deepEqual(linesOf(sweep, {}), ['a succeeded', 'test        accuracy 80.0 % ± 5.0 %, over all trials']);
 });
@@ -99,7 +99,7 @@ test('the status of a cluster run shows the available fields and omits values no
   assert.equal(oneLineStatus({ ...facts, state: 'Pending', trainersWanted: 0 }), 'digits pending, 1/0 trainers');
 });
 
-test('a waiting run shows its reason once and no weights digest', () => {
+test('the status of a pending run shows the reason for waiting only once', () => {
   const waiting = {
     name: 'a',
     running: true,
@@ -112,7 +112,7 @@ test('a waiting run shows its reason once and no weights digest', () => {
   assert.deepEqual(linesOf(waiting, { doing: 'waiting: no room' }), ['a waiting: no room']);
 });
 
-test('the state is unstyled while a run is in progress, then styled as a success or a warning', () => {
+test("a run's state is colored only after it has succeeded or failed", () => {
   const styleOf = (running: boolean, state: string) => statusLines({ name: 'a', running, state }, {})[0]?.[1]?.style;
   assert.deepEqual(
     [styleOf(true, 'Training'), styleOf(false, 'Succeeded'), styleOf(false, 'Failed')],

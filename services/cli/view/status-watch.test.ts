@@ -18,7 +18,7 @@ test('without a terminal, the watch prints a line per status change, except for 
   assert.deepEqual(writes, ['first\n', 'next epoch\n', 'trainer gone\n']);
 });
 
-test('a terminal shows only the latest status and wraps long values', () => {
+test('on a terminal, the status watch replaces the previous status with the latest', () => {
   const { stream, screen } = fakeTerminal({ columns: 41, rows: 24 });
   const watch = createStatusWatch(stream, { TERM: 'xterm' });
   const lines = (text: string) => [[span('digits', 'bold')], [span('trainers'.padEnd(12)), span(text)]];

@@ -11,7 +11,7 @@ const onGpu = { blocksAhead: 3, positionOf };
 const never = () => new Promise<never>(() => {});
 
 for (const stage of ['atEarly', 'atPixels'] as const) {
-  test(`${stage}: a GPU loads several blocks at once, and a CPU one`, async (context) => {
+  test(`a GPU trainer loads several sample batches concurrently, a CPU trainer only one (stage ${stage})`, async (context) => {
     const { aTrainer } = await aMachine(context);
     for (const [setup, expected] of [
       [onGpu, 4],
@@ -27,7 +27,7 @@ for (const stage of ['atEarly', 'atPixels'] as const) {
     }
   });
 
-  test(`${stage}: prefetching loads each block once and changes no feature`, async (context) => {
+  test(`prefetching yields the same features without loading a batch twice (stage ${stage})`, async (context) => {
     const { aTrainer } = await aMachine(context);
     const [gpu, cpu] = [aTrainer({ ...onGpu, diskBytes: 0, bad: 5 }), aTrainer({ diskBytes: 0, bad: 5 })];
     assert.deepEqual(await gpu[stage].epoch(...range(30)), await cpu[stage].epoch(...range(30)));
@@ -44,7 +44,7 @@ test("the next step's samples load during a step that has no cache miss", async 
   assert.equal(loaded.length, 3);
 });
 
-test("the next step's cached rows are read from disk once, and a mispredicted prefetch is harmless", async (context) => {
+test('features prefetched for the next step are not read from disk again', async (context) => {
   const { atEarly, disk, counts } = (await aMachine(context)).aTrainer({ ...onGpu, memoryBytes: 0 });
   const { source } = atEarly;
   await atEarly.fill(...range(8));
@@ -58,7 +58,7 @@ test("the next step's cached rows are read from disk once, and a mispredicted pr
   assert.deepEqual([counts.diskHits, counts.memoryHits], [4, 0]);
 });
 
-test('a corrupt row of a prefetched block is recomputed from its sample', async (context) => {
+test('a corrupt cache entry in a prefetched batch is recomputed from its sample', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   const { atEarly, atLate, loaded } = aTrainer({ ...onGpu, memoryBytes: 0 });
   await atEarly.fill(...range(8));
@@ -70,7 +70,7 @@ test('a corrupt row of a prefetched block is recomputed from its sample', async 
   assert.deepEqual(loaded.slice(2), ['7']);
 });
 
-test('fewer blocks are prefetched if their cached rows are large', async (context) => {
+test('fewer batches are prefetched if their cached features are large', async (context) => {
   const { atEarly, store } = (await aMachine(context)).aTrainer(onGpu);
   const { mock } = context.mock.method(store, 'read', never);
   const route = { from: { ...early, rowBytes: prefetchBytesMax / 8 }, passes: [], start: () => () => [] };

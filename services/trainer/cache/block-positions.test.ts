@@ -50,7 +50,7 @@ test('a sample has the same features in any batch and with any cache size', asyn
   await fc.assert(property, { seed: 1, numRuns: 50 });
 });
 
-test("with no cache space, each sample is read once, and a step's samples are packed into few blocks", async () => {
+test("without a feature cache, a step's samples are packed into few batches and read once", async () => {
   const { source, work } = aTrainer(0);
   const all = first(4096);
   const step = (number: number) => all.filter(({ index }) => index % 32 === number);
@@ -59,14 +59,14 @@ test("with no cache space, each sample is read once, and a step's samples are pa
   assert.ok(work.blocks < (2.3 * all.length) / blockSize, `${work.blocks} blocks`);
 });
 
-test('the blocks of a large feature pass are about 90% full', () => {
+test('batches are about 90% full when features are extracted for 20,000 samples', () => {
   const all = first(20_000);
   const blocks = packBlocks(all, { blockSize, positionOf });
   assert.equal(new Set(blocks.flat()).size, all.length);
   assert.ok(all.length / (blocks.length * blockSize) > 0.89, `${blocks.length} blocks`);
 });
 
-test('duplicate samples share a block position, and modification times do not affect positions', () => {
+test("a sample's position in a batch depends on its content, not on its modification time", () => {
   assert.equal(new Set(first(50).map(positionsOf({ ids, contents: ids.map(() => 'same') }))).size, 1);
   const modifiedAt = (time: string) => first(50).map(positionsOf({ ids, stamps: ids.map(() => time) }));
   assert.deepEqual(modifiedAt('1'), modifiedAt('2'));

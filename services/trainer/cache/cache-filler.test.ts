@@ -15,7 +15,7 @@ async function aCluster(context: TestContext, sharedBytes = 1e6) {
     aTrainer({ check: 'job', sharedRoot, sharedBytes, root: await temporaryFolder(context), ...setup });
 }
 
-test('the feature pass writes only to the shared store, and another host copies its training rows', async (context) => {
+test('feature extraction writes only to the shared cache, from which other hosts read the features', async (context) => {
   const onHost = await aCluster(context);
   const [first, second] = [await onHost(), await onHost({ memoryBytes: 0 })];
   await first.atLate.source.beginSharing(range(0, 8));
@@ -33,7 +33,7 @@ for (const [engine, setup] of [
   ['CPU', {}],
   ['GPU', { positionOf, blocksAhead: 3 }],
 ] as const) {
-  test(`a ${engine} fills its blocks across chunks, and loads each sample once`, async (context) => {
+  test(`feature extraction on a ${engine} forms full batches across work chunks`, async (context) => {
     const { atEarly, loaded } = await (await aCluster(context))(setup);
     await atEarly.source.beginSharing(range(0, 15));
     for (let at = 0; at < 15; at += 3)
@@ -43,7 +43,7 @@ for (const [engine, setup] of [
   });
 }
 
-test('a reassigned chunk skips the rows that its lost trainer had stored', async (context) => {
+test("a trainer that takes over a lost trainer's chunk skips the features already stored", async (context) => {
   const onHost = await aCluster(context);
   const [lost, next] = [await onHost(), await onHost()];
   for (const { atEarly } of [lost, next]) await atEarly.source.beginSharing(range(0, 8));
@@ -53,7 +53,7 @@ test('a reassigned chunk skips the rows that its lost trainer had stored', async
   assert.deepEqual(next.loaded, ['4,5,6,7']);
 });
 
-test("the feature pass uploads rows from the trainer's own disk instead of recomputing them", async (context) => {
+test('feature extraction uploads features from the local disk cache instead of recomputing them', async (context) => {
   const [onHost, root] = [await aCluster(context), await temporaryFolder(context)];
   await (await onHost({ root, sharedRoot: '' })).atEarly.fill(0, 1);
   const { atEarly, loaded } = await onHost({ root });
@@ -62,14 +62,14 @@ test("the feature pass uploads rows from the trainer's own disk instead of recom
   assert.deepEqual([loaded, atEarly.source.countUnshared(range(0, 3))], [['2'], 0]);
 });
 
-test('the feature pass skips rows that do not fit in the shared store', async (context) => {
+test('feature extraction skips samples whose features do not fit in the shared cache', async (context) => {
   const { atEarly, loaded } = await (await aCluster(context, roomFor(3)))();
   await atEarly.source.beginSharing(range(0, 8));
   await atEarly.source.share(range(0, 8), []);
   assert.deepEqual(loaded, ['0,1,2']);
 });
 
-test("rows that do not fit in the shared store go to the trainer's disk", async (context) => {
+test("features that do not fit in the shared cache go to the trainer's disk", async (context) => {
   const { atEarly, store } = await (await aCluster(context, roomFor(2)))({ memoryBytes: 0, diskBytes: roomFor(2) });
   await atEarly.source.fill(range(0, 5), 'training');
   assert.deepEqual(
@@ -78,7 +78,7 @@ test("rows that do not fit in the shared store go to the trainer's disk", async 
   );
 });
 
-test('a full disk evicts the rows of shards that the trainer no longer owns', async (context) => {
+test('a full disk cache evicts the features of shards that the trainer no longer owns', async (context) => {
   const { atEarly, store } = await (await aCluster(context))({ memoryBytes: 0, diskBytes: roomFor(4) });
   await atEarly.source.fill(range(0, 4), 'training');
   await atEarly.source.fill(range(4, 8), 'training');
@@ -88,7 +88,7 @@ test('a full disk evicts the rows of shards that the trainer no longer owns', as
   );
 });
 
-test('filling the cache skips rows that another trainer stores in the meantime', async (context) => {
+test('filling the cache skips features that another trainer stores in the meantime', async (context) => {
   const onHost = await aCluster(context);
   const other = await onHost();
   const { atEarly, loaded } = await onHost({ checkCanceled: () => other.atEarly.source.fill(range(8, 16)) });
@@ -96,7 +96,7 @@ test('filling the cache skips rows that another trainer stores in the meantime',
   assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7']);
 });
 
-test("the feature pass computes a later stage's features even if the first stage's are already cached", async (context) => {
+test("feature extraction computes a later stage's features even if the first stage's are cached", async (context) => {
   const onHost = await aCluster(context);
   await (await onHost()).atLateOnly.fill(0, 1, 2);
   const { atLate, store } = await onHost();
@@ -111,7 +111,7 @@ for (const [rows, room] of [
   [7, 'stage'],
   [3, 'none'],
 ] as const) {
-  test(`with two stages of 4 rows each, a shared store for ${rows} rows reports its capacity as "${room}"`, async (context) => {
+  test(`a shared cache for ${rows} entries reports room for "${room}" if each of two stages needs 4`, async (context) => {
     const { atLate, store } = await (await aCluster(context, roomFor(rows)))();
     await atLate.source.beginSharing(range(0, 4));
     assert.equal(store.sharedRoom, room);

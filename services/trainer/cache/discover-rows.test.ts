@@ -7,7 +7,7 @@ const all = [0, 1, 2, 3, 4, 5, 6, 7];
 const earlyRows = all.map((index) => 2 * (index + 10));
 
 for (const same of [{ writer: 'this' }, { check: 'job' }]) {
-  test(`cached rows with the same "${Object.keys(same)}" field are used without verification`, async (context) => {
+  test(`cached features are trusted without verification if their "${Object.keys(same)}" ID is the trainer's own`, async (context) => {
     const { aTrainer } = await aMachine(context);
     await aTrainer(same).atEarly.fill(...all);
     const { atEarly, loaded } = aTrainer(same);
@@ -15,7 +15,7 @@ for (const same of [{ writer: 'this' }, { check: 'job' }]) {
   });
 }
 
-test('one recomputed block verifies all cache levels of another writer, even if reads are slow', async (context) => {
+test("recomputing one batch verifies another process's cached features at all layers", async (context) => {
   const { aTrainer, clock } = await aMachine(context);
   await aTrainer().atLate.fill(...all);
   const { atLate, atEarly, disk, loaded, counts } = aTrainer();
@@ -35,7 +35,7 @@ test('one recomputed block verifies all cache levels of another writer, even if 
   );
 });
 
-test('cached rows that are not bitwise identical are recomputed, and each engine then keeps its own', async (context) => {
+test('an engine keeps its own features if the cached ones are not bitwise identical', async (context) => {
   const { aTrainer } = await aMachine(context);
   await aTrainer().atEarly.fill(...all);
   for (const [error, computed] of [
@@ -52,7 +52,7 @@ test('cached rows that are not bitwise identical are recomputed, and each engine
   }
 });
 
-test('one recomputed block verifies several writers, and only the mismatching writer is ignored', async (context) => {
+test('cache verification discards only the features of the process whose values differ', async (context) => {
   const { aTrainer } = await aMachine(context);
   await aTrainer().atEarly.fill(0, 1, 2, 3);
   await aTrainer({ drift: () => 1 }).atEarly.fill(4, 5, 6, 7);
@@ -61,7 +61,7 @@ test('one recomputed block verifies several writers, and only the mismatching wr
 });
 
 for (const error of [0, 1]) {
-  test(`an earlier layer's cached features with an error of ${error} are used only if verification passes`, async (context) => {
+  test(`an earlier layer's cached features are reused only if they are exact (error: ${error})`, async (context) => {
     const { aTrainer } = await aMachine(context);
     await aTrainer({ drift: () => error }).atEarly.fill(...all);
     const { atLateOnly, counts } = aTrainer();
@@ -73,7 +73,7 @@ for (const error of [0, 1]) {
   });
 }
 
-test('verification uses fixed positions, and prefers samples that need no download', async (context) => {
+test('cache verification prefers to recompute samples that need no download', async (context) => {
   const { aTrainer } = await aMachine(context);
   const onGpu = { positionOf, drift: (position: number) => position };
   await aTrainer(onGpu).atEarly.fill(...all);
@@ -82,7 +82,7 @@ test('verification uses fixed positions, and prefers samples that need no downlo
   assert.deepEqual(loaded, ['7,5,0,2']);
 });
 
-test('a corrupt row or an unreadable sample does not count as cache verification', async (context) => {
+test('a corrupt cache entry or an unreadable sample does not count as cache verification', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   await aTrainer().atEarly.fill(0, 1);
   await damage(early, 1);

@@ -44,7 +44,7 @@ function aSource(budgetBytes: number) {
   return { source, counts, refs, loaded, told, said };
 }
 
-test('features that fit in the store are computed once', async () => {
+test('features that fit in the cache are computed once', async () => {
   const { source, counts, refs } = aSource(1000);
   await source.fill(refs(0, 1, 2, 3, 4, 5));
   await source.prepare(refs(5, 3, 0));
@@ -54,7 +54,7 @@ test('features that fit in the store are computed once', async () => {
   assert.deepEqual(present, [true, false, true]);
 });
 
-test('features that do not fit are recomputed with the same values', async () => {
+test('features that do not fit in the cache are recomputed with the same values', async () => {
   const { source, refs } = aSource(8);
   await source.fill(refs(0, 1, 2, 4, 5, 6));
   await source.prepare(refs(6, 0));
@@ -63,7 +63,7 @@ test('features that do not fit are recomputed with the same values', async () =>
   assert.deepEqual([...source.rows(refs(5, 6), 2).features], [15, 16]);
 });
 
-test('filling the cache stops decoding once the store is full, and reports the size once', async () => {
+test('no more samples are decoded in advance once the feature cache is full', async () => {
   const { source, counts, refs, loaded, said } = aSource(12);
   await source.fill(refs(0, 1, 2, 4, 5, 6, 7));
   assert.deepEqual(loaded, ['0,1,2']);
@@ -94,7 +94,7 @@ test('samples that do not fit in the cache are prefetched once before their step
   assert.equal(counts.misses, 6);
 });
 
-test("each block load passes the upcoming samples as a prefetch hint, including the next step's", async () => {
+test("the data loader gets a prefetch hint that includes the next step's samples", async () => {
   const { source, refs, loaded, told } = aSource(4);
   await source.fill(refs(0));
   await source.prepare(refs(1, 2, 4, 5, 6, 7, 8, 9, 10, 11), refs(12, 13, 14, 15, 16));
@@ -103,7 +103,7 @@ test("each block load passes the upcoming samples as a prefetch hint, including 
   assert.deepEqual([...source.rows(refs(1, 6, 10), 3).features], [11, 16, 20]);
 });
 
-test('every use of a cached row after the first counts as saved time, also in later directives', async () => {
+test('every use of cached features after the first counts as time saved by the cache', async () => {
   const { source, counts, refs } = aSource(1000);
   const ofDirective = async (uses: number) => {
     await source.fill(refs(0, 1, 2));
@@ -119,7 +119,7 @@ test('every use of a cached row after the first counts as saved time, also in la
   assert.ok(ofOne.seconds > 0 && Math.abs(ofTwo.seconds / ofOne.seconds - 2) < 1e-9, `${ofTwo.seconds} s`);
 });
 
-test('reading unprepared rows violates an invariant', async () => {
+test('reading features that were not prepared first throws an error', async () => {
   const { source, refs } = aSource(1000);
   assert.throws(() => source.rows(refs(7), 1), /train\/7\/0 were not prepared/);
 });

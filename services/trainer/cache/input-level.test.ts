@@ -47,7 +47,7 @@ function aTrainer(root: string) {
   return { counts, epoch };
 }
 
-test('images decoded by another process are reused after one block is verified', async (context: TestContext) => {
+test('images cached by another process are reused after one batch is decoded again and matches', async (context: TestContext) => {
   const root = await temporaryFolder(context);
   const first = aTrainer(root);
   await first.epoch(0, 1, 2, 3);

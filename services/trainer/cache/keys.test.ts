@@ -20,7 +20,7 @@ const sets = { train: set(['a', 'b', 'a']), validation: set(['a']), test: set([]
 const manifest = { sets } as unknown as Pick<DataManifest, 'sets'>;
 const ref = (index: number, given: Partial<SampleRef> = {}): SampleRef => ({ set: 'train', index, view: 0, ...given });
 
-test("without augmentation, a sample's key does not depend on its split, name or view", () => {
+test('without augmentation, samples with the same content have the same cache key', () => {
   const keyOf = sampleKeys({ manifest, data: { augment: [] }, seed: 1 });
   const other = sampleKeys({ manifest, data: { augment: [] }, seed: 2 });
   assert.equal(keyOf(ref(0))?.length, 2 * sampleKeyBytes);
@@ -31,7 +31,7 @@ test("without augmentation, a sample's key does not depend on its split, name or
   assert.equal(plainSampleKey('a'), keyOf(ref(0)));
 });
 
-test('with augmentation, only training sample keys depend on the view, name, seed and augmentation', () => {
+test('augmentation settings affect the cache keys of training samples, but not of validation samples', () => {
   const augment = [{ kind: 'flip' }] as never;
   const keyOf = sampleKeys({ manifest, data: { augment }, seed: 1 });
   const plain = sampleKeys({ manifest, data: { augment: [] }, seed: 1 });
@@ -80,7 +80,7 @@ test('a cache hit requires that everything affecting the features is the same', 
   assert.notEqual(inputKey('r', { cpuFeatures: 'avx2' } as never), inputKey('r', { cpuFeatures: 'avx512' } as never));
 });
 
-test('cache level keys include the numerics version but not the Node.js or library versions', () => {
+test('cache keys include the numerics version but not the Node.js or library versions', () => {
   const keyOf = (facts: object): string => digestOf(canonicalJson({ numericsVersion, ...facts })).slice(-64);
   assert.equal(inputKey('r', { cpuFeatures: 'avx2' }), keyOf({ reader: 'r', cpuFeatures: 'avx2' }));
   const facts = { preprocessing: { width: 3 }, blockSize: 32, rules: '1' };
@@ -92,7 +92,7 @@ test('cache level keys include the numerics version but not the Node.js or libra
   assert.equal(found, keyOf({ ...facts, hardware: { engine: 'wasm' }, layers: [], boundary: ['a'] }));
 });
 
-test('a sample without a content ID in the manifest has no key', () => {
+test('a sample without a content hash in the manifest has no cache key', () => {
   const named = { sets: { train: set([undefined]) } } as unknown as typeof manifest;
   assert.equal(sampleKeys({ manifest: named, data: { augment: [] }, seed: 1 })(ref(0)), null);
 });
@@ -118,7 +118,7 @@ test("the job's disk budget overrides the machine's", () => {
   assert.deepEqual([budget(0, 5), budget(7, 5), budget(undefined, 5)], [0, 7, 5]);
 });
 
-test('a prefetched block is returned once, and any other block is read on demand', async () => {
+test('a prefetched batch is used once, and any other batch is read on demand', async () => {
   const read: string[] = [];
   const ahead = blockPrefetcher(async (refs) => {
     read.push(refs.map(({ index }) => index).join());
@@ -134,7 +134,7 @@ test('a prefetched block is returned once, and any other block is read on demand
   assert.deepEqual(read, ['1', '1', '2', '3', '2']);
 });
 
-test('a failed prefetch rejects only a request for that same block', async () => {
+test('a failed prefetch affects only the request for that batch', async () => {
   const block = { input: Uint8Array.of(1), present: [true] };
   const ahead = blockPrefetcher(async ([first]) => (first?.view === 0 ? assert.fail('unreadable') : block));
   ahead.start([ref(1)]);
@@ -155,7 +155,7 @@ test('takeCounts returns the cache counters and resets them', () => {
   assert.deepEqual([samplesComputed(counts), counts.misses], [0, 0]);
 });
 
-test('a test-time view has its own key, which is the same in every split', () => {
+test('each test-time crop has its own cache key, independent of the split', () => {
   const keyOf = sampleKeys({ manifest, data: { augment: [] }, seed: 1 });
   const framings = [{ moment: 0 }, { crop: 0 }, { moment: 0, crop: 0 }, { moment: 1 }];
   const keys = framings.map((framing) => keyOf(ref(0, { set: 'validation', framing })));
@@ -163,7 +163,7 @@ test('a test-time view has its own key, which is the same in every split', () =>
   assert.equal(keyOf(ref(2, { framing: { moment: 0 } })), keys[0]);
 });
 
-test('a window has the same key as a sample with the same content and time range', () => {
+test('a video window has the cache key of a clip with the same content and time range', () => {
   const train = set(['a', 'a'], { timeRanges: [0, 8000, 2000, 4000] });
   const ofStretches = { sets: { train } } as unknown as typeof manifest;
   const keyOf = sampleKeys({ manifest: ofStretches, data: { augment: [] }, seed: 1 });
@@ -172,7 +172,7 @@ test('a window has the same key as a sample with the same content and time range
   assert.equal(keyOf(ref(0, { window })), keyOf(ref(1)));
 });
 
-test('rows in memory are keyed by split, sample, view, window, and temporal and spatial crop', () => {
+test('memory cache keys distinguish splits, samples, augmented views, video windows and crops', () => {
   const timeRange = { start: 0 };
   const others = [0, 1].flatMap((number) => [
     ref(number + 1),

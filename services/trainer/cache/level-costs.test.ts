@@ -8,18 +8,18 @@ const second = { seconds: 10, rows: 10 };
 const level = { key: 'a', name: 'a', rowBytes: 4 };
 
 const cases: readonly [what: string, costs: Partial<LevelCosts>, samples: number, seconds: number][] = [
-  ['count every use of a row except the first', { fromInput: second, served: 30, filled: 10 }, 20, 20],
+  ['count every use of an entry except the first', { fromInput: second, served: 30, filled: 10 }, 20, 20],
   ['subtract the read time', { fromInput: second, served: 30, readSeconds: 5 }, 30, 25],
   ['are never negative', { fromInput: second, served: 3, readSeconds: 5 }, 3, 0],
-  ['are zero for rows that were computed but never read', { fromInput: second, served: 0, filled: 10 }, 0, 0],
+  ['are zero for features that were computed but never read', { fromInput: second, served: 0, filled: 10 }, 0, 0],
   [
-    'use the compute time from cached features if none from pixels was measured',
+    'fall back to the compute time from an earlier layer if the full time is unknown',
     { fromCached: { seconds: 1, rows: 10 }, served: 30 },
     30,
     3,
   ],
   [
-    'prefer the compute time from pixels to that from cached features',
+    'use the full compute time from pixels if it is known',
     { fromInput: second, fromCached: { seconds: 1, rows: 10 }, served: 3 },
     3,
     3,
@@ -35,14 +35,14 @@ for (const [what, given, samples, seconds] of cases) {
   });
 }
 
-test("one cache level's read time does not reduce another level's savings", () => {
+test("slow reads of one layer's cached features do not reduce the time saved for another layer", () => {
   const costs: CostsByLevel = new Map();
   Object.assign(costsOf(costs, level), { fromInput: second, served: 2 });
   Object.assign(costsOf(costs, { key: 'b' }), { served: 1, readSeconds: 100 });
   assert.deepEqual(savingsOf(costs), { samples: 3, seconds: 2 });
 });
 
-test('cache savings are reported once and never decrease', () => {
+test('each cache savings report has only the non-negative increase since the previous report', () => {
   const counts = noFeatureCounts();
   const after = (changes: Partial<LevelCosts>): number[] => {
     Object.assign(costsOf(counts.costs, level), changes);

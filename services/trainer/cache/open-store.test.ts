@@ -80,7 +80,7 @@ for (const [what, opening, rows] of [
   });
 }
 
-test('GPUs share a cache origin only if their determinism checks agree', () => {
+test("GPU trainers trust each other's cached features only if their determinism checks agree", () => {
   const [first, same, other] = ['a', 'a', 'b'].map((digest) => originOf(['probe', digest], null));
   assert.deepEqual(first, same);
   assert.ok(first?.check !== other?.check && first?.machine !== other?.machine);

@@ -19,7 +19,7 @@ const train: SampleColumns = {
 const windows = windowsIn({ sets: { train, validation: none, test: none } }, { seconds: 2, count: 4, settings: {} });
 const sample = (index: number): SampleRef => ({ set: 'train', index, view: 0 });
 
-test('overlapping segments of a video share windows, whose times are relative to the file', () => {
+test('overlapping segments of a video share the time windows in their overlap', () => {
   const [first, second, short] = [0, 1, 2].map((index) => windows.of(sample(index)));
   assert.deepEqual(first?.slice(2).map(refKey), second?.slice(0, 2).map(refKey));
   assert.deepEqual(second?.at(-1)?.window, { number: 5, timeRange: { start: 10, end: 12 } });
@@ -27,7 +27,7 @@ test('overlapping segments of a video share windows, whose times are relative to
   assert.equal(short?.length, 2);
 });
 
-test('each window is computed once, and a short sample is padded with zero windows', async () => {
+test('a video segment with too few time windows is padded with zero features', async () => {
   const asked: string[] = [];
   const ofWindows: FeatureSource = {
     ...noFiller,
@@ -50,7 +50,7 @@ test('each window is computed once, and a short sample is padded with zero windo
   assert.deepEqual(present, [true, true]);
 });
 
-test('filling, sharing and preparing samples operate on their windows and on those of upcoming samples', async () => {
+test("cache operations on video segments are forwarded to the segments' time windows", async () => {
   const asked: string[] = [];
   const note = async (...lists: (readonly SampleRef[] | undefined)[]): Promise<void> => {
     asked.push(lists.map((refs) => refs?.map(({ window }) => window?.number).join('')).join(' then '));
@@ -73,7 +73,7 @@ function windowsOfParts(...parts: readonly { start: number; end?: number }[]) {
   return { manifest, found: windowsIn(manifest, { seconds: 2, count: 4, settings: {} }) };
 }
 
-test('a video segment starts at the nearest window and has between one and the maximum number of windows', () => {
+test('a video segment maps to a bounded number of time windows, starting at the nearest one', () => {
   const { found } = windowsOfParts({ start: 3, end: 7 }, { start: 2.9, end: 3 }, { start: 4 }, { start: 0, end: 20 });
   assert.deepEqual(
     [0, 1, 2, 3].map((index) => numbersOf(found.of(sample(index)))),

@@ -10,7 +10,7 @@ for (const [what, disk] of [
   ['features', 'used'],
   ['pixels', 'none'],
 ] as const) {
-  test(`the cache-full message for ${what} with disk state "${disk}" matches its golden text`, () => {
+  test(`the cache-full message for ${what} matches its golden text (disk cache: ${disk})`, () => {
     golden(`${what}, disk ${disk}`, fitText({ ...sizes, what, disk }));
   });
 }

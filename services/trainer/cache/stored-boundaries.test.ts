@@ -5,7 +5,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import type { StoreFit } from './store-fit.ts';
 import { aMachine, early, late, positionOf, refs } from './testing/two-boundaries.ts';
 
-test('features are computed from the deepest cached layer, and intermediate features are cached', async (context) => {
+test('feature computation starts from the deepest layer whose output is cached', async (context) => {
   const { atEarly, atLate, loaded, counts } = (await aMachine(context)).aTrainer({ bad: 1 });
   await atEarly.fill(0, 1, 2);
   assert.deepEqual(await atLate.epoch(5, 0, 1, 4, 2, 3), [30.5, 20.5, null, 28.5, 24.5, 26.5]);
@@ -21,7 +21,7 @@ test('a sample with cached features from an earlier layer is not prefetched', as
   assert.deepEqual(loaded, ['0,1', '5', '6']);
 });
 
-test('a corrupt cached row is recomputed and counts as a miss', async (context) => {
+test('a corrupt cache entry is recomputed and counts as a miss', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   const { atEarly, loaded, counts } = aTrainer({ memoryBytes: 0 });
   await atEarly.fill(0, 1, 2);
@@ -42,7 +42,7 @@ test('only the sample whose earlier-layer features are corrupt is decoded again'
   assert.deepEqual(Object.fromEntries(counts.computed), { pixels: 4, early: 2 });
 });
 
-test("samples keep their block positions if one sample's earlier-layer features are corrupt", async (context) => {
+test('recomputing a corrupt cache entry keeps every sample at its position in the batch', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   const { atEarly, atLate, loaded } = aTrainer({ memoryBytes: 0, positionOf, drift: (place) => place / 16 });
   const all = [0, 1, 2, 3, 4, 5, 6, 7];
@@ -52,7 +52,7 @@ test("samples keep their block positions if one sample's earlier-layer features 
   assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7', '4']);
 });
 
-test('a stage that starts from raw samples decodes them once, block by block, and reports progress', async (context) => {
+test('a stage without frozen layers decodes each sample once and caches the pixels', async (context) => {
   const { atPixels, loaded, board, counts } = (await aMachine(context)).aTrainer({ bad: 4 });
   await atPixels.fill(0, 1, 2, 3, 4, 5);
   assert.deepEqual([board.get('done'), board.get('total')], [6, 6]);
@@ -61,7 +61,7 @@ test('a stage that starts from raw samples decodes them once, block by block, an
   assert.deepEqual([counts.decoded, counts.inputHits, counts.misses, counts.computed.size], [6, 3, 0, 0]);
 });
 
-test('decoded images that overflow the cache are reported, and are later decoded into the right positions', async (context) => {
+test('images that do not fit in the pixel cache are decoded on demand in the requested order', async (context) => {
   const said: StoreFit[] = [];
   const small = { memoryBytes: 2, diskBytes: 0, onFull: (fit: StoreFit) => said.push(fit) };
   const { atPixels, loaded } = (await aMachine(context)).aTrainer(small);
@@ -75,13 +75,13 @@ const ten = [...Array(10).keys()];
 const superseded = async (): Promise<void> => assert.fail('superseded');
 
 for (const stage of ['atEarly', 'atPixels'] as const) {
-  test(`${stage}: filling the cache passes the upcoming samples as a prefetch hint with each block`, async (context) => {
+  test(`filling the cache gives the data loader a prefetch hint with each batch (stage ${stage})`, async (context) => {
     const trainer = (await aMachine(context)).aTrainer();
     await trainer[stage].fill(...ten, 10, 11);
     assert.deepEqual(trainer.announced, ['4,5,6,7,8,9,10,11', '8,9,10,11', '']);
   });
 
-  test(`${stage}: a superseded cache fill stops after its current block and keeps its rows`, async (context) => {
+  test(`a canceled cache fill stops after its current batch and keeps its results (stage ${stage})`, async (context) => {
     const sharedRoot = await temporaryFolder(context);
     const trainer = (await aMachine(context)).aTrainer({ sharedRoot, checkCanceled: superseded });
     await assert.rejects(trainer[stage].fill(...ten), /superseded/);
@@ -90,7 +90,7 @@ for (const stage of ['atEarly', 'atPixels'] as const) {
     assert.ok(Number(trainer.store.tiers[1]?.bytesWritten) > 0);
   });
 
-  test(`${stage}: filling the cache stops loading while the shared store applies backpressure`, async (context) => {
+  test(`filling the cache pauses while the shared cache applies backpressure (stage ${stage})`, async (context) => {
     const trainer = (await aMachine(context)).aTrainer({ sharedRoot: await temporaryFolder(context) });
     const { mock } = context.mock.method(
       trainer.store.tiers[1] ?? assert.fail(),
@@ -103,7 +103,7 @@ for (const stage of ['atEarly', 'atPixels'] as const) {
   });
 }
 
-test('filling the cache copies rows from the shared store to memory', async (context) => {
+test('filling the cache copies features from the shared cache to memory', async (context) => {
   const { aTrainer } = await aMachine(context);
   const apart = { diskBytes: 0, sharedRoot: await temporaryFolder(context) };
   await aTrainer(apart).atEarly.fill(...ten);
@@ -121,7 +121,7 @@ for (const [where, circumstances, expected] of [
     { memoryHits: 0, diskHits: 0, misses: 5 },
   ],
 ] as const) {
-  test(`with ${where}, each requested row counts once, as a memory hit, a disk hit or a miss`, async (context) => {
+  test(`with ${where}, each lookup counts as exactly one memory hit, disk hit or miss`, async (context) => {
     const { atEarly, counts } = (await aMachine(context)).aTrainer(circumstances);
     assert.deepEqual(await atEarly.epoch(0, 1, 2, 3, 4), [20, 22, 24, 26, 28]);
     const { memoryHits, diskHits, misses } = counts;
@@ -129,14 +129,14 @@ for (const [where, circumstances, expected] of [
   });
 }
 
-test('a row computed during a step is cached if it fits, and then does not count as a miss', async (context) => {
+test('features first computed during a step are cached and do not count as misses', async (context) => {
   const { atEarly, store, loaded, counts } = (await aMachine(context)).aTrainer();
   await store.reserve([{ level: early, refs: refs(0, 1) }], [], 'reading');
   for (let step = 0; step < 2; step++) await atEarly.source.prepare(refs(0, 1));
   assert.deepEqual([loaded, counts.memoryHits, counts.misses], [['0,1'], 2, 0]);
 });
 
-test('reading and computing are timed separately, and a later process learns the compute time from the packs', async (context) => {
+test('the feature cache records compute time separately from read time', async (context) => {
   const { aTrainer, clock } = await aMachine(context);
   const { atEarly, atLate, disk, counts } = aTrainer({ memoryBytes: 0, writer: 'this' });
   const { read } = disk.store;

@@ -44,7 +44,7 @@ test('a second open() cancels a pending one, and succeeds', {
   await collective.close();
 });
 
-test('a failure during close() lets it finish and rejects the next open()', { timeout: 30_000 }, async (context) => {
+test('a failure during close() is thrown by the next open() instead', { timeout: 30_000 }, async (context) => {
   const { port1, port2 } = new MessageChannel();
   context.after(() => port1.close());
   port2.on('message', (message: ToServer) => {
@@ -76,7 +76,7 @@ function played(context: TestContext) {
   return { collective, port1, port2, post, open, exchange, heard };
 }
 
-test('a step resolves only with its own outcome, and gradients are writable only between steps', async (context) => {
+test('an all-reduce ignores results of other steps and of an earlier open()', async (context) => {
   const { collective, post, open, exchange } = played(context);
   const outside = /gradients may only/;
   assert.throws(() => collective.gradientAt(0), outside);
@@ -99,7 +99,7 @@ test('a step resolves only with its own outcome, and gradients are writable only
   assert.equal(collective.gradientAt(0).length, layout.length);
 });
 
-test('a failure rejects the current step and all later ones, and closing succeeds', async (context) => {
+test('a failure rejects the current all-reduce and all later ones', async (context) => {
   const { collective, post, open, exchange } = played(context);
   const failure = { code: 'BrokerLost', message: 'the broker is gone' };
   await open(1);
@@ -116,7 +116,7 @@ test('a failure rejects a pending open()', async (context) => {
   await assert.rejects(collective.open(opening), { code: 'SetupMissing' });
 });
 
-test('a pending open() is closed on the host side too', async (context) => {
+test('closing during a pending open() also sends a close message to the collective server', async (context) => {
   const { collective, port2, post } = played(context);
   const givenUp = assert.rejects(collective.open(opening), {
     code: 'Cancelled',
@@ -142,7 +142,7 @@ for (const [what, changes, expected] of [
   });
 }
 
-test("a step's begin message lists the shards that have gradients, and their buffers", async (context) => {
+test('the message that starts an all-reduce lists only the shards that have gradients', async (context) => {
   const { collective, open, heard } = played(context);
   await open(1, { shards: 8 });
   heard();
@@ -157,7 +157,7 @@ test("a step's begin message lists the shards that have gradients, and their buf
   assert.deepEqual(begun, { kind: 'begin', opening: 1, step: 9, gradients: [1, 0], shards: [4, 6] });
 });
 
-test('open() uses the reserved memory, and its gradients survive reopening', async (context) => {
+test('gradients in reserved memory survive reopening the collective', async (context) => {
   const { collective, open } = played(context);
   const size = { length: layout.length, shards: 3 };
   collective.reserve(size, 1);
@@ -199,7 +199,7 @@ test('a wrong gradient length, concurrent steps and invalid broadcasts violate i
   assert.throws(() => exchange(2), /step 2 .*in progress/);
 });
 
-test('a caller that sums its own gradients writes them once the scale is known, and stops if it cancels or fails', async (context) => {
+test('a caller with pre-summed gradients writes them only after the quantization scale is agreed', async (context) => {
   const { collective, post, open, heard } = played(context);
   const members = ['a', 'b'].map((name) => ({ name, incarnation: name.repeat(16) }));
   await open(1, { generation: { ...opening.generation, members } });

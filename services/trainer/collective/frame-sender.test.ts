@@ -63,7 +63,7 @@ for (const [what, lends, expected] of [
   ['inline', false, apart],
   ['shared-memory', true, ['to.1 8+8']],
 ] as const) {
-  test(`${what} chunks are held back while the socket buffers 2 MiB, and count with their full size`, () => {
+  test(`${what} chunks are held back while 2 MiB are pending on the socket`, () => {
     const { sender, socket, published } = aSender({ lends });
     socket.pendingBytes = 2 * 2 ** 20;
     for (const offset of [8, 12]) sender.send(chunk(offset));

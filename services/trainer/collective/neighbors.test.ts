@@ -40,7 +40,7 @@ const frameOf = (loan: Uint8Array | null, phase: Phase) => {
   return { ...identity, ...sending(1, phase, { payload: loan }).frame };
 };
 
-test('a peer reads gradients and sums from shared memory until it is reused for a later step', { skip }, () => {
+test('gradients in shared memory stay readable by peers until a later step reuses the buffer', { skip }, () => {
   const memory = someMemory();
   const [lender, reader] = [member(0, memory), member(1)];
   lender.claim(7);
@@ -79,7 +79,9 @@ test('chunks for remote peers, retransmissions and control frames are sent inlin
   assert.equal(without.lend(sending(1, phases.part)), null);
 });
 
-test('shared memory is readable only for the generation, stage and step that claimed it', { skip }, () => {
+test("a shared-memory read is refused unless its membership version, stage and step match the buffer's", {
+  skip,
+}, () => {
   const [lender, reader] = [member(0, someMemory(), { stage: 3 }), member(1)];
   for (const step of [7, 8]) lender.claim(step);
   const frame = { ...frameOf(lender.lend(sending(1, phases.part)), phases.part), stage: 3 };
@@ -89,7 +91,7 @@ test('shared memory is readable only for the generation, stage and step that cla
   reader.close();
 });
 
-test('a shared-memory reference also gives access to later whole chunks', { skip }, () => {
+test('a reference to one chunk in shared memory also lets a peer read the following chunks', { skip }, () => {
   const memory = someMemory();
   const [lender, reader] = [member(0, memory, { elsewhere: [0] }), member(1)];
   const [start, end] = [100_002, 100_002 + geometryOf(length, 2).chunkElements];

@@ -109,7 +109,7 @@ function aGeneration(
   return { ...broker, all, step };
 }
 
-test('members get the same sums, and those on one machine send only chunk locations', (context) => {
+test('an all-reduce through shared memory gives the same sums with fewer messages', (context) => {
   const expected = [...reduce(layout, [0, 1, 2].map(gradientOf), { step: 1, weight: 3 }).sums];
   const [apart = 0, together = 0] = [null, machineMemory()].map((near) => {
     const { all, step } = aGeneration(context, 3, { near });
@@ -148,7 +148,7 @@ for (const [bits, frames, reduceSeconds] of [
   });
 }
 
-test('broadcast data arrives unchanged, and receivers send only announcements', (context) => {
+test('a broadcast delivers its data unchanged to every member', (context) => {
   const { all, step } = aGeneration(context, 3, { sender: 1 });
   const words = Array.from({ length: layout.length }, (_, i) => ~(i * 1001));
   wordVector(all[1].memory).set(words);
@@ -158,7 +158,7 @@ test('broadcast data arrives unchanged, and receivers send only announcements', 
   for (const { sums } of all) assert.deepEqual(sums(2), words);
 });
 
-test('a member reports blocking peers and dropped frames, and cleans up when it leaves', (context) => {
+test('a stalled member reports the peers it is waiting for and the frames it dropped', (context) => {
   const { all, wire, deliver, subscriptions } = aGeneration(context, 3);
   const [{ begin, ticks, said, exchange }, ahead] = all;
   begin(1);
@@ -181,7 +181,7 @@ test('a protocol violation by a peer fails the all-reduce', (context) => {
   assert.deepEqual(one.told, []);
 });
 
-test('a begin message from an earlier open() is ignored', (context) => {
+test('a request to start a step is ignored if it belongs to an earlier open()', (context) => {
   const { all, wire } = aGeneration(context, 2);
   all[0].begin(1, { opening: 0 });
   assert.deepEqual(wire, []);
@@ -198,7 +198,7 @@ test('chunks passed through shared memory count toward the bytes sent and receiv
   assert.deepEqual(done.bytes, { sent: bytes, received: bytes });
 });
 
-test('a step with all-zero gradients reports only announcement time and no reduce time', (context) => {
+test('a step with all-zero gradients reports zero time for the reduction', (context) => {
   const { all, step, deliver } = aGeneration(context, 2);
   step(1);
   for (const { begin, announcement } of all) begin(2, { announcement: { ...announcement, maxima: Uint32Array.of(0) } });

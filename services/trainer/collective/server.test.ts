@@ -12,7 +12,7 @@ import { startCollectiveServer } from './server.ts';
 
 const identity = { uid: 'job', runToken: 'ab'.repeat(8), incarnation: 'cd'.repeat(8), name: 'trainer-0' };
 
-test('a lost broker is retried for the configured time, and then every port is notified', async (context) => {
+test('all collective clients are notified when the broker stays unreachable past the timeout', async (context) => {
   let attempts = 0;
   const broker = createServer((socket) => {
     attempts += 1;
@@ -89,7 +89,7 @@ function aCollective({ port1, port2 }: MessageChannel, pong: () => Promise<strin
   };
 }
 
-test("a collective subscribes to its generation's subjects before it opens, and unsubscribes afterward", async (context) => {
+test('a collective subscribes to its NATS subjects only while it is open', async (context) => {
   const { first, pong, host, socket } = await aHost(context);
   assert.deepEqual(await first.open(3), [
     [`SUB thaw.job.peer.${identity.incarnation} 1`],
@@ -104,7 +104,7 @@ test("a collective subscribes to its generation's subjects before it opens, and 
   await Promise.all([once(socket, 'close'), once(first.port1, 'close'), host.close(), pong()]);
 });
 
-test('a host reports the blocking members and dropped frames of all its collectives', async (context) => {
+test('the collective server reports awaited peers and dropped frames across all its collectives', async (context) => {
   const { first, second, said, host, socket, hear, pong } = await aHost(context);
   await first.open(3, 'trainer-1');
   await second.open(4, 'trainer-2');

@@ -17,7 +17,7 @@ const size = { length: 1001, shards: 3 };
 const windows = windowsIn(allocate(size, null));
 
 for (const reached of [7, 2, 0]) {
-  test(`with room for ${reached} of 7 vectors in kernel memory, none overlap, and four are in the memory file`, () => {
+  test(`all-reduce buffers do not overlap when ${reached} of 7 fit in WebAssembly memory`, () => {
     const reachableBytes = windows.byteOffset + windows.length + reached * pageBytes;
     const memory = allocate(size, null, { reachableBytes });
     const shared = [0, 1].flatMap((step) =>
@@ -57,13 +57,13 @@ test('memory is reused for the same vector length and count', () => {
   assert.notEqual(allocate(size, memory).words, memory.words);
 });
 
-test('a vector that only partly fits in kernel memory is allocated separately, and shard indices are checked', () => {
+test('a buffer that only partly fits in WebAssembly memory is allocated separately', () => {
   const memory = allocate(size, null, { reachableBytes: windows.byteOffset + windows.length + 6.5 * pageBytes });
   assert.equal(memory.overflow.length, 1);
   assert.throws(() => gradientVector(memory, 3), /gradient 3 of at most 3/);
 });
 
-test('each step buffer must be filled, shared and freed in this order, independently of the others', () => {
+test('each all-reduce buffer must be filled, shared and freed in that order', () => {
   const { fill, share, free } = bufferWords(allocate(size, null), 4);
   fill(buffers.sums, 7);
   fill(buffers.sums, 8);

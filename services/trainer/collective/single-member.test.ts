@@ -38,7 +38,7 @@ test('a single member gets the same integer sums as any number of members', asyn
   await collective.close();
 });
 
-test('counts, weights, losses and statistics are summed separately, and the sync point is passed through', async () => {
+test('a single member sums the sample counts, weights, losses and statistics of its shards', async () => {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(2, 'alone');
   await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards: 2 });

@@ -4,7 +4,7 @@ import { activitySecondsOf } from '@thaw/common/results/activities.ts';
 import { heartbeat, overlappedBeatsMax, sourceWatch } from './heartbeat.ts';
 import { newBoardBuffer, progressBoard } from './progress-board.ts';
 
-test("a heartbeat contains the progress board's metrics, with accuracy only if available", () => {
+test("a heartbeat contains the trainer's progress metrics, with accuracy only if available", () => {
   const activitySeconds = activitySecondsOf(() => 2.5);
   const board = { ...progressBoard(newBoardBuffer()), phaseSeconds: () => 1.5, activitySeconds: () => activitySeconds };
   const metrics = {

@@ -69,12 +69,12 @@ test('a response after a fatal error is ignored', async () => {
 
 const directive = { term: 1, revision: 2 } as Directive__Output;
 const interruptions: readonly [what: string, message: FromComms, error: object][] = [
-  ['a newer directive', { kind: 'directive', directive }, Superseded],
+  ['a newer coordinator command', { kind: 'directive', directive }, Superseded],
   ['a fatal error', { kind: 'fatal', code: 'BrokerLost', message: 'gone' }, { code: 'BrokerLost' }],
 ];
 
 for (const [what, message, error] of interruptions) {
-  test(`${what} ends an interruptible wait, whether it arrives before or during the wait`, async () => {
+  test(`${what} interrupts both current and later waits`, async () => {
     const [before, meanwhile] = [createInbox(), createInbox()];
     before.receive(message);
     await assert.rejects(before.interruptible(Promise.resolve('done')), error);
@@ -84,14 +84,14 @@ for (const [what, message, error] of interruptions) {
   });
 }
 
-test('a directive no longer interrupts waits once it has been consumed', async () => {
+test('a coordinator command no longer interrupts waits once the trainer has taken it', async () => {
   const inbox = createInbox();
   inbox.receive({ kind: 'directive', directive });
   assert.equal(await inbox.nextDirective(), directive);
   assert.equal(await inbox.interruptible(Promise.resolve('done')), 'done');
 });
 
-test('responses match their requests in any order, and a refusal keeps its code', async () => {
+test('responses and errors reach the matching requests in any order', async () => {
   const inbox = createInbox();
   const ids: number[] = [];
   const [first, second] = [inbox.request((id) => ids.push(id)), inbox.request((id) => ids.push(id))];
@@ -103,7 +103,7 @@ test('responses match their requests in any order, and a refusal keeps its code'
   assert.throws(() => inbox.receive({ kind: 'answered', id: other, value: 'again' }), /unknown request/);
 });
 
-test('only the newest of several unconsumed directives is delivered', async () => {
+test('only the newest of several queued coordinator commands is delivered', async () => {
   const inbox = createInbox();
   for (const revision of [2, 3]) inbox.receive({ kind: 'directive', directive: { ...directive, revision } });
   assert.equal((await inbox.nextDirective()).revision, 3);
@@ -112,7 +112,7 @@ test('only the newest of several unconsumed directives is delivered', async () =
   assert.equal((await next).revision, 4);
 });
 
-test('after a fatal error, requests and waits for a directive are rejected with the first error', async () => {
+test('after several fatal errors, later calls are rejected with the first error', async () => {
   const inbox = createInbox();
   inbox.receive({ kind: 'directive', directive });
   inbox.fail(gone);
@@ -121,7 +121,7 @@ test('after a fatal error, requests and waits for a directive are rejected with 
   await assert.rejects(inbox.nextDirective(), gone);
 });
 
-test('the welcome message is delivered to both earlier and later callers', async () => {
+test("the coordinator's welcome message reaches callers that ask before or after it arrives", async () => {
   const inbox = createInbox();
   const welcome = { term: 1 } as Welcome__Output;
   const early = inbox.welcome();
@@ -131,7 +131,7 @@ test('the welcome message is delivered to both earlier and later callers', async
   assert.deepEqual(await Promise.all([early, late]), [welcome, welcome]);
 });
 
-test('concurrent interruptible waits end independently, and a failure interrupts the remaining waits', async () => {
+test('concurrent interruptible waits end independently of each other', async () => {
   const inbox = createInbox();
   await assert.rejects(inbox.interruptible(Promise.reject(gone)), gone);
   const endless = [0, 1].map(() => inbox.interruptible(new Promise(() => {})));

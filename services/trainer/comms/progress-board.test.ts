@@ -10,7 +10,7 @@ import {
   progressBoard,
 } from './progress-board.ts';
 
-it('the progress board attributes all elapsed time to a phase, and other readers see the same times', (context) => {
+it('the time spent in each phase is visible to other readers of the shared progress buffer', (context) => {
   const buffer = newBoardBuffer();
   const [writer, reader] = [progressBoard(buffer), progressBoard(buffer)];
   assert.deepEqual(
@@ -27,7 +27,7 @@ it('the progress board attributes all elapsed time to a phase, and other readers
   assert.equal(reader.seconds('loading'), 0);
 });
 
-it('the progress count resets with each phase, but the count of prepared samples persists', () => {
+it('the progress count resets with each phase, unlike the total of prepared samples', () => {
   const board = progressBoard(newBoardBuffer());
   const told = (...fields: readonly BoardField[]) => fields.map((field) => board.get(field));
   board.enter('features', 100);
@@ -40,7 +40,7 @@ it('the progress count resets with each phase, but the count of prepared samples
   assert.deepEqual([told('prepared'), board.phase()], [[31], 'compute']);
 });
 
-it('the progress board reports the time in the current phase and the total per phase', (context) => {
+it('the progress tracker reports the time in the current phase and the total per phase', (context) => {
   let now = 0;
   context.mock.method(performance, 'now', () => now);
   const board = progressBoard(newBoardBuffer());
@@ -71,19 +71,19 @@ function secondsAfter(context: TestContext, actions: readonly ((board: ProgressB
 
 const enter = (phase: Phase) => (board: ProgressBoard) => board.enter(phase);
 
-it("each phase's time counts toward its activity, and idle time toward the previous activity", (context) => {
+it('the time breakdown attributes idle time to the preceding activity', (context) => {
   assert.deepEqual(secondsAfter(context, []), {});
   const order = ['loading', 'features', 'compute', 'exchange', 'apply', 'evaluate', 'idle'] as const;
   const expected = { startup: 1, features: 1, steps: 2, exchange: 1, evaluation: 2 };
   assert.deepEqual(secondsAfter(context, order.map(enter)), expected);
 });
 
-it('spendOn() changes the activity until the next phase', (context) => {
+it('spendOn() attributes time to another activity until the next phase begins', (context) => {
   const actions = [enter('apply'), (board: ProgressBoard) => board.spendOn('checkpoints'), enter('compute')];
   assert.deepEqual(secondsAfter(context, actions), { steps: 2, checkpoints: 1 });
 });
 
-it('compilation counts as start-up, and then the interrupted activity continues', (context) => {
+it('compilation time counts as start-up time, not toward the activity it interrupts', (context) => {
   const compiling = [true, false].map((isCompiling) => (board: ProgressBoard) => board.setCompiling(isCompiling));
   assert.deepEqual(secondsAfter(context, [enter('evaluate'), ...compiling]), { startup: 1, evaluation: 2 });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { brokerMilliseconds, coordinatorSeconds } from './reconnect-timeouts.ts';
 
-test('the coordinator timeout is 10 s before admission, 10 minutes after, and unlimited under a launcher', () => {
+test('a standalone trainer waits 10 s for the coordinator at startup, and 10 minutes once admitted', () => {
   const seconds = (launched: boolean) => [false, true].map((isWelcome) => coordinatorSeconds({ launched, isWelcome }));
   assert.deepEqual(seconds(false), [10, 600]);
   assert.deepEqual(seconds(true), [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]);

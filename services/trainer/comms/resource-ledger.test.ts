@@ -43,7 +43,7 @@ for (const phase of ['features', 'compute', 'evaluate'] as const) {
   });
 }
 
-it('compilation counts as idle time, and a failed wait stops accumulating time', async (context) => {
+it('the time breakdown counts compilation as idle and stops timing a wait that fails', async (context) => {
   const { board, pass, spent } = aTrainer(context);
   board.enter('compute');
   board.setCompiling(true);

@@ -45,7 +45,7 @@ test('reconnects with exponential backoff of up to a second, until the timeout',
   assert.deepEqual(world.said, ['given up after 6 s: away']);
 });
 
-test('a broken stream is reported once and reopened soon, with a fresh timeout', (context) => {
+test('a broken stream to the coordinator is reported once and reopened', (context) => {
   const { world, session, pass } = aStream(context, false);
   pass(1000);
   world.isReachable = true;
@@ -74,7 +74,7 @@ for (const code of [status.UNAUTHENTICATED, status.PERMISSION_DENIED]) {
 }
 
 for (const ending of ['end', 'error', 'a second']) {
-  test(`closing waits for the coordinator (until: ${ending}), then neither reports a loss nor reconnects`, async (context) => {
+  test(`a deliberately closed stream is not reported as lost or reopened (close ends after: ${ending})`, async (context) => {
     const { world, stream, pass } = aStream(context, true);
     const closing = stream.close();
     pass(900);

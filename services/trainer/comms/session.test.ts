@@ -30,7 +30,7 @@ function aSession() {
   return { session, sent, directives, plans, fatal, welcomes, open, directive, syncPoint };
 }
 
-it('a sync point is delivered once, and one with an older term or number is ignored', () => {
+it('duplicate and outdated checkpoint requests from the coordinator are ignored', () => {
   const { open, directive, syncPoint, plans } = aSession();
   open();
   directive(2, 4);
@@ -41,7 +41,7 @@ it('a sync point is delivered once, and one with an older term or number is igno
   assert.deepEqual(plans, [3]);
 });
 
-it('the latest checkpoint is resent after a reconnect', () => {
+it('the latest checkpoint notification is resent after a reconnect', () => {
   const { session, open, sent } = aSession();
   open();
   for (const step of [7, 9]) session.send({ checkpointTaken: { step } });
@@ -65,7 +65,7 @@ it('bad samples are resent after a reconnect, including those found during the o
   assert.deepEqual(said, ['a', 'a', 'b']);
 });
 
-it('a repeated directive is delivered once but acknowledged each time', () => {
+it('a repeated coordinator command is delivered once but acknowledged each time', () => {
   const { open, directive, directives, sent } = aSession();
   open();
   directive(1, 4);
@@ -77,7 +77,7 @@ it('a repeated directive is delivered once but acknowledged each time', () => {
   );
 });
 
-it('a repeated directive that is already complete is answered with the stored report', () => {
+it('a repeated coordinator command that is already complete is answered with the stored result', () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);
@@ -90,7 +90,7 @@ it('a repeated directive that is already complete is answered with the stored re
   assert.equal(last?.report?.term, 2);
 });
 
-it('a stored report is not resent for a different directive', () => {
+it('a stored result is not resent for a different coordinator command', () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);
@@ -99,7 +99,7 @@ it('a stored report is not resent for a different directive', () => {
   assert.deepEqual(sent.flatMap(Object.keys), ['hello', 'ack', 'report', 'ack', 'ack']);
 });
 
-it('a directive of a lower term is ignored', () => {
+it('a command from a superseded coordinator is ignored', () => {
   const { open, directive, directives } = aSession();
   open();
   directive(3, 4);
@@ -107,7 +107,7 @@ it('a directive of a lower term is ignored', () => {
   assert.deepEqual(directives, [4]);
 });
 
-it('a report created while disconnected is sent when the directive is repeated', () => {
+it('a result produced while disconnected is sent when the coordinator repeats its command', () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);
@@ -139,7 +139,7 @@ for (const { code, error } of refusals) {
 const welcome = (term: number, runToken: string) =>
   ({ body: 'welcome', welcome: { term, runToken } }) as CoordinatorMessage__Output;
 
-it('a restarted coordinator is accepted for the same run, but a different run token is fatal', () => {
+it('a trainer accepts a restarted coordinator only if it belongs to the same run', () => {
   const { session, open, sent, fatal, welcomes } = aSession();
   assert.equal(session.isWelcome(), false);
   for (const term of [3, 2]) session.received(welcome(term, 'aa'));
@@ -150,7 +150,7 @@ it('a restarted coordinator is accepted for the same run, but a different run to
   assert.deepEqual(welcomes, [3], 'only the first welcome is handed on');
 });
 
-it('a trainer participates while ready and connected, and resends its ready and leaving messages', () => {
+it('a trainer resends its "ready" and "leaving" messages after a reconnect', () => {
   const { session, open, sent } = aSession();
   const standing = (): boolean[] => [session.connected(), session.takesPart()];
   open();

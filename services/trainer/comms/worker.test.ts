@@ -174,12 +174,12 @@ async function collectivesStart({ link }: Welcomed, context: TestContext): Promi
 // Starting a thread takes longer than all that is asked of it here, so that one serves for all.
 test('the comms thread', async (context) => {
   const comms = await welcomed(context);
-  await context.test('forwards directives and sync points, and a new directive supersedes older work', () =>
+  await context.test("forwards the coordinator's commands, each of which supersedes older work", () =>
     directivesCome(comms),
   );
   await context.test('fetches, stores and keeps blobs', () => blobsPass(comms));
   await context.test('downloads samples and serves download metrics', () => metricsCount(comms));
-  await context.test("sends the progress board's values as heartbeats", () => heartbeatsTell(comms));
+  await context.test("sends the trainer's progress as heartbeats", () => heartbeatsTell(comms));
   await context.test('accepts a request to leave gracefully only once the trainer is ready', () =>
     leavingIsHeard(comms),
   );

@@ -65,13 +65,13 @@ test('in any event order, downloads stay within budget, leased files are kept an
   await fc.assert(property);
 });
 
-test('a file that is needed soon is downloaded once, and the least recently used other file is evicted', async () => {
+test('eviction skips a downloaded file that is needed soon, even if it is the least recently used', async () => {
   const { read, started, disk } = aScheduler(3);
   for (const keys of ['aab', 'c', 'b', 'd']) await read(keys, 'a');
   assert.deepEqual([started.join(''), [...disk.keys()].join('')], ['abcd', 'abd']);
 });
 
-test('a requested file takes priority over read-ahead and evicts the file that is needed last', async () => {
+test('an on-demand download evicts the prefetched file that is needed last', async () => {
   const { read, started } = aScheduler(2);
   await read('', 'abc');
   await read('x', 'abc');
@@ -79,7 +79,7 @@ test('a requested file takes priority over read-ahead and evicts the file that i
   assert.equal(started.join(''), 'abxb');
 });
 
-test('read-ahead covers a few clips, many tiny files, or one long video', () => {
+test('the number of prefetched files shrinks as the files get larger', () => {
   for (const [bytes, expected] of [
     [3 * mebibyte, readAhead.files],
     [2 ** 14, 256],

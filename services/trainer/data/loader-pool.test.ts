@@ -63,7 +63,7 @@ async function aDataset(context: TestContext, kind: keyof typeof kinds) {
 
 for (const kind of ['images', 'videos'] as const) {
   for (const isRemote of [false, true]) {
-    test(`blocks of ${isRemote ? 'downloaded' : 'local'} ${kind} loaded concurrently match a single-threaded load`, async (context) => {
+    test(`batches of ${isRemote ? 'downloaded' : 'local'} ${kind} loaded concurrently match a single-threaded load`, async (context) => {
       const { options, remote, bad, downloads, plain } = await aDataset(context, kind);
       const pool = loaderPool({ ...options, ...(isRemote && (await remote())) });
       const loaded = await Promise.all(blocks.map((block) => pool.loadBlock(block)));
@@ -84,7 +84,7 @@ test('loading continues while the calling thread is blocked', async (context) =>
   await loading;
 });
 
-test('a changed file fails only its own block', async (context) => {
+test('a file that changed during the run fails only the batch that contains it', async (context) => {
   const { options } = await aDataset(context, 'images');
   await writeFiles(options.root, { 0: 'changed' });
   const { loadBlock } = loaderPool(options);
@@ -93,7 +93,7 @@ test('a changed file fails only its own block', async (context) => {
   assert.deepEqual((await other).present, [true, true]);
 });
 
-test('a remote video may exceed 2 GiB, but such an image is a bad sample and is not downloaded', async (context) => {
+test('the 2 GiB download limit applies to images but not to videos', async (context) => {
   for (const [kind, expected] of [
     ['videos', [[true], [0]]],
     ['images', [[false], []]],
@@ -105,7 +105,7 @@ test('a remote video may exceed 2 GiB, but such an image is a bad sample and is 
   }
 });
 
-test('with room for one file, concurrent blocks load, and each file is downloaded once', async (context) => {
+test('concurrent batches download each file once, even with disk space for only one file', async (context) => {
   const { options, remote, downloads, plain } = await aDataset(context, 'videos');
   const pool = loaderPool({ ...options, ...(await remote({ scratchBytes: 1 })) });
   const loaded = await Promise.all(blocks.map((block) => pool.loadBlock(block)));
@@ -113,7 +113,7 @@ test('with room for one file, concurrent blocks load, and each file is downloade
   assert.deepEqual(downloads.sort(), [0, 1, 2, 3, 4]);
 });
 
-test('a crashed loader thread rejects the pending block and all later blocks with its error', async (context) => {
+test('a crashed loader thread fails the pending batch and all later batches', async (context) => {
   const { options } = await aDataset(context, 'images');
   const { loadBlock } = loaderPool({ ...options, task: 'no task' as never });
   const reason = await loadBlock(refs(0)).catch((thrown: Error) => thrown);

@@ -75,7 +75,7 @@ for (const isRead of [true, false]) {
   });
 }
 
-test('a sample corrupted in transit is fetched again, and a changed one fails with its remote path', async (context) => {
+test('a download with the wrong checksum is retried, and fails if the mismatch persists', async (context) => {
   const { instead, readAll } = await aHost(context);
   instead.push('changed', 'changed', 'corrupted');
   const [first, ...others] = await readAll();
@@ -83,7 +83,7 @@ test('a sample corrupted in transit is fetched again, and a changed one fails wi
   assert.deepEqual(others, all.slice(1));
 });
 
-test('without a disk cache, a sample without a digest must match its first download', async (context) => {
+test('a sample without a checksum is rejected if a later download differs from the first', async (context) => {
   const { open, instead } = await aHost(context, { isRead: false, disk: 0 });
   const opened = await open();
   assert.deepEqual(await downloadedTexts(opened, positions), all);
@@ -91,7 +91,7 @@ test('without a disk cache, a sample without a digest must match its first downl
   assert.match(`${await downloadedTexts(opened, positions)}`, /^DataInvalid: .*,train 1,train 2$/);
 });
 
-test('cached samples reserve their size on disk, if all fit in a quarter of the disk budget', async (context) => {
+test('disk space is reserved for samples only if all of them fit in a quarter of the budget', async (context) => {
   for (const [disk, expected] of [
     [24 * 4096, 6 * 4096],
     [24 * 4096 - 1, 0],
@@ -99,7 +99,7 @@ test('cached samples reserve their size on disk, if all fit in a quarter of the 
     assert.equal((await (await aHost(context, { disk })).open()).cacheBytes, expected);
 });
 
-test('a trainer deletes evicted files, its scratch folder, and those of dead trainers on its host', async (context) => {
+test('a trainer deletes its own scratch folder and those of dead trainers on its host', async (context) => {
   const { folder, open } = await aHost(context);
   const scratch = path.join(folder, scratchFolder);
   const [dead, ...others] = [`${2 ** 30}@${hostname()}`, `${2 ** 30}@elsewhere`, `${process.ppid}@${hostname()}`];

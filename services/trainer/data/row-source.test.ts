@@ -75,7 +75,7 @@ const refsTo = (indices: readonly number[], set: 'train' | 'validation' = 'train
 const levelsOf = (input: Uint8Array): number[] =>
   Array.from({ length: blockSize }, (_, row) => input[row * imageBytes] as number);
 
-test('rows are returned in the requested order, regardless of decoding order', async (context) => {
+test('samples are returned in the requested order, regardless of decoding order', async (context) => {
   const { source } = await aSource(context, ['0.png', '1.png', '2.png', '3.png', '4.png', '5.png']);
   const { input, present } = await source.loadBlock(refsTo([5, 1, 3, 0, 4, 2, 1]));
   assert.deepEqual(levelsOf(input), [100, 20, 60, 0, 80, 40, 20, 0]);
@@ -83,7 +83,7 @@ test('rows are returned in the requested order, regardless of decoding order', a
   assert.deepEqual(present, Array(7).fill(true));
 });
 
-test('a bad sample keeps its row, zeroed and marked absent, and is reported once', async (context) => {
+test('an undecodable sample is reported once and becomes a masked row of zeros in the batch', async (context) => {
   const { source, bad } = await aSource(context, ['0.png', 'bad.png', '2.png']);
   for (const view of [0, 1]) {
     const { input, present } = await source.loadBlock(refsTo([2, 1, 0], 'train', view));
@@ -102,7 +102,7 @@ test('a bad sample keeps its row, zeroed and marked absent, and is reported once
   );
 });
 
-test("a block's bad samples are reported together, in row order, once each", async (context) => {
+test("a batch's undecodable samples are reported in one message, without duplicates", async (context) => {
   const { source, bad, tellings } = await aSource(context, ['bad0.png', '1.png', 'bad2.png', 'bad3.png']);
   await source.loadBlock(refsTo([2, 1, 0, 2]));
   await source.loadBlock(refsTo([1, 2]));
@@ -183,14 +183,14 @@ test('a file of 2 GiB is a bad sample', async () => {
   assert.deepEqual(present, [false, true]);
 });
 
-test('windows and whole samples are each read at their own time range', async () => {
+test('a video window is read at its own time range, not at that of its whole clip', async () => {
   const { loadBlock } = aSourceOfStarts({ timeRanges: [0, 1000, 3000, 9000, 0, 1000] });
   const whole = { set: 'train', index: 1, view: 0 } as const;
   const { input } = await loadBlock([whole, { ...whole, window: { number: 2, timeRange: { start: 4, end: 6 } } }]);
   assert.deepEqual([...input], [3, 4]);
 });
 
-test("a reader that opens files itself gets the path (at any size), duration, crop and the view's RNG", async () => {
+test("a decoder that opens files itself gets the file's path instead of its bytes", async () => {
   const train = { ids: ['id'], paths: ['a.mp4'], labels: [0], byteLengths: [2 ** 31], contents: ['content'] };
   const given: unknown[] = [];
   const lengths: Pick<DurationCache, 'of'> = {
@@ -214,7 +214,7 @@ test("a reader that opens files itself gets the path (at any size), duration, cr
   assert.deepEqual(given, [sample, viewStream(5, 3, 'id').uniform()]);
 });
 
-test('a local sample without a digest must match its first read', async (context) => {
+test('a local sample without a checksum is rejected if it changes after its first read', async (context) => {
   const root = await temporaryFolder(context);
   const train = { ids: ['a'], paths: ['a'], labels: [0], byteLengths: [1], stamps: ['5'.repeat(32)] };
   const manifest = { classes: ['a'], sets: { train, validation: none, test: none }, digest: 'd' };

@@ -27,14 +27,14 @@ async function aHost(context: TestContext) {
   return { open, warn, cacheDirectory, folder: path.join(cacheDirectory, sampleCacheFolder) };
 }
 
-test('the budget applies across all trainers of a host, which may cache the same file', async (context) => {
+test('all trainers on a host share one size budget for cached samples', async (context) => {
   const { open, folder, warn } = await aHost(context);
   const trainers = [await open('abcde'), await open('abcde')];
   for (const [i, letter] of [...'abbcde'].entries()) await trainers[i % 2]?.keep(letter);
   assert.deepEqual([(await readdir(folder)).length, warn.mock.callCount()], [3, 0]);
 });
 
-test('a job keeps its own cached samples and evicts all others without disturbing their readers', async (context) => {
+test('a new job evicts the cached samples that it does not use, without breaking current readers', async (context) => {
   const { open, folder } = await aHost(context);
   const first = await open('ab');
   for (const letter of 'ab') await first.keep(letter);

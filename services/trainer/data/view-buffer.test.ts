@@ -64,7 +64,7 @@ for (const [what, refs] of [
   ['augmented views', viewsOf(0)],
   ['test views', framings.map((framing) => framedRef({ set: 'test', index: 0, view: 0 }, framing))],
 ] as const) {
-  test(`one ffmpeg run decodes all segments of the ${what} in three blocks`, async (context) => {
+  test(`one ffmpeg run decodes all ${what} of a video, even if they span three batches`, async (context) => {
     const source = await aSource(context);
     const { mock } = context.mock.method(DecodingShell.prototype, 'run');
     const separate = await inTurn(blocksOf(source, refs, false));
@@ -77,7 +77,7 @@ for (const [what, refs] of [
   });
 }
 
-test('inference decodes the views of a video in one run, and keeps its batch size', async (context) => {
+test('inference decodes all test-time views of a video in one ffmpeg run', async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const read: SizedModels['read'] = async (sample) => ({ bytes: await clips.read(sample, null) });
   const models = { usual: { reader: clips }, read } as SizedModels;
@@ -96,7 +96,7 @@ test('every view of a corrupt video is marked as a bad sample', async (context) 
   );
 });
 
-test('a block reads its own views if the block that reserved them fails', async (context) => {
+test('a batch decodes its own clips if the batch that was decoding them ahead fails', async (context) => {
   const source = await aSource(context);
   const [first, ...others] = viewsOf(0, 3) as [SampleRef, ...SampleRef[]];
   const failing = source.loadBlock([first, { set: 'train', index: 7, view: 0 }], others);
@@ -105,7 +105,7 @@ test('a block reads its own views if the block that reserved them fails', async 
   assert.deepEqual(await following, await source.loadBlock(others));
 });
 
-test('the view buffer refuses views beyond its size and discards views that are never requested', () => {
+test('the buffer for clips decoded ahead is bounded and drops clips that are never requested', () => {
   const buffer = viewBuffer(bufferedBytesMax / 2);
   assert.deepEqual(
     buffer.reserve(viewsOf(0)).map(({ ref }) => ref),
@@ -116,7 +116,7 @@ test('the view buffer refuses views beyond its size and discards views that are 
   assert.equal(buffer.reserve(viewsOf(1)).length, 2);
 });
 
-test('sibling views have the same split and sample index, and exclude windows', () => {
+test('only other views of the same sample in the same split are decoded together', () => {
   const [ref, sibling] = viewsOf(3, 2) as [SampleRef, SampleRef];
   const window = { number: 1, timeRange: { start: 0, end: 1 } };
   assert.deepEqual(

@@ -5,7 +5,7 @@ import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { joinBoundary, splitBoundary } from './boundary-rows.ts';
 import { createEngine } from './create-engine.ts';
 
-test("a feature row concatenates a sample's boundary tensors in order, and splits back into them", async () => {
+test("the frozen layers' outputs round-trip through one concatenated feature vector per sample", async () => {
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   const shapes = { a: [1], b: [2, 2], c: [2] };
   const graph = { layers: Object.entries(shapes).map(([path, outputShape]) => ({ path, outputShape })) };

@@ -27,7 +27,7 @@ const labels = Array.from({ length: samples }, (_, text): Mask => {
   return { kind: 'mask', width: positions, height: 1, classes };
 });
 
-test("a GPU's chunks have at most 2^28 elements, or one row", () => {
+test('large tensors are chunked on a GPU to at most 2^28 elements, unless one row is larger', () => {
   for (const [rows, columns, expected] of [
     [2048, 49_152, 2048],
     [8192, 262_144, 1024],
@@ -39,7 +39,7 @@ test("a GPU's chunks have at most 2^28 elements, or one row", () => {
 });
 
 for (const task of ['languageModeling', 'chat'] as const) {
-  test(`on a device, chunking does not change the features, metrics or gradient for ${task}`, {
+  test(`computing layers in chunks on the GPU code path does not change the results for ${task}`, {
     skip,
   }, async (context) => {
     await tensorflowOn('device');

@@ -31,7 +31,7 @@ for (const [what, options, message] of [
   });
 }
 
-test('the wasm engine has its own engine class, with its backend and CPU architecture', async () => {
+test("the wasm engine's fingerprint includes its backend and the CPU architecture", async () => {
   const { engineClass } = await createEngine({ kind: 'wasm', threads: 1, gpus: 0 });
   const { version, ...rest } = engineClass;
   assert.match(version, /^tfjs-backend-wasm \d\S*, node \d\S*, sharp \d\S*, libvips \d\S*$/);
@@ -45,7 +45,7 @@ test('the wasm engine has its own engine class, with its backend and CPU archite
   await tf.setBackend('cpu');
 });
 
-test('the engine class includes the Node and image decoder versions', () => {
+test("an engine's fingerprint includes the Node.js and image decoder versions", () => {
   const { version } = engine.engineClass;
   assert.match(version, /^tfjs-backend-cpu \d\S*, node \d\S*, sharp \d\S*, libvips \d\S*$/);
   assert.ok(
@@ -86,7 +86,7 @@ function computed(model: EngineModel): number[] {
   return found;
 }
 
-test('reopened programs use the current weights, and a model leaks no tensors', () => {
+test("a model's outputs reflect every weight update, without leaking tensors", () => {
   const before = engine.memory();
   const model = engine.loadModel(graph, weights, toInput);
   assertNear(computed(model), [6, 6, -1]);
@@ -99,7 +99,7 @@ test('reopened programs use the current weights, and a model leaks no tensors', 
   assert.deepEqual(engine.memory(), before);
 });
 
-test('onGraph runs another graph on the same weights, optionally with its own input conversion', () => {
+test("onGraph runs another graph on a loaded model's weights", () => {
   const model = engine.loadModel(graph, weights, toInput);
   const halved: ToInput = (ops, rows) =>
     ops.tensor(

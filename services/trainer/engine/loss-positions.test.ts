@@ -36,7 +36,7 @@ const labels: Mask[] = [[3, 4], [6]].map((learned) => {
   return { kind: 'mask', width: positions, height: 1, classes };
 });
 
-test('an adapter on the LM head learns, and each text gets one metric value', async () => {
+test('a LoRA adapter on the LM head gets a non-zero gradient', async () => {
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   const plain = withTargets(textGraph(facts, { sequenceLength: positions, isPooled: false }), 'chat');
   const layers = ['backbone/vocabulary'];

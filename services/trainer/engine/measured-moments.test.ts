@@ -47,7 +47,7 @@ before(async () => {
   engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
 });
 
-test("a block's batch norm statistics skip absent samples, ordered by layer name with means first", () => {
+test('batch norm statistics exclude the unreadable samples of a batch', () => {
   const model = engine.loadModel(graph, weights, toInput);
   const program = model.momentsProgram({ statistics, blockSize: 4 });
   assertNear(program.moments(rows, [true, true, false, true]), expected);

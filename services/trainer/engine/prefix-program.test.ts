@@ -27,7 +27,7 @@ function partitionOf(select: readonly string[]) {
 
 const bytesOf = ({ buffer, byteOffset, byteLength }: Float32Array) => new Uint8Array(buffer, byteOffset, byteLength);
 
-test('a shared pass gives bitwise identical features at every boundary, from pixels or an earlier boundary', async () => {
+test('one forward pass extracts features at several layers, bitwise identical to separate passes', async () => {
   const { engine, model } = await theModel();
   const partitions = selections
     .map(partitionOf)
@@ -69,7 +69,7 @@ test('a shared pass gives bitwise identical features at every boundary, from pix
   assert.equal(tensors(), before);
 });
 
-test('boundaries that fold batch normalization differently cannot share a forward pass', async () => {
+test("two layers' features cannot share a forward pass if they need different batch norm folding", async () => {
   const { model } = await theModel();
   const whole = partitionOf(['head/**']);
   const atConvolution = partitionFor(graph, ['backbone/block3_bn/gamma']);

@@ -19,7 +19,7 @@ function aShelf() {
   return { shelf, freed, open };
 }
 
-test('a cached program is reused until one of its folded weights changes', () => {
+test('a compiled program is reused until a weight that was folded into it changes', () => {
   const { shelf, freed, open } = aShelf();
   open('stage', ['frozen']).dispose();
   const again = open('stage', ['frozen']);
@@ -33,7 +33,7 @@ test('a cached program is reused until one of its folded weights changes', () =>
   assert.equal(open('stage', ['frozen']).number, 3);
 });
 
-test('a program in use survives a weight change, and is freed afterward', () => {
+test('a compiled program in use is freed only after its use, even if the weights change', () => {
   const { shelf, freed, open } = aShelf();
   const used = open('stage', ['frozen']);
   shelf.changed(['frozen']);
@@ -43,7 +43,7 @@ test('a program in use survives a weight change, and is freed afterward', () => 
   assert.equal(open('stage', ['frozen']).number, 2);
 });
 
-test('two concurrent users get separate programs', () => {
+test('two concurrent callers get separate compiled programs', () => {
   const { freed, open } = aShelf();
   const first = open('stage', []);
   const second = open('stage', []);
@@ -64,7 +64,7 @@ test('disposing of the program cache frees all programs except those in use', ()
   assert.deepEqual(freed, [1, 2]);
 });
 
-test('a reused program counts as in use', () => {
+test('a compiled program taken from the cache is marked as in use again', () => {
   const { shelf, freed, open } = aShelf();
   open('stage', ['frozen']).dispose();
   const again = open('stage', ['frozen']);

@@ -164,7 +164,7 @@ for (const { name, graph } of unsuitable) {
   });
 }
 
-test('a model that joins two windows takes two rows per sample, and learns a class per position', () => {
+test('a model that concatenates two video windows trains with a class label per position', () => {
   const graph = layerChain(
     [3],
     ['time_line', 'JoinWindows', { windows: 2 }],
@@ -207,7 +207,7 @@ function passingOn(context: TestContext, graph: Graph, task: TaskName, samples: 
   return program;
 }
 
-test('losses are weighted in training and per sample in evaluation, and padding never counts as correct', (context) => {
+test('sample weights scale the training loss but not the per-sample evaluation losses', (context) => {
   const graph = layerChain([2], ['output', 'Dense', { units: 2, activation: 'softmax' }]);
   const program = passingOn(context, graph, 'imageClassification', 4);
   const outputs = Float32Array.of(0.25, 0.75, 0.8, 0.2, 0.6, 0.4, 0.9, 0.1);

@@ -194,7 +194,7 @@ const positionEngine: typeof createEngine = async (options) => {
   };
 };
 
-test("GPU embeddings use the same batch positions as in training, and are cached separately from the CPU's", async (context) => {
+test('on a GPU, a sample is embedded at the batch position that it has in training', async (context) => {
   const model = { ...ofImages, cacheDirectory: await temporaryFolder(context) };
   const images = await Promise.all([...'abcdefghijkla'].map(image));
   const train = { ids: [], paths: [], labels: [], byteLengths: [], contents: images.map(contentOf) };

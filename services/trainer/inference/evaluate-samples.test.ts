@@ -8,7 +8,7 @@ import { evaluateSamples } from './evaluate-samples.ts';
 import type { Notice } from './messages.ts';
 import type { SizedModels } from './sized-models.ts';
 
-test('each sample is read from its byte and time range, and scored against its own annotations', async (context) => {
+test('samples that share a file are each read from their own range and scored against their own labels', async (context) => {
   const folder = await folderWith(context, { both: '.abcde' });
   const [read, judged, notices] = [[] as unknown[], [] as unknown[], [] as Notice[]];
   const reader = {

@@ -53,7 +53,7 @@ const endings = [
 ];
 
 for (const { by, request, ...expected } of endings) {
-  test(`generation ended by ${by} streams whole characters as soon as they are final`, async (context) => {
+  test(`streaming emits only whole characters when generation is ended by ${by}`, async (context) => {
     const { text, pieces, tokens, isEnded, given, givenTokens } = await (await saying(context, 'aébc'))('Hi', request);
     assert.deepEqual({ pieces, tokens, isEnded }, expected);
     assert.deepEqual([text, given, givenTokens], [pieces.join(''), 'Hi', 2]);
@@ -65,7 +65,7 @@ test('a canceled generation ends after the current token', async (context) => {
   assert.deepEqual([text, isEnded], ['a', false]);
 });
 
-test('an empty prompt becomes the EOS token, and an overlong prompt is truncated to half the context', async (context) => {
+test('a prompt is adjusted to fit: EOS if empty, half the context length if too long', async (context) => {
   const write = await saying(context, 'a');
   assert.equal((await write('')).given, String.fromCodePoint(end));
   const letters = 'abcdefghijklmnopqrstuvwx';
@@ -88,7 +88,7 @@ test('a chat prompt uses the chat template, and the next turn reuses the KV cach
   assert.deepEqual([second.given, second.givenTokens, second.sparedTokens], [';u:So;a:', 21, 13]);
 });
 
-test('an answer ends at the context length, unless early turns may be dropped', async (context) => {
+test('a chat reply is cut off at the context length, unless dropping early turns is allowed', async (context) => {
   const write = await saying(context, 'abcdef', { end: null });
   const turns = ['Hello', 'Yes', 'So'].map((content, i) => ({ role: i === 1 ? 'assistant' : 'user', content }));
   const forgetting = await write(turns, { mayForget: true });

@@ -20,7 +20,7 @@ test('a request receives only the weights sent since the previous request', () =
   assert.deepEqual(second, { graph, engine: 'cpu', weights: new Map([['b', tensorOf(2)]]) });
 });
 
-test('TensorFlow gets memory-mapped weights, whose file must not change', async (context) => {
+test('a change to the file behind memory-mapped weights is detected', async (context) => {
   const handle = await open(path.join(await temporaryFolder(context), 'weights'), 'w');
   context.after(() => handle.close());
   const { size, mtimeMs } = await handle.stat();

@@ -39,7 +39,7 @@ function networkOf(seconds: number | 'unreadable', isBad: (window: number) => bo
 
 const ask = { content: 'match.mp4', onProgress: () => undefined };
 
-test('a long video gives the same outputs as a single pass, and each window is read once', async () => {
+test('predicting a long video in segments gives the same outputs as a single pass', async () => {
   for (const windows of [1, 7, 8, 9, 30]) {
     const { network, read } = networkOf(2 * windows);
     const { outputs: found } = await predictLongSample(network, windowing, ask);
@@ -50,7 +50,7 @@ test('a long video gives the same outputs as a single pass, and each window is r
   }
 });
 
-test('a corrupt window is reported and skipped, and a video with only corrupt windows is rejected', async () => {
+test('a corrupt part of a long video is skipped, unless the whole video is corrupt', async () => {
   const found = await predictLongSample(networkOf(8, (window) => window === 1).network, windowing, ask);
   assert.deepEqual([...found.outputs], [1, 4, 7, 7]);
   assert.deepEqual(found.undecoded, [{ start: 2, end: 4, reason: 'damaged', concealed: false }]);
@@ -58,7 +58,7 @@ test('a corrupt window is reported and skipped, and a video with only corrupt wi
   await assert.rejects(predictLongSample(networkOf('unreadable', () => true).network, windowing, ask), /damaged/);
 });
 
-test('adjacent damaged windows get error concealment and are reported as one range; a short last one is not', async ({
+test('adjacent damaged video windows are decoded with error concealment and reported as one range', async ({
   mock,
 }) => {
   const { network } = networkOf(10);
@@ -75,7 +75,7 @@ test('adjacent damaged windows get error concealment and are reported as one ran
   });
 });
 
-test("a video's last window counts if it is at least half full, and every video has at least one window", async () => {
+test("a video's partial last window is kept if it is at least half full or the only window", async () => {
   for (const [seconds, windows] of [
     [0.1, 1],
     [4.9, 2],
@@ -94,7 +94,7 @@ test('an unexpected error while reading a window is not treated as corruption', 
   await assert.rejects(predictLongSample(network, windowing, ask), /a defect/);
 });
 
-test("a long video's segments overlap by half, and each supplies the outputs of its middle windows", () => {
+test('each window of a long video takes its output from the middle of an overlapping segment', () => {
   // A window has two features, the second being its index. The outputs are that index and its position in the part.
   const features = Array.from({ length: 9 }, (_, window) => Float32Array.of(-1, window));
   const outputs = (rows: Float32Array) => rows.map((value, i) => (i % 2 === 1 ? value : (i / 2) % 5));
@@ -106,7 +106,7 @@ test("a long video's segments overlap by half, and each supplies the outputs of 
   );
 });
 
-test('long samples report progress, and unreadable ones are marked', async () => {
+test('prediction on long videos reports progress and marks missing files as unreadable', async () => {
   const networks = { usual: networkOf(8).network } as SizedModels;
   const notices: Notice[] = [];
   const samples = ['/no/such/match.mp4', new Uint8Array()];
@@ -120,7 +120,7 @@ test('long samples report progress, and unreadable ones are marked', async () =>
   );
 });
 
-test('each window is read at its own time range, and the reader gets the file duration', async ({ mock }) => {
+test('each window of a long video is decoded from its own time range', async ({ mock }) => {
   const { network } = networkOf(3.5);
   const { mock: reads } = mock.method(network.reader, 'read');
   await predictLongSample(network, windowing, ask);
@@ -130,7 +130,7 @@ test('each window is read at its own time range, and the reader gets the file du
   );
 });
 
-test('server warm-up runs the head on full-length segments and sets the batch size to one video', ({ mock }) => {
+test('server warm-up for long videos runs the head once on a full-length segment', ({ mock }) => {
   const { network } = networkOf(8);
   const { mock: heads } = mock.method(network.program(), 'outputs');
   assert.equal(prepareLong(network, windowing), 1);

@@ -72,7 +72,7 @@ test('with isExact, memory-mapped weights give outputs bitwise identical to copi
   assert.deepEqual((await computedWith(weights)).outputs, (await computedWith(made)).outputs);
 });
 
-test('transposed matrices are copied instead of mapped only on a GPU, or with isExact and no AVX-512', async (context) => {
+test('transposed weights are copied, not mapped, on a GPU or for exact results without AVX-512', async (context) => {
   const weights = await ofResult(context);
   const count = (isExact: boolean, ...processor: string[]): number =>
     mappedIn(mappedWeights({ graph, weights, isExact }, { processor }).weights).length;
@@ -87,7 +87,7 @@ test('a memory-mapped transposed matrix is read back in its logical order', asyn
   assert.deepEqual([...floatPieces(tensor)], [made.get(name)?.data]);
 });
 
-test('matrices are not mapped if unaligned or if mmap fails, which warns once', async (context) => {
+test('weights are copied instead of memory-mapped if they are unaligned or mmap fails', async (context) => {
   const said: string[] = [];
   const refuse = () => assert.fail('mmap failed with ENODEV');
   const warn = (text: string) => said.push(text);

@@ -47,7 +47,7 @@ before(async () => {
   };
 });
 
-it('predictions are bitwise identical to those of a training stage with any boundary', async () => {
+it('inference outputs are bitwise identical to training outputs, whichever layers were frozen', async () => {
   const { graph, job, stages } = result.prepared;
   const preprocessing = imageSettingsOf(job);
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });

@@ -46,7 +46,7 @@ test('a failed request gets a reply with its request number, error code and mess
   }
 });
 
-test('a model whose file was modified is reported lost before any reply', (context) => {
+test('the inference process reports a modified model file instead of answering a request', (context) => {
   const lost = context.mock.fn((reason: string): never => assert.fail(reason));
   const requireUnchanged = (): never => assert.fail('the model was written to');
   requestHandler(

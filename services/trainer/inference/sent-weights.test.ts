@@ -10,7 +10,7 @@ import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { asReceived, asSent, descriptorsOf } from './sent-weights.ts';
 
-test('a large tensor is sent as a location in an open file, even a deleted one, and a small one by value', async (context) => {
+test('large tensors go to the inference process by file reference, and small tensors by value', async (context) => {
   const file = path.join(await temporaryFolder(context), 'model.safetensors');
   const large = { shape: [2, smallFloatsMax], data: Float32Array.from({ length: 2 * smallFloatsMax }, (_, i) => i) };
   const small = { shape: [1], data: Float32Array.of(7) };
@@ -28,7 +28,7 @@ test('a large tensor is sent as a location in an open file, even a deleted one, 
   assert.deepEqual(asReceived(asSent(weights.get('small') as Tensor, descriptors)), small);
 });
 
-test('the child process inherits each weights file once, and a large tensor without a file is sent by value', () => {
+test('the inference process inherits one file descriptor per weights file', () => {
   const lyingIn = (descriptor?: number): Tensor => {
     const location = descriptor && ({ file: { descriptor } } as TensorLocation);
     return largeTensor([1], { type: 'F16', ...(location && { location }) }, () => Float32Array.of(7));

@@ -40,7 +40,7 @@ test('low-latency predictions match regular predictions within 1e-5', { skip }, 
   for (const [i, p] of found.entries()) assert.ok(Math.abs(p - (expected[i] as number)) < 1e-5, `output ${i}`);
 });
 
-test('texts of all lengths are evaluated with their own labels, and truncation is reported', {
+test('evaluation matches texts of different lengths to their own labels', {
   skip,
 }, async () => {
   const file = path.join(folder, 'all texts');
@@ -65,7 +65,7 @@ test('texts of all lengths are evaluated with their own labels, and truncation i
   );
 });
 
-test('an unreadable text is reported once, and no truncation is reported if there is none', { skip }, async () => {
+test('evaluation reports an empty text once as a bad sample', { skip }, async () => {
   await writeFiles(folder, { empty: '', short: 'short' });
   const ids = ['empty', 'short'];
   const notices: Notice[] = [];

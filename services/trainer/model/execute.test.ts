@@ -64,7 +64,7 @@ test("a layer's output is freed after its last consumer, unless it is requested 
   assert.deepEqual(readersOf(compile(graph, paths, ['backbone/block1_relu'])), []);
 });
 
-test('batch norm folding preserves outputs, skips trainable layers and frees its tensors', () => {
+test("folding batch norm into frozen layers preserves the model's outputs", () => {
   const expected = answerOf(compile(graph, paths, [graph.output], new Set([first, second])));
   assertNear(answerOf(whole), expected);
   const { numTensors } = tf.memory();
@@ -94,7 +94,7 @@ test('the output activation comes from the last layer, whether fused or separate
   assertNear(finished(activation), softmax);
 });
 
-test('inference reads only the folded weights of folded layers, and keeps only the final output', (context) => {
+test('inference does not read the original weights of layers with folded batch norm', (context) => {
   const constants = tf.tidy(() => foldWeights(whole, { value, compile: runEagerly }) as never);
   context.after(() => disposeFolded(constants));
   const unfolded = (name: string) => (name.startsWith('backbone/block3_bn') ? value(name) : assert.fail(name));

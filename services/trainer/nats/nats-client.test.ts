@@ -66,7 +66,7 @@ async function connected(context: TestContext, reconnectMilliseconds?: number) {
   return { ...rest, client: await client };
 }
 
-it('the client drops publishes while disconnected, then resubscribes and wakes senders', async (context) => {
+it('the client restores its subscriptions after a reconnect, but not publishes made while offline', async (context) => {
   const { client, first, next, told } = await connected(context);
   const unsubscribe = client.subscribe('old', () => told.push('old'));
   client.subscribe('kept', (payload) => told.push(`kept ${Buffer.from(payload)}`));

@@ -6,7 +6,7 @@ import { readEnvironment } from './environment.ts';
 
 const read = (env: NodeJS.ProcessEnv) => readEnvironment({ THAW_COORDINATOR: 'a:1', ...env });
 
-test('the comms thread gets the environment, and a cluster counts as a launcher', async () => {
+test('a trainer on a cluster gets the comms options of a trainer started by a launcher', async () => {
   for (const [env, launched] of [
     [{}, false],
     [{ THAW_LAUNCHED: '1' }, true],

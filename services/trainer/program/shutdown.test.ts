@@ -23,12 +23,12 @@ function ended(context: TestContext, outcome: string | Error, given: Partial<Shu
   return played;
 }
 
-test('a finished trainer closes its connection, and lowers its CPU priority if it was released', async (context) => {
+test('a trainer dismissed by the coordinator lowers its CPU priority before it exits', async (context) => {
   assert.deepEqual(await ended(context, 'Succeeded').happened(), [['closed'], ['exit', 0]]);
   assert.deepEqual(await ended(context, 'Released').happened(), [['yield'], ['closed'], ['exit', 0]]);
 });
 
-test('on a cluster, a finished trainer waits for pod deletion: a minute if released, otherwise a day', async (context) => {
+test('on a cluster, a finished trainer waits a limited time for its pod to be deleted', async (context) => {
   for (const [outcome, milliseconds] of [
     ['Released', 60_000],
     ['Succeeded', 24 * 3_600_000],

@@ -22,7 +22,7 @@ test('SIGTERM exits immediately only while a trainer is starting on a cluster', 
   }
 });
 
-test('the first signal asks the coordinator for permission to leave, and a second one exits immediately', async (context) => {
+test('a trainer asks to leave gracefully on the first signal and exits on the second', async (context) => {
   for (const [first, second] of [
     ['SIGTERM', 'SIGINT'],
     ['SIGINT', 'SIGINT'],
@@ -38,7 +38,7 @@ test('the first signal asks the coordinator for permission to leave, and a secon
   }
 });
 
-test('an unreleased trainer leaves 5 s before SIGKILL, or after half its grace period', async (context) => {
+test('a signaled trainer stops waiting for the coordinator before its grace period ends', async (context) => {
   for (const [graceSeconds, seconds] of [
     [30, 25],
     [11, 6],
@@ -63,7 +63,7 @@ test('a signaled trainer that cannot reach the coordinator leaves without waitin
   }
 });
 
-test('a trainer started by a launcher leaves when stdin closes, and any other trainer ignores stdin', async (context) => {
+test('a trainer exits when stdin closes only if a launcher started it', async (context) => {
   for (const [launched, expected] of [
     [true, leaving('the launcher is gone')],
     [false, []],
@@ -76,7 +76,7 @@ test('a trainer started by a launcher leaves when stdin closes, and any other tr
   }
 });
 
-test('a launcher that exited during startup is noticed, and goodbye is sent once', async (context) => {
+test('a trainer notices that its launcher exited during startup', async (context) => {
   const { own, stdin, link, happened } = fakeTrainerProcess(context, async () => false);
   await once(stdin.destroy(), 'close');
   const close = () => new Promise<void>(() => undefined);

@@ -37,7 +37,7 @@ test('when the context is full, generation continues from its last half', () => 
   assert.deepEqual(did, ['open 4', '1 2 3', '4', 'restart', '3 4 5', '6', 'close']);
 });
 
-test('a cached generator is reused for a text of similar length, from an empty KV cache', () => {
+test('a generator is reset and reused for the next text of similar length', () => {
   const { did, model } = counting(300);
   const keeping = withKvCache(model, { isChat: false });
   for (const sequenceLength of [5, 128, 129, 299]) keeping.generator({ sequenceLength }).read([1, 2]);
@@ -63,7 +63,7 @@ test('in chat, only the tokens after the common prefix are processed', () => {
   assert.deepEqual(readFor([5, 7]), [1, 'keep 1', '7', 'keep 2', '8'], 'a short one takes over the larger reader');
 });
 
-test('a cached generator that is too large is replaced, with more tolerance in chat mode', () => {
+test('an oversized KV cache is replaced by a smaller one, less eagerly in chat mode', () => {
   const cases = [
     [false, [256, 128], ['open 256', 'open 128']],
     [true, [2048, 1], ['open 2048']],

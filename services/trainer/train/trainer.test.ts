@@ -77,7 +77,7 @@ test('features cached only on disk count as disk hits, not memory hits', { skip 
   assert.deepEqual([features?.memoryHits, features?.diskHits, features?.misses], [0, 24, 0]);
 });
 
-test('each report contains the cache activity of its own directive', { skip }, async (context) => {
+test('a trainer reports feature cache statistics separately for each epoch', { skip }, async (context) => {
   const { ask, observed } = await directedTrainer(context, served);
   const [{ features: first }, { features: second }] = [await ask(epoch(0)), await ask(epoch(1))];
   assert.ok(first && second);
@@ -89,7 +89,7 @@ test('each report contains the cache activity of its own directive', { skip }, a
   assert.deepEqual(last?.bytes, { memory: second.memoryBytes, written: first.writtenBytes });
 });
 
-test('training is bitwise identical after a halt, a restore, or a superseded directive', {
+test('training is bitwise identical after a halt, a restore or a canceled epoch', {
   skip,
 }, async (context) => {
   const { ask, direct, requestHalt, sent } = await aTrainer(context);
@@ -116,7 +116,7 @@ test('training is bitwise identical after a halt, a restore, or a superseded dir
   assert.equal(sent.filter(({ report }) => report).length, reports + 1, 'what was overtaken is never reported');
 });
 
-test('a trainer evaluates its own share of a split with the given state, including the previous task', {
+test('a trainer evaluates its share of a split with the current or restored weights', {
   skip,
 }, async (context) => {
   const job = { ...prepared.job, data: { ...prepared.job.data, testViews: { clips: 1, crops: 2 } } };
@@ -141,7 +141,7 @@ test('a trainer evaluates its own share of a split with the given state, includi
   await assert.rejects(ask(evaluation('test', { partOwners: [0, 0] })), /1 evaluation blocks, 2 owners/);
 });
 
-test('ranking layer blocks uses all shards and does not change the training result', { skip }, async (context) => {
+test('ranking layers for unfreezing does not change the training result', { skip }, async (context) => {
   const { ask } = await aTrainer(context);
   const straight = resultOf(await ask(epoch(0)));
   const { ranked } = await ask({ rankBlocks: { restoreDigest: sourceState } });
@@ -149,7 +149,7 @@ test('ranking layer blocks uses all shards and does not change the training resu
   assert.deepEqual(resultOf(await ask(epoch(0))), straight);
 });
 
-test('the feature pass computes each sample of all splits once, and another trainer reuses its chunks', {
+test('features extracted by one trainer are reused by another through the shared cache', {
   skip,
 }, async (context) => {
   const sharing = { ...served, welcome: { ...served.welcome, sharedFolder: await temporaryFolder(context) } };
@@ -182,7 +182,7 @@ test('a sample that cannot be decoded is reported and left out', { skip }, async
   );
 });
 
-test('a trainer that joins mid-epoch gets the state, and both match a single trainer bitwise', {
+test("training is bitwise identical to a single trainer's when a second trainer joins mid-epoch", {
   skip: skip || (broker === null && 'set-up has not fetched nats-server'),
 }, async (context) => {
   const server = await startNatsServer(broker as string);
@@ -225,7 +225,7 @@ function servedWith(changes: Partial<PreparedJob>): Promise<ServedJob> {
   return servedJob({ ...prepared, ...changes }, path.join(folder, 'blobs'));
 }
 
-test('a halted trainer precomputes the next step unless it leaves or is awaited, and a restore discards it', {
+test('precomputing the next step during a halt does not affect training after a restore', {
   skip,
 }, async (context) => {
   const { ask, requestHalt, board } = await aTrainer(context);
@@ -244,7 +244,7 @@ test('a halted trainer precomputes the next step unless it leaves or is awaited,
   assert.deepEqual(resultOf(await ask(restored)), resultOf(await ask(restored)));
 });
 
-test('the baseline is evaluated once for the same data, and is never reused for trained weights', {
+test('a cached baseline evaluation is reused only for the same data and the pretrained weights', {
   skip,
 }, async (context) => {
   const ofSource = evaluation('test', { restoreDigest: sourceState });
@@ -262,7 +262,7 @@ test('the baseline is evaluated once for the same data, and is never reused for 
   assert.notDeepEqual((await other.ask(ofSource)).evaluated, evaluated);
 });
 
-test("gradients are summed in the job's gradientPrecision, and evaluation uses the EMA weights", {
+test("a trainer applies the job's gradientPrecision and emaDecay settings", {
   skip,
 }, async (context) => {
   const trainedWith = async (changes: Partial<PreparedJob['job']>) => {
@@ -290,7 +290,7 @@ test('batch norm statistics are adapted only before the first step of a stage', 
   assert.deepEqual([await preparedFor(epoch(0)), await preparedFor(epoch(1))], [24 + 27, 0]);
 });
 
-test('the best epoch is uploaded and tested from its copy, which leaves the last state unchanged', {
+test("testing and uploading the best epoch's weights leaves the latest training state unchanged", {
   skip,
 }, async (context) => {
   const plain = await aTrainer(context);

@@ -55,7 +55,7 @@ async function aLongAnswer() {
   }
 }
 
-test('generation stops at any EOS token of generation_config.json, and the export keeps those tokens', async () => {
+test('generation stops at any EOS token listed in generation_config.json', async () => {
   const { text, finish, usage } = await aLongAnswer();
   assert.deepEqual([finish, usage.prompt_tokens, usage.completion_tokens], ['stop', 8, text.length]);
   assert.doesNotMatch(text, /\P{ASCII}/u);

@@ -115,7 +115,7 @@ test('a validation error quotes up to 60 characters of the invalid value', () =>
   }
 });
 
-test('optional tools and default settings do not change a request', () => {
+test('a chat request ignores tools that are not required and options set to their defaults', () => {
   const tools = [{ type: 'function', function: { name: 'clock' } }];
   const defaults = { reasoning_effort: 'none', verbosity: 'medium', prompt_cache_options: { ttl: '30m' } };
   for (const fields of [{ tools }, { tools, tool_choice: 'auto' }, { tools, tool_choice: 'none' }, defaults])

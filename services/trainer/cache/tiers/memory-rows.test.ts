@@ -22,12 +22,12 @@ function fill(rows: MemoryRows, level: Level, count: number): void {
 const heldBy = (rows: MemoryRows, level: Level): number[] =>
   refs(9).flatMap((ref) => (rows.get(level, ref) ? [ref.index] : []));
 
-describe('a memory budget of four rows, three of them held by one cache level', () => {
+describe("a memory cache for four entries, three of them used by one layer's features", () => {
   for (const [what, demands, expected] of [
-    ['leaves one row to a lower-priority level', [wants(first, 3), wants(second, 4)], [[0, 1, 2], [0]]],
-    ['goes entirely to a higher-priority level', [wants(second, 4), wants(first, 3)], [[], [0, 1, 2, 3]]],
+    ['gives one entry to a lower-priority layer', [wants(first, 3), wants(second, 4)], [[0, 1, 2], [0]]],
+    ['gives all entries to a higher-priority layer', [wants(second, 4), wants(first, 3)], [[], [0, 1, 2, 3]]],
     [
-      'keeps the newest rows of a level that is no longer requested',
+      'keeps the newest entries of a layer that is no longer requested',
       [wants(second, 2)],
       [
         [1, 2],
@@ -47,7 +47,7 @@ describe('a memory budget of four rows, three of them held by one cache level', 
   }
 });
 
-it('the memory cache copies whole rows, uses no space for bad samples and frees dropped levels', () => {
+it('the memory cache counts only the bytes of readable samples and of layers still in use', () => {
   const rows = memoryRows(2.5 * rowBytes);
   const [bad, good] = refs(2) as [SampleRef, SampleRef];
   const row = new Uint8Array(rowBytes).fill(1);
@@ -67,7 +67,7 @@ it('the memory cache copies whole rows, uses no space for bad samples and frees 
   assert.deepEqual([rows.bytes, heldBy(rows, second)], [0, []]);
 });
 
-it('copies a Buffer view, so that its backing memory can be freed', () => {
+it('the memory cache copies a Buffer view, so that the larger backing buffer can be freed', () => {
   const rows = memoryRows(1e6);
   const ref = { set: 'train', index: 0, view: 0 } as const;
   rows.reserveLevels([wants(first, 1)]);

@@ -42,7 +42,7 @@ async function aJob(context: TestContext, { level = aLevel('a'), budgetBytes = 1
   };
 }
 
-test('a row is readable by its writer at once, and by others after a flush', async (context) => {
+test('a cache entry is readable by its writer at once, and by other processes after a flush', async (context) => {
   const open = await aJob(context);
   const writer = await open();
   await writer.add(1, 2);
@@ -51,7 +51,7 @@ test('a row is readable by its writer at once, and by others after a flush', asy
   assert.deepEqual(await (await open()).read(2, 1, 2), [2, 1, 2]);
 });
 
-test('nearby rows are read as one range, and distant ones separately', async (context) => {
+test('nearby entries of a cache file are fetched in a single range read', async (context) => {
   const { tier, store, read } = await (await aJob(context))();
   await store(...Array.from({ length: 100 }, (_, n) => n));
   const { mock } = context.mock.method(tier.store, 'read');
@@ -62,7 +62,7 @@ test('nearby rows are read as one range, and distant ones separately', async (co
   );
 });
 
-test('a corrupt row is reported once, and later processes read its replacement', async (context) => {
+test('a corrupt cache entry is reported once and can be replaced', async (context) => {
   const open = await aJob(context);
   const first = await open();
   await first.store(1, 2, 3);
@@ -76,7 +76,7 @@ test('a corrupt row is reported once, and later processes read its replacement',
   assert.deepEqual([await later.read(1, 2, 3), later.counts.corrupt], [[1, 2, 3], 0]);
 });
 
-test('a pack with a corrupt index is reported once and ignored', async (context) => {
+test('a cache file with a corrupt index is reported once and ignored', async (context) => {
   const open = await aJob(context);
   const first = await open();
   await first.store(1);
@@ -86,7 +86,7 @@ test('a pack with a corrupt index is reported once and ignored', async (context)
   assert.deepEqual([await read(1), counts.corrupt], [[undefined], 1]);
 });
 
-test('an evicted pack is forgotten without counting as corrupt', async (context) => {
+test('an evicted cache file does not count as corrupt', async (context) => {
   const { tier, level, store, read, counts } = await (await aJob(context))();
   await store(1, 2);
   await tier.store.reserve([], 1e9);
@@ -95,7 +95,7 @@ test('an evicted pack is forgotten without counting as corrupt', async (context)
   assert.deepEqual([tier.has(level, keyOf(2)), counts.corrupt], [false, 0]);
 });
 
-test('a store that is too small admits the first samples of the first levels', async (context) => {
+test('a cache that is too small admits features in priority order until it is full', async (context) => {
   const { tier } = await (await aJob(context, { budgetBytes: 4.5 * packBytes(aLevel('a'), 1) }))();
   const demands = ['a', 'b', 'c'].map((digit) => ({ level: aLevel(digit), samples: [3, 1, 2].map(keyOf) }));
   assert.equal(await tier.reserve(demands), false);
@@ -105,7 +105,7 @@ test('a store that is too small admits the first samples of the first levels', a
   assert.deepEqual(admitted, [[3, 1, 2], [3], []]);
 });
 
-test('a refused write causes a warning, and writing resumes after the next reservation', async (context) => {
+test('a cache write to a full disk causes a warning and does not block later writes', async (context) => {
   const { tier, store, read, warnings } = await (await aJob(context))();
   context.mock.method(tier.store, 'write', async () => 'the disk is full', { times: 1 });
   await store(1);
@@ -123,7 +123,7 @@ test('a failed background write rejects the next flush', async (context) => {
   await assert.rejects(tier.flush(), /unavailable/);
 });
 
-test('a slow store throttles the writer, whose unwritten rows stay readable', async (context) => {
+test('slow cache storage throttles the writer while pending entries stay readable', async (context) => {
   const { tier, add, read } = await (await aJob(context, { level: aLevel('a', 24e6) }))();
   const writes: ((refusal: null) => void)[] = [];
   context.mock.method(tier.store, 'write', () => new Promise((resolve) => writes.push(resolve)));
@@ -136,7 +136,7 @@ test('a slow store throttles the writer, whose unwritten rows stay readable', as
   assert.equal(await isThrottled(), false);
 });
 
-test('rows are written without a flush once they have waited a minute', async (context) => {
+test('buffered cache entries are written after a minute, even without a flush', async (context) => {
   const open = await aJob(context);
   const { add } = await open();
   await add(1);
@@ -147,7 +147,7 @@ test('rows are written without a flush once they have waited a minute', async (c
   assert.deepEqual(await (await open()).read(1, 2), [1, 2]);
 });
 
-test('transient disk errors are retried, and packs that stayed unreadable return with the next scan', async (context) => {
+test('cache entries become readable again after transient disk errors', async (context) => {
   const { tier, level, store, read, warnings } = await (await aJob(context))();
   const failing = () => Promise.reject(new ThawError('StorageFailed', 'ESTALE'));
   context.mock.method(timers, 'setTimeout', async () => {});

@@ -106,7 +106,7 @@ test('members with all-zero gradients still receive the exact sums', () => {
   );
 });
 
-test("a sole contributor's data is sent once to each slice owner, which forwards it", () => {
+test('an all-reduce on one machine sends fewer bytes if only one member has non-zero gradients', () => {
   const geometry = { ...smallGeometry, frameBytes: 2048 };
   const bytesOf = (members: number, contributors: number, machine = 1n): number => {
     const options = aRun(7, { members, tensorLengths: [8000], steps: 1, geometry, faultyDeliveries: 0, machine });
@@ -121,7 +121,7 @@ test("a sole contributor's data is sent once to each slice owner, which forwards
   assert.equal(bytesOf(4, 1, 0n), bytesOf(4, 4), 'between machines zeros are sent for flow control');
 });
 
-test('a lost sum does not block a sole contributor', () => {
+test('a dropped frame does not stall an all-reduce in which only one member has non-zero gradients', () => {
   const timeOf = (drop: number): number => {
     const faults = { ...noFaults, drop };
     const options = aRun(9, { members: 2, tensorLengths: [8000], steps: 1, faults });
@@ -160,7 +160,7 @@ test('every kind of forged frame is counted by its reason', () => {
   }
 });
 
-test('every member reports the tensors with NaN or infinity in one shard', () => {
+test('all members learn which tensors are non-finite, even if only one shard has NaN or infinity', () => {
   const options = aRun(2, { members: 3, tensorLengths: [5, 6, 7], steps: 1 });
   const [shard] = options.gradients[0] as Float32Array[];
   (shard as Float32Array)[6] = Number.NaN;
@@ -169,7 +169,7 @@ test('every member reports the tensors with NaN or infinity in one shard', () =>
   for (const { outcomes } of members) assert.deepEqual(outcomes[0]?.nonFinite, [1, 2]);
 });
 
-test('if all gradients are zero, only the announcements are sent', () => {
+test('if all gradients are zero, members exchange only step metadata', () => {
   const zeros = [[new Float32Array(900), new Float32Array(900)]];
   const options = aRun(4, { members: 2, tensorLengths: [600, 300], steps: 1, gradients: zeros });
   const result = runNetwork(options);
@@ -187,7 +187,7 @@ test('members that announce different numbers of statistics cause a protocol vio
 
 const placements = fc.array(fc.constantFrom('a', 'b', 'c', 'd'), { minLength: 2, maxLength: 9 });
 
-test('a two-level reduction gives the same sums for any placement, with faults and with members without shards', () => {
+test('a hierarchical all-reduce gives exact sums for any placement of members on nodes', () => {
   fc.assert(
     fc.property(shapes, placements, ({ seed, tensorLengths, moreShards }, nodes) => {
       const options = aRun(seed, {
@@ -204,7 +204,7 @@ test('a two-level reduction gives the same sums for any placement, with faults a
   );
 });
 
-test('a node sends no more bytes than in a ring all-reduce, and a slow link causes no retransmissions', () => {
+test('a node sends no more bytes than in a ring all-reduce, even over a slow link', () => {
   const length = 720;
   fc.assert(
     fc.property(placements, (nodes) => {

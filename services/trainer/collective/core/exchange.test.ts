@@ -42,7 +42,7 @@ test('an unreadable chunk stays missing until it is received again', () => {
   assert.deepEqual(refusals(exchange.receive(lent, () => there)), ['done']);
 });
 
-test('a member that read already-reused shared memory abandons the step and stops waiting', () => {
+test("a member abandons the step if a peer's shared memory was overwritten during the read", () => {
   const { exchange, lent } = beforeTheSum();
   const used: Borrowed = { chunk: () => Int32Array.of(1, 2, 3, 4), isStillValid: () => false };
   assert.deepEqual(refusals(exchange.receive(lent, () => used)), ['unreadable']);
@@ -75,7 +75,7 @@ for (const [frame, message] of violations) {
   });
 }
 
-test("frames of other steps are rejected, except for the next step's announcement", () => {
+test("frames of other steps are rejected, except for the next step's metadata", () => {
   const { exchange, lent } = beforeTheSum();
   const refusedAt = (step: number, frame = {}) =>
     refusals(exchange.receive({ ...lent, isLent: false, ...frame, step }));
@@ -86,7 +86,7 @@ test("frames of other steps are rejected, except for the next step's announcemen
   );
 });
 
-test('a member that trains a different tensor set causes a protocol violation that names it', () => {
+test('the protocol violation names the member that trains a different set of tensors', () => {
   const { lent } = beforeTheSum();
   for (const other of [{ tensorSet: 'cd'.repeat(32) }, { maxima: Uint32Array.of(1, 2) }]) {
     const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, rank: 0 });
@@ -141,11 +141,11 @@ for (const [frame, message] of strays) {
   });
 }
 
-test('a member with all-zero gradients sends them only if a peer is on another machine', () => {
+test('all-zero gradients are sent only if a peer is on another machine', () => {
   assert.deepEqual([amongOthers(zeros, {}, {}).gives, amongOthers(zeros, {}, { machine: 2n }).gives], [false, true]);
 });
 
-test('a chunk can be retransmitted once it was sent or, by a sole contributor, once it is quantized', () => {
+test('an unsent chunk is sent on request only if no other member has non-zero gradients', () => {
   const answered = (other: Partial<Announcement>): number[] => {
     const { exchange, lent } = amongOthers({}, other);
     exchange.quantized(1, 2);
@@ -166,7 +166,7 @@ test('overlapping or non-increasing steps, and quantizing without a scale, viola
   assert.throws(() => exchange.quantized(2, 1), /step 2 .*scale/);
 });
 
-test('before the first step, the newest early announcement is kept until its step begins', () => {
+test('step metadata that arrives before the first step is buffered until that step begins', () => {
   const { lent } = beforeTheSum();
   const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, rank: 0 });
   assert.deepEqual(refusals(exchange.receive(lent)), ['aheadStep']);
@@ -176,7 +176,7 @@ test('before the first step, the newest early announcement is kept until its ste
   assert.equal(exchange.announcementFrom(1)?.count, 5n);
 });
 
-test("a step's outcome has the sums of all announcements and their lowest acknowledged sync point", () => {
+test("a step's result sums the sample counts, weights, losses and statistics of all members", () => {
   const metrics = (
     acknowledgedSyncPoint: number,
     count: bigint,
@@ -197,7 +197,7 @@ test("a step's outcome has the sums of all announcements and their lowest acknow
   assert.deepEqual(effects.at(-1), { kind: 'done', outcome });
 });
 
-test("only the first step's announcement is resent, once to each member that announces itself", () => {
+test("the first step's metadata is sent to each peer individually, and later metadata is broadcast", () => {
   const { exchange, lent, effects } = amongOthers(zeros, zeros, zeros);
   const receivers = (some: readonly Effect[]) => some.flatMap((effect) => (effect.kind === 'send' ? [effect.to] : []));
   const hear = (step: number) => exchange.receive({ ...lent, isLent: false, step, ...announcing(zeros) });
@@ -218,7 +218,7 @@ test('NACKs are sent only after a quiet period, which each received chunk restar
   assert.deepEqual([525, 774, 775].map(exchange.tick), [[], [], request(1)]);
 });
 
-test('only a sole contributor quantizes chunks beyond the flow-control window', () => {
+test('a member quantizes beyond the flow-control window only if all other gradients are zero', () => {
   const isDue = (other: Partial<Announcement>): boolean => {
     const { exchange } = amongOthers({}, other);
     exchange.quantized(1, 1);
@@ -227,7 +227,7 @@ test('only a sole contributor quantizes chunks beyond the flow-control window', 
   assert.deepEqual([isDue({}), isDue(zeros)], [false, true]);
 });
 
-test('a chunk is requested only if it is still missing when its sender confirms having sent it', () => {
+test('a missing chunk is requested again only after its sender confirms having sent it', () => {
   const { exchange, lent } = amongOthers({}, {});
   const replies = (kind: number, chunk: number) =>
     exchange

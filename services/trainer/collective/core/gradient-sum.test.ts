@@ -13,7 +13,7 @@ test("integer sums are dequantized with their own tensor's exponent", () => {
   assert.deepEqual([...floats], [0.25, -1.5, 6, 8, -10]);
 });
 
-test('stochastic rounding rounds 0.25 up for a quarter of the elements, chosen by step and shard', () => {
+test('stochastic rounding rounds 0.25 up for about a quarter of the elements', () => {
   const length = 400;
   const layout = tensorLayout([{ name: 'a', shape: [length] }]);
   const rounded = (keys: number[] | null): string => {
@@ -35,7 +35,7 @@ test("a tensor's maximum is the largest magnitude of its elements across all sha
   assert.deepEqual([...new Float32Array(maximaOf(threePairs, twoShards).buffer)], [8, 3, 2]);
 });
 
-test("a range is quantized with its tensors' exponents, and nothing outside it is written", () => {
+test("quantizing part of a gradient vector uses each tensor's own scale and writes only that part", () => {
   const exponents = Int32Array.of(0, 1, 2);
   for (const [gradients, whole] of [
     [twoShards, [8, 3, 6, -4, -4, 4]],
@@ -54,6 +54,6 @@ test("a range is quantized with its tensors' exponents, and nothing outside it i
   }
 });
 
-test('rounding keys are stable, so stopped runs resume identically', () => {
+test('stochastic rounding seeds are stable, so stopped runs resume identically', () => {
   assert.equal(roundingKey(7, 2), Number(BigInt.asIntN(32, (7n * 0x9e3779b1n) ^ (3n * 0x85ebca77n))));
 });

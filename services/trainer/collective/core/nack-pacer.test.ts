@@ -13,7 +13,7 @@ test('the first NACK is sent after 25 ms, and later ones back off exponentially 
   assert.deepEqual(asked, [25, 525, 1525, 3525, 5525, 7525]);
 });
 
-test('progress delays the next NACK, and for longer if progress is usually slow', () => {
+test('the NACK delay after progress grows with the typical gap between progress events', () => {
   const soon = nackPacer();
   for (const now of [0, 10, 20]) assert.equal(soon.tick(now, true), null);
   assert.deepEqual([soon.tick(269, false), soon.tick(270, false)], [null, 0]);
@@ -74,7 +74,7 @@ test('the quantization scale leaves headroom for the sum of all shards', () => {
   assert.deepEqual([scaleExponent(bitsOf(1), 8, 16), scaleExponent(0, 8), scaleExponent(1, 1)], [10, 0, 125]);
 });
 
-test('the scale is derived from the largest magnitude of any member, and non-finite tensors are listed', () => {
+test("a tensor's quantization scale is derived from its largest magnitude on any member", () => {
   const maxima = [
     Uint32Array.of(bitsOf(1), bitsOf(4), 0),
     Uint32Array.of(bitsOf(3), bitsOf(Number.POSITIVE_INFINITY), 0),
@@ -83,7 +83,7 @@ test('the scale is derived from the largest magnitude of any member, and non-fin
   assert.deepEqual([exponents[0], exponents[2], nonFinite], [28, 0, [1]]);
 });
 
-test('a vector is split into at most one slice per member, and only if it exceeds one frame', () => {
+test('a gradient vector larger than one frame is split into at most one slice per member', () => {
   const slices = (elements: number, members: number) => {
     return geometryOf(elements, members).slices.map(({ owners, start, end }) => [owners.join(), start, end]);
   };
@@ -119,7 +119,7 @@ test('more members get smaller flow-control windows, and then smaller frames, do
   assert.deepEqual([4, 9, 10, 4097].map(cutFor), ['5 x 512 KiB', '2 x 512 KiB', '3 x 256 KiB', '1 x 4 KiB']);
 });
 
-test('a member sends chunk by chunk over all slices, its own slice last', () => {
+test('a member sends chunks round-robin over the gradient slices, ending with its own slice', () => {
   const options = { ...geometryDefaults, sliceBytesMin: 8, frameBytes: 8 };
   const order = sendOrder(geometryOf(12, 3, options), 1).map(({ slice, chunk, start, end }) => [
     slice,
@@ -137,7 +137,7 @@ test('a member sends chunk by chunk over all slices, its own slice last', () => 
   ]);
 });
 
-test('the send order skips a shorter slice once all its chunks are sent', () => {
+test('the round-robin send order skips a gradient slice that has no chunks left', () => {
   const order = sendOrder(geometryOf(10, 3, { ...geometryDefaults, sliceBytesMin: 8, frameBytes: 8 }), 0);
   assert.deepEqual(
     order.map(({ start, end }) => `${start}-${end}`),

@@ -5,7 +5,7 @@ import { pieceSchedule } from './pieces.ts';
 
 const cut = { sliceBytesMin: 16, frameBytes: 16, windowChunks: 2, maxPendingBytes: 2 ** 20 };
 
-test("gradient pieces are written in the chunks' send order, and a chunk waits for all of its pieces", () => {
+test('parts of a gradient are written in the order in which outgoing chunks need them', () => {
   const chunks = sendOrder(geometryOf(24, 3, cut), 0);
   const startsOf = (some: typeof chunks) => some.map(({ start }) => start);
   assert.deepEqual(startsOf(chunks), [8, 16, 0, 12, 20, 4]);

@@ -23,7 +23,7 @@ const asked = (record: ReturnType<typeof recordOf>, attempt = 0): readonly strin
     }),
   );
 
-test("missing announcements are requested first, then each contributor's next gradient chunk", () => {
+test('a NACK requests missing step metadata before missing gradient chunks', () => {
   const begun = recordOf(0, null);
   begun.received[0] = {} as never;
   begun.received[2] = {} as never;
@@ -35,7 +35,7 @@ test("missing announcements are requested first, then each contributor's next gr
   assert.deepEqual(asked(record), []);
 });
 
-test('a contributor waits only for the sums of sent chunks, and asks peers after two unanswered NACKs', () => {
+test('a member asks other peers for a missing sum after two unanswered NACKs', () => {
   const record = recordOf(0);
   record.contributions.fill(3);
   record.sent[1] = 1;
@@ -93,7 +93,7 @@ test("each member's contribution is added once, in any order, and the last one c
   }
 });
 
-test('the sole contributor of two members uses its own gradient as the sum, but waits for acknowledgments', () => {
+test('flow control still applies if only one of two members has non-zero gradients', () => {
   const geometry = geometryOf(2, 2, { ...geometryDefaults, frameBytes: 4, windowChunks: 1 });
   const record = newRecord(1, 0, geometry, { parts: Int32Array.of(5, 6), sums: new Int32Array(2) });
   record.contributors = [0];

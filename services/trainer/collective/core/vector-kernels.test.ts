@@ -130,7 +130,7 @@ const rooms = {
 for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
   Object.entries(rooms).map((room) => [range, room] as const),
 )) {
-  test(`the kernels write exactly the range [${start}, ${end}) of vectors ${where}`, () => {
+  test(`the kernels write only the elements [${start}, ${end}) of vectors ${where}`, () => {
     const length = 40_010;
     const [gradient, made, floats] = roomFor(3, length) as [Float32Array, Float32Array, Float32Array];
     gradient.set(Array.from({ length }, (_, i) => ((i * 7919) % 2003) - 1001.5));
@@ -178,7 +178,7 @@ for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
     );
   });
 
-  test(`the largest magnitude of [${start}, ${end}) of a vector ${where} covers exactly that range`, () => {
+  test(`largestMagnitude reads only the elements [${start}, ${end}) of a vector ${where}`, () => {
     for (const at of new Set([start, end - 1])) {
       const [gradient] = roomFor(1, 40_010) as [Float32Array];
       gradient.fill(1);

@@ -172,7 +172,7 @@ async function until(happened: () => boolean): Promise<void> {
   while (!happened()) await new Promise((resolve) => setImmediate(resolve));
 }
 
-test('if a trainer disconnects midway, its downstream peers keep the bytes they have', async (context) => {
+test('peers keep their partial download if the trainer they download from disconnects', async (context) => {
   const bytes = someBytes(6);
   const begun = 4 * pieceBytes;
   const { digest, service, egress } = await originOf(context, bytes);

@@ -14,7 +14,7 @@ async function aBlob(context: TestContext) {
   return { ...place, folder, blob: await growingBlob(place) };
 }
 
-test('a reader gets each piece as it arrives, even after the download ends, and then the file is closed', async (context) => {
+test('a blob can be streamed to a reader while it is still downloading', async (context) => {
   const { blob, folder, file } = await aBlob(context);
   const reading = blob.read(1, 6);
   const first = reading.next();
@@ -28,7 +28,7 @@ test('a reader gets each piece as it arrives, even after the download ends, and 
   assert.deepEqual(await filesOpenIn(folder), []);
 });
 
-test('a partly downloaded blob is read in chunks up to its last complete piece, and can still be appended to', async (context) => {
+test('reading a partly downloaded blob returns only its complete pieces', async (context) => {
   const { blob, part, folder } = await aBlob(context);
   await blob.append(Buffer.alloc(blobChunkBytes + 2));
   await appendFile(part, 'half a piece');

@@ -23,7 +23,7 @@ test("an offered blob's digest does not depend on which byte ranges were fetched
   assert.equal(late.digest(), expected);
 });
 
-test('a view of a larger buffer offers only its own bytes', async () => {
+test('a blob backed by a view of a larger buffer serves only the bytes of that view', async () => {
   const offered = offeredBlob(new TextEncoder().encode('..state..').subarray(2, 7));
   assert.deepEqual([offered.chunks.totalBytes, `${await taken(offered, 1)}`], [5, 'tate']);
 });

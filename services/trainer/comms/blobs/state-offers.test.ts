@@ -22,7 +22,7 @@ async function aTrainer(context: TestContext, Pull: BlobsHandlers['Pull']) {
   return { ...stateUploader({ coordinator, self: {}, patienceSeconds: () => undefined, unreachable }), reasons };
 }
 
-test('a state upload fails and is withdrawn if the coordinator reports a different digest', async (context) => {
+test('a checkpoint upload fails if the coordinator computes a different digest', async (context) => {
   const { store, offered } = await aTrainer(context, (_, reply) => reply(null, { digest: 'sha256:other' }));
   const storing = store(state);
   assert.equal(offered('offer:1')?.totalBytes, 5);
@@ -31,7 +31,7 @@ test('a state upload fails and is withdrawn if the coordinator reports a differe
   assert.equal(offered('offer:1'), null);
 });
 
-test('if the coordinator declines to pull, states are pushed for ten minutes before pulling is retried', async (context) => {
+test('a trainer pushes checkpoints for ten minutes after the coordinator declines to pull one', async (context) => {
   const declining = ['FAILED_PRECONDITION', 'UNIMPLEMENTED', 'PERMISSION_DENIED'] as const;
   const { store, reasons } = await aTrainer(context, (_, reply) => {
     const details = declining[reasons.length] ?? 'INVALID_ARGUMENT';

@@ -100,7 +100,7 @@ const megabyte = 1024 * 1024;
 /** Bytes that a gRPC server of Node lets a caller send ahead, with the frames around them. */
 const ownWindowBytes = 70_000;
 
-it('a state upload over a high-latency link is not limited to 64 KiB per round trip', async (context) => {
+it('a checkpoint upload over a high-latency link is not limited to 64 KiB per round trip', async (context) => {
   let most = 0;
   const underWay = (bytes: number): void => {
     most = Math.max(most, bytes);
@@ -127,7 +127,7 @@ it('a state upload over a high-latency link is not limited to 64 KiB per round t
   assert.ok(sent < ownWindowBytes && fetched > 2 * ownWindowBytes, `fetched ${fetched}, sent ${sent}`);
 });
 
-it('states are pushed if the coordinator cannot reach the trainer', async (context) => {
+it('a trainer pushes its checkpoint if the coordinator cannot connect to pull it', async (context) => {
   const closed = `127.0.0.1:${await freePorts()}`;
   const { store, exchange, calls, unreachable } = await aTrainer(context, { towards: () => closed });
   for (const length of [0, 3 * megabyte + 5]) {
@@ -139,7 +139,7 @@ it('states are pushed if the coordinator cannot reach the trainer', async (conte
   assert.match(unreachable.join('\n'), new RegExp(`^.* ${closed}: .+$`));
 });
 
-it('a state upload reconnects after a broken connection without losing or duplicating bytes', async (context) => {
+it('a checkpoint upload survives a broken connection without losing or duplicating bytes', async (context) => {
   const { store, exchange, calls } = await aTrainer(context, {
     towards: (address) => cuttingWire(context, address, 1),
   });
@@ -158,7 +158,7 @@ it('a full disk at the coordinator is reported, without falling back to a push',
   assert.deepEqual([calls, failed], [['Pull'], ['no space left']]);
 });
 
-it('the coordinator can pull a state from a trainer over mutual TLS', async (context) => {
+it('the coordinator can pull a checkpoint from a trainer over mutual TLS', async (context) => {
   const now = { from: new Date(), days: 1 };
   const authority = await makeAuthority(now);
   const of = async (role: 'coordinator' | 'trainer'): Promise<Certificates> => ({

@@ -23,7 +23,7 @@ test('a function with an intermediate tensor of 2^31 elements is rejected before
   });
 });
 
-test('the phase is "loading" only during a kernel\'s first run, and the progress count is kept', {
+test('a trainer reports the "loading" phase only while a GPU kernel is first compiled', {
   skip,
 }, async (context) => {
   const [device, board, phases] = [await aDevice(), progressBoard(newBoardBuffer()), [] as string[]];

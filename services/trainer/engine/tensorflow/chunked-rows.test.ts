@@ -21,7 +21,7 @@ const columns = 2 ** 14;
 const drawn = (length: number): Float32Array =>
   new Float32Array(length).map((_, i) => ((i * 7919) % 1013) / 1013 - 0.5);
 
-test('row chunks are as small as possible without making the matmul too narrow', () => {
+test('a large matmul is split into the smallest row chunks allowed for its shape', () => {
   const cases = [
     ['GPT-2', 1024, 50_257, 768, 528],
     ['GPT-2, long texts', 8192, 50_257, 768, 528],
@@ -36,7 +36,7 @@ test('row chunks are as small as possible without making the matmul too narrow',
     assert.equal(rowsPerChunk({ rows, columns, depth }), expected, what);
 });
 
-test('a row-chunked matmul is bitwise identical to the whole one, even where 512-row chunks would differ', {
+test('a matmul split into row chunks is bitwise identical to the unsplit matmul', {
   skip,
 }, async () => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

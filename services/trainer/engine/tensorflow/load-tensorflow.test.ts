@@ -52,7 +52,7 @@ for (const [line, features] of [
   ['flags\t\t: fma avx2 avx512bw', 'avx2 fma'],
   ['Features\t: fp asimd sve2 sve', 'asimd sve'],
 ] as const) {
-  it(`reports the engine class of a CPU with ${features}`, { skip }, async (context) => {
+  it(`the engine's fingerprint lists the CPU features ${features}`, { skip }, async (context) => {
     withCpuInfo(context, `processor\t: 0\n${line}\nbugs\t\t: avx\n`);
     const { version, ...rest } = await loadTensorflow(options);
     assert.deepEqual(rest, { engine: 'tensorflow', device: 'CPU', cpuFeatures: features, threads: 1, gpu: '' });
@@ -60,7 +60,7 @@ for (const [line, features] of [
   });
 }
 
-it('bfloat16 matmuls give a different engine class', { skip }, async (context) => {
+it("the engine's fingerprint records that matmuls use bfloat16", { skip }, async (context) => {
   withCpuInfo(context, `flags\t\t: ${ofIntel}`);
   assert.match((await loadTensorflow({ ...options, products: 'bfloat16' })).version, /, products in bfloat16$/);
 });

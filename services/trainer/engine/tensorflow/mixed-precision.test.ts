@@ -31,7 +31,7 @@ test('large matmuls run in bfloat16 with float32 output, and thin ones stay in f
   assert.equal(firstOfProduct(16, 'float32'), 16 + 48 / 512);
 });
 
-test('a bfloat16 engine has its own engine class, and needs hardware support', () => {
+test('bfloat16 matmuls are rejected on a CPU or GPU without hardware support', () => {
   const engine = { engine: 'tensorflow', version: '2', device: 'CPU', threads: 1, gpu: '' } as const;
   const on = (cpuFeatures: string, gpu = '') => withBfloat16Matmul({ ...engine, cpuFeatures, gpu }).version;
   for (const version of [

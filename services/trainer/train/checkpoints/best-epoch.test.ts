@@ -45,7 +45,7 @@ function aMember() {
 
 const reportOf = (epoch: number, revision: number) => ({ revision, epoch, step: 10 * epoch, ...blobOf(epoch) });
 
-test('the chosen member uploads the best epoch while training continues', async () => {
+test("the chosen trainer uploads the best epoch's checkpoint while training continues", async () => {
   const { best, train, follow, finish, sent } = aMember();
   await follow({ member: rank });
   train(2);
@@ -55,7 +55,7 @@ test('the chosen member uploads the best epoch while training continues', async 
   assert.deepEqual(sent, [reportOf(1, 1)]);
 });
 
-test("the best epoch's upload is reported with the newest revision for as long as directives request it", async () => {
+test('a finished upload of the best checkpoint is reported again while the coordinator still requests it', async () => {
   const { best, follow, finish, sent, seen } = aMember();
   await follow({ member: rank });
   await follow({ member: rank });
@@ -67,7 +67,7 @@ test("the best epoch's upload is reported with the newest revision for as long a
   assert.deepEqual([sent, seen.started], [[2, 3, 3].map((revision) => reportOf(1, revision)), [1]]);
 });
 
-test('a trainer not chosen to upload the best epoch keeps a copy and can take over later', async () => {
+test('every trainer keeps a copy of the best checkpoint, so that it can take over the upload', async () => {
   const { best, train, follow, finish, sent, seen } = aMember();
   await follow({ member: other });
   await best.uploaded();
@@ -78,7 +78,7 @@ test('a trainer not chosen to upload the best epoch keeps a copy and can take ov
   assert.deepEqual(sent, [reportOf(1, 2)]);
 });
 
-test("the best epoch's state is freed once stored, and its test weights once no directive needs them", async () => {
+test('in-memory copies of the best checkpoint are freed once they are no longer needed', async () => {
   const { best, train, follow, seen, weights } = aMember();
   await follow({ member: other, isTested: true });
   train(2);
@@ -95,7 +95,7 @@ test("the best epoch's weights are kept only if the test evaluation needs them",
   assert.equal(best.weights(), null);
 });
 
-test('a superseded epoch is still reported if its upload has started, and is skipped otherwise', async () => {
+test('an outdated best checkpoint is skipped unless its upload has already started', async () => {
   const { train, follow, finish, sent } = aMember();
   for (const epoch of [1, 2, 3]) {
     train(epoch);
@@ -105,7 +105,7 @@ test('a superseded epoch is still reported if its upload has started, and is ski
   assert.deepEqual(sent, [reportOf(1, 1), reportOf(3, 3)]);
 });
 
-test("a trainer whose state is not the best epoch's copies nothing and rejects an upload request", async () => {
+test("a trainer that lacks the best epoch's weights rejects a request to upload them", async () => {
   const { best, follow, state, seen } = aMember();
   await follow({ epoch: 0, member: other, isTested: true });
   state.changes += 1;
@@ -114,7 +114,7 @@ test("a trainer whose state is not the best epoch's copies nothing and rejects a
   await assert.rejects(follow({ member: rank }), { code: 'Internal' });
 });
 
-test('a failed upload of the best epoch is a fatal error', async () => {
+test('a failed upload of the best checkpoint is a fatal error', async () => {
   const { follow, finish, sent, failures } = aMember();
   const full = new ThawError('StorageFailed', 'disk full');
   await follow({ member: rank });

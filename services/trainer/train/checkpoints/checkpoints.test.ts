@@ -51,7 +51,7 @@ function aTrainer(size?: 'small') {
   return { checkpoints, uploads, after, open, halt, finish, state, seen, sent, failures, observed, calls };
 }
 
-test('a requested checkpoint is taken once, after all members acknowledge it, and the chosen member stores it', async () => {
+test('a requested checkpoint is taken once, after all trainers have acknowledged the request', async () => {
   const { checkpoints, after, open, finish, sent, seen } = aTrainer();
   await after(1);
   open(7, 1);
@@ -65,14 +65,14 @@ test('a requested checkpoint is taken once, after all members acknowledge it, an
   assert.deepEqual(sent, [{ ...position, ...blobOf(3), stateDigest: 'state 3', pauseSeconds: 0.25 }]);
 });
 
-test('a member not chosen to store a checkpoint makes no copy and reports only its state digest', async () => {
+test('a trainer not chosen to store a checkpoint reports only a hash of its training state', async () => {
   const { after, open, sent, seen } = aTrainer();
   open(1, 0);
   await after(1);
   assert.deepEqual([seen.copied, sent[0]?.stateDigest, sent[0]?.digest, sent[0]?.bytes], [[], 'state 1', '', 0]);
 });
 
-test('the end of an epoch takes one checkpoint, even if a sync point also requests one', async () => {
+test('only one checkpoint is taken if a checkpoint request coincides with the end of an epoch', async () => {
   const { after, open, finish, sent } = aTrainer();
   open(2, 0);
   await after(9, { endStoredBy: 1 });
@@ -83,7 +83,7 @@ test('the end of an epoch takes one checkpoint, even if a sync point also reques
   );
 });
 
-test('a large checkpoint replaces one whose upload has not started, without delaying training', async () => {
+test('a new large checkpoint replaces a queued one instead of delaying training', async () => {
   const { after, finish, sent, seen } = aTrainer();
   for (const step of [1, 2, 3, 4]) await after(step, { endStoredBy: 1 });
   for (const _ of [1, 2, 3]) await finish();
@@ -94,7 +94,7 @@ test('a large checkpoint replaces one whose upload has not started, without dela
   );
 });
 
-test('training waits only when three small checkpoints are not stored yet', async () => {
+test('training pauses only when three small checkpoints are waiting to be stored', async () => {
   const { after, finish, seen } = aTrainer('small');
   for (const step of [1, 2, 3]) await after(step, { endStoredBy: 1 });
   const fourth = after(4, { endStoredBy: 1 });
@@ -105,7 +105,7 @@ test('training waits only when three small checkpoints are not stored yet', asyn
   assert.deepEqual(seen.copied, [1, 2, 3, 4]);
 });
 
-test('a failed upload is reported immediately, even if no other follows', async () => {
+test('a failed checkpoint upload is reported without waiting for the next checkpoint', async () => {
   const { after, finish, failures, sent } = aTrainer();
   const full = new ThawError('StorageFailed', 'disk full');
   await after(1, { endStoredBy: 1 });
@@ -124,7 +124,7 @@ test('store() uploads the current state, not an earlier checkpoint', async () =>
   assert.deepEqual([await storedNow(), seen.started], [blobOf(3), [1, 2, 3]]);
 });
 
-test('store() shares the queued upload of a checkpoint, and repeats it only if the store has lost it', async () => {
+test('store() uploads an unchanged checkpoint again only if the coordinator has lost it', async () => {
   const { checkpoints, after, finish, state, seen, sent } = aTrainer();
   for (const step of [1, 2]) await after(step, { endStoredBy: 1 });
   const stored = checkpoints.store();
@@ -135,7 +135,7 @@ test('store() shares the queued upload of a checkpoint, and repeats it only if t
   assert.deepEqual(seen.started, [1, 2, 2]);
 });
 
-test('store() replaces a queued checkpoint instead of waiting for room, but keeps a queued best epoch', async () => {
+test('store() drops a queued periodic checkpoint but keeps the queued checkpoint of the best epoch', async () => {
   const { checkpoints, uploads, after, finish, state, seen } = aTrainer();
   for (const step of [1, 2]) await after(step, { endStoredBy: 1 });
   state.changes = 3;
@@ -150,7 +150,7 @@ for (const [size, started, disposed] of [
   [undefined, [2], [1]],
   ['small', [1, 2], []],
 ] as const) {
-  test(`store() ${size ? 'keeps a small' : 'skips a large'} checkpoint that is still being read from the device`, async () => {
+  test(`store() ${size ? 'keeps a small' : 'skips a large'} earlier checkpoint that is still being copied from the GPU`, async () => {
     const { checkpoints, after, finish, state, seen } = aTrainer(size);
     state.downloaded = turn();
     await after(1, { endStoredBy: 1 });
@@ -161,14 +161,14 @@ for (const [size, started, disposed] of [
   });
 }
 
-test("a checkpoint's training pause is measured, and the best epoch is reported before the checkpoint", async () => {
+test('the time for which a checkpoint pauses training is measured', async () => {
   const { after, observed, calls } = aTrainer();
   await after(1, { endStoredBy: 0 });
   assert.deepEqual(observed, [{ kind: 'checkpoint', pauseSeconds: 0.25, bytes: 2 }]);
   assert.deepEqual(calls, ['spend on checkpoints', 'report the best epoch', 'send']);
 });
 
-test('a halt needs all members to acknowledge it, applies only to its directive, and takes no checkpoint', async () => {
+test('a request to halt training takes effect only once all trainers have acknowledged it', async () => {
   const { checkpoints, after, halt, seen, sent } = aTrainer();
   halt(3, 5);
   const isAgreed = (revision: number, acknowledgedSyncPoint: number) =>
@@ -178,7 +178,7 @@ test('a halt needs all members to acknowledge it, applies only to its directive,
   assert.deepEqual([seen.copied, sent], [[], []]);
 });
 
-test('a member with a newer sync point reports its digest for the acknowledged one and stores nothing', async () => {
+test('a trainer that already has a newer request reports only its state hash for an older checkpoint', async () => {
   const { after, open, halt, seen, sent } = aTrainer();
   open(2, 1);
   await after(1, { acknowledgedSyncPoint: 1 });

@@ -13,7 +13,7 @@ async function uploadNext({ uploads, state }: ReturnType<typeof slowUploads>): P
   return copy;
 }
 
-test('uploads run one at a time and in order, each with the state at the time of its copy', async () => {
+test('checkpoints are uploaded one at a time, in the order in which they were taken', async () => {
   const queue = slowUploads();
   const copies = [await uploadNext(queue), await uploadNext(queue), await uploadNext(queue)];
   for (const started of [[1], [1, 2], [1, 2, 3]]) {
@@ -23,7 +23,7 @@ test('uploads run one at a time and in order, each with the state at the time of
   assert.deepEqual(await Promise.all(copies.map((copy) => copy.upload())), [1, 2, 3].map(blobOf));
 });
 
-test('copies of the same state share their memory, which is freed with the last release', async () => {
+test('copies of the same training state share memory until the last copy is released', async () => {
   const { uploads, seen } = slowUploads();
   const [one, other] = [await uploads.copy(), await uploads.copy()];
   one.release();
@@ -34,7 +34,7 @@ test('copies of the same state share their memory, which is freed with the last 
   assert.deepEqual(seen.copied, [0, 0], 'a freed copy is not reused');
 });
 
-test('an upload is reused while the state is unchanged and the store still has it', async () => {
+test('an unchanged training state is not uploaded again while the stored copy exists', async () => {
   const queue = slowUploads();
   const first = await uploadNext(queue);
   assert.equal((await queue.uploads.copy()).upload(), first.upload());
@@ -50,7 +50,7 @@ for (const [size, started, disposed] of [
   ['large', [1, 3], [2]],
   ['small', [1, 2, 3], []],
 ] as const) {
-  test(`a ${size} state copy that is released while queued is ${size === 'large' ? 'skipped' : 'uploaded'}`, async () => {
+  test(`a queued ${size} checkpoint that is no longer needed is ${size === 'large' ? 'skipped' : 'uploaded'}`, async () => {
     const queue = slowUploads(size);
     for (const _ of [1, 2]) (await uploadNext(queue)).release();
     await uploadNext(queue);
@@ -63,7 +63,7 @@ for (const [size, copies, when] of [
   ['small', 3, 'two uploads are queued'],
   ['large', uploadLagMax - 1, 'the running upload would become too old for the coordinator'],
 ] as const) {
-  test(`copying a ${size} state waits if ${when}`, async () => {
+  test(`taking a ${size} checkpoint blocks if ${when}`, async () => {
     const queue = slowUploads(size);
     for (let i = 0; i < copies; i++) (await uploadNext(queue)).release();
     const next = uploadNext(queue);

@@ -6,7 +6,7 @@ import { fc } from '../../../../test/support/fast-check.ts';
 import { packBlocks } from '../../cache/block-positions.ts';
 import { chunkLayout } from './chunk-layout.ts';
 
-test('every sample is in exactly one chunk, together with the other samples of its file', () => {
+test("feature extraction chunks partition the samples and keep each file's samples together", () => {
   fc.assert(
     fc.property(fc.array(fc.nat(30), { maxLength: 80 }), fc.integer({ min: 1, max: 20 }), (files, chunks) => {
       const fileOf = (sample: number): string => String(files[sample]);
@@ -22,7 +22,7 @@ test('a file with more samples than the limit is split across chunks', () => {
   assert.deepEqual(layout, [[0, 1], [2, 3], [4]]);
 });
 
-test("chunks have about equal work and fill at least 90% of a GPU's batch positions", () => {
+test('feature extraction chunks are balanced and keep GPU batches at least 90% full', () => {
   const samples = [...permutation(keyedStream(1, 'order'), 4000)];
   const blocks = { blockSize: 8, positionOf: (sample: number) => sample % 8 };
   const layout = chunkLayout(samples, { ...blocks, chunks: chunkCount(4000, 8), fileOf: String, fileSamplesMax: 1 });

@@ -32,7 +32,7 @@ function aPass() {
   return { inbox, reports, extracted, uploads, ended, assign };
 }
 
-test('a feature chunk is computed once and reported after its upload, which does not block the next chunk', async () => {
+test("the next chunk's features are extracted while the previous chunk is still uploading", async () => {
   const { reports, extracted, uploads, assign } = aPass();
   await assign([2, 1]);
   await assign([2, 1]);
@@ -42,13 +42,13 @@ test('a feature chunk is computed once and reported after its upload, which does
   assert.deepEqual(reports.at(-1), [0, 2]);
 });
 
-test('a chunk that a lost trainer stored without reporting it is reported again when it is reassigned', async () => {
+test('a reassigned chunk whose features are already stored is reported as done without recomputation', async () => {
   const { reports, extracted, assign } = aPass();
   await assign([0]);
   assert.deepEqual([reports, extracted], [[[0], [0]], []]);
 });
 
-test('chunks of another feature pass are ignored, and the next directive ends the extraction loop', async () => {
+test('chunk assignments from an earlier feature extraction are ignored', async () => {
   const { inbox, extracted, ended, assign } = aPass();
   await assign([1], 7);
   inbox.receive({ kind: 'directive', directive: { revision: 8 } as never });

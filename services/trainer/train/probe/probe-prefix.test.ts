@@ -33,7 +33,7 @@ for (const [what, featureOf] of Object.entries(dependencies)) {
   });
 }
 
-test('with fixed positions, features may depend on the position but on no other sample', () => {
+test("with fixed batch positions, a sample's features may depend on its position but not on other samples", () => {
   assert.deepEqual(
     verified((_, row) => row, true),
     [...input.keys()],
@@ -44,12 +44,12 @@ test('with fixed positions, features may depend on the position but on no other 
   }
 });
 
-test("the determinism check fails if a block's features differ between two runs", () => {
+test("the determinism check fails if a batch's features differ between two runs", () => {
   let rows = 0;
   assert.throws(() => verified(() => rows++, true), { message: /prefix differs/ });
 });
 
-test('one forward pass checks all boundaries on the path to the deepest, but none on another branch', () => {
+test('one forward pass checks the features of all layers on the path to the deepest frozen layer', () => {
   const passes: string[] = [];
   const prefixProgram = ({ targets }: PrefixPass) => {
     passes.push(targets.map(({ boundary }) => boundary).join());
@@ -61,7 +61,7 @@ test('one forward pass checks all boundaries on the path to the deepest, but non
   assert.deepEqual(passes, ['c,b,a']);
 });
 
-test("a boundary's features are checked for determinism only once, with a progress tick per block", ({ mock }) => {
+test("a layer's features are checked for determinism only once", ({ mock }) => {
   const [tick, features] = [mock.fn(), mock.fn((block: Uint8Array) => Float32Array.from(block))];
   const model = { graph: { layers: [] } } as unknown as EngineModel;
   const featuresOf = prefixFeatures({ model, partitions: [], input, hasFixedPositions: false, tick });

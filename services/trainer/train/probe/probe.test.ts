@@ -136,7 +136,7 @@ const measuring: readonly Stage[] = [
   { select: ['**'], microBatch: 4, batchNorm: 'train' },
 ];
 
-test('the determinism check runs and frees one program per distinct trainable set and micro-batch size', async () => {
+test('the determinism check runs once per distinct set of trainable tensors and micro-batch size', async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const probe = await runProbe({ model, context: aContext(headThenAll), loadBlock, tick: () => {} });
@@ -155,7 +155,7 @@ test('the determinism check runs and frees one program per distinct trainable se
   );
 });
 
-test("a stage's determinism digest depends only on its own program, not on the other stages", async () => {
+test("a stage's determinism check result does not depend on the other stages", async () => {
   const probed = (stages: readonly Stage[]) =>
     runProbe({ model: aModel().model, context: aContext(stages), loadBlock, tick: () => {} });
   const { digest, stageDigests } = await probed(headThenAll);
@@ -177,7 +177,7 @@ const unfreezing: readonly Stage[] = [
   { select: ['head/**'], microBatch: 2 },
 ];
 
-test("two forward passes check all boundaries, and each stage's digest is independent of the others", async () => {
+test('two forward passes suffice to check the frozen features of all stages for determinism', async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const { stageDigests } = await runProbe({ model, context: aContext(unfreezing), loadBlock, tick: () => {} });
@@ -224,7 +224,7 @@ test('a determinism check is skipped if and only if its result is cached', async
   }
 });
 
-test('boundaries that cannot share a forward pass are checked separately and give the same digests', async () => {
+test('the determinism check gives the same results with separate or shared forward passes', async () => {
   const { model, seen } = aModel();
   const apart = { ...model, canPass: () => false };
   const context = aContext(unfreezing.slice(0, 3));
@@ -234,7 +234,7 @@ test('boundaries that cannot share a forward pass are checked separately and giv
   assert.deepEqual(stageDigests, shared.stageDigests);
 });
 
-test('the determinism check rejects position-dependent features at any one boundary of a shared pass', async () => {
+test('the determinism check rejects features at any layer that depend on the batch position', async () => {
   const { model } = aModel();
   const { tensors } = engine.memory();
   const prefixProgram = (options: PrefixProgramOptions): PrefixProgram => {
@@ -329,7 +329,7 @@ for (const { what, said, spoil } of unstable) {
   });
 }
 
-test('different results in any stage change the determinism digest', async () => {
+test('a numerical difference in any stage changes the hash of the determinism check', async () => {
   const digestOf = async (spoil?: (program: StageProgram) => Partial<StageProgram>) =>
     (await runProbe({ model: aModel(spoil).model, context: aContext(headThenAll), loadBlock, tick: () => {} })).digest;
   const honest = await digestOf();
@@ -387,7 +387,7 @@ test('the determinism check covers both updated and adapted batch norm statistic
   assert.equal(new Set(digests).size, 3);
 });
 
-test('a windowed sample takes consecutive rows of the block, starting at its own and wrapping around', () => {
+test('the determinism check builds multi-window samples from consecutive samples of its batch', () => {
   const rows = Float32Array.of(1, 10, 2, 20, 3, 30);
   assert.deepEqual([...withWindows(rows, { blockSize: 3, windows: 2 })], [1, 10, 2, 20, 2, 20, 3, 30, 3, 30, 1, 10]);
 });
@@ -446,7 +446,7 @@ test('a cached determinism check is keyed by sample content and augmentation, so
     assert.equal((await probed(other)).reads, 1, JSON.stringify(other));
 });
 
-test('the determinism check uses one block of the first shard in first-epoch order, wrapping around', () => {
+test('the determinism check uses the first batch of the first shard, repeating samples to fill it', () => {
   const rows = Uint32Array.of(4, 5, 6, 7, 8);
   const order = epochOrder({ seed: 1, epoch: 0, shard: 0, rows });
   assert.deepEqual(

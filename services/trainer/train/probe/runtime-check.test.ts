@@ -17,7 +17,7 @@ const decodingTo = (value: number) => async (refs: readonly SampleRef[]) => ({
   present: refs.map(() => true),
 });
 
-test('the runtime check decodes one sample of each additional file format', () => {
+test('the runtime check decodes one sample of each file format missing from the first batch', () => {
   const ids = ['a.jpg', 'b.JPG', 'c.webp', 'd.webp', 'e.mp4#3', 'row 7', 'version 1.25'];
   assert.deepEqual(
     samplesOfOtherFormats(aContext(ids)).map(({ index }) => ids[index]),
@@ -25,13 +25,13 @@ test('the runtime check decodes one sample of each additional file format', () =
   );
 });
 
-test('the runtime digest depends on the decoders of additional file formats', async () => {
+test('the runtime fingerprint changes if any file format is decoded differently', async () => {
   const mixed = aContext(['a.jpg', 'b.webp']);
   assert.notEqual(await checkRuntime(mixed, decodingTo(1)), await checkRuntime(mixed, decodingTo(2)));
 });
 
 for (const name of ['cos', 'sin', 'log', 'exp', 'hypot'] as const) {
-  test(`the runtime digest depends on the last bit of Math.${name}`, async (context) => {
+  test(`the runtime fingerprint changes if Math.${name} differs in its last bit`, async (context) => {
     const check = () => checkRuntime(aContext(['a.jpg']), () => assert.fail('no sample is needed'));
     const [before, original] = [await check(), Math[name] as (...args: number[]) => number];
     assert.equal(await check(), before);

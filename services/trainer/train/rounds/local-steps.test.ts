@@ -168,7 +168,7 @@ for (const optimizer of [
   { ...adam, kind: 'adamw', weightDecay: 2 },
   { kind: 'rmsprop', rho: 0.9, epsilon: 1e-7, momentum: 0.5 },
 ] as const) {
-  test(`local-step rounds of ${optimizer.kind} average the weights and second moments, and derive the momentum`, async () => {
+  test(`local steps with ${optimizer.kind} match a reference that averages weights and second moments`, async () => {
     const options = { optimizer, steps: 14, localSteps: 4 };
     const [{ tensor }, expected] = [await trained(options), expectedElements(options)];
     const distance = relativeDistance(changeOf(tensor.value), changeOf(expected.map(({ w }) => w)));
@@ -218,7 +218,7 @@ test("the weight EMA's decay is compounded over the steps of a local-step round"
   assert.ok(relativeDistance(changeOf(second.average?.values ?? []), changeOf(expected)) < 1e-4);
 });
 
-test('a shard skips a local step with NaN or no samples, and the sums count only the other steps', async () => {
+test('skipped local steps (NaN or no samples) are excluded from the loss and sample totals', async () => {
   const trouble = (step: number, shard: number) => {
     if (shard === 3 || step === 6) return 'empty';
     return step === 2 && shard === 1 ? 'NaN' : null;
@@ -231,7 +231,7 @@ test('a shard skips a local step with NaN or no samples, and the sums count only
   await assert.rejects(trained(options), { code: 'NonFinite', data: { stage: 0, step: 2, tensor: 'kernel' } });
 });
 
-test('the displayed step advances during a round and reaches its last step only after averaging', async () => {
+test('the displayed step count advances during local steps, before the weights are averaged', async () => {
   const { shown } = await trained({ optimizer: adam, steps: 8, localSteps: 4 });
   assert.deepEqual(shown, shown.toSorted());
   assert.deepEqual([...new Set(shown)], [0, 1, 2, 3, 4, 5, 6, 7]);

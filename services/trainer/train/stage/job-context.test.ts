@@ -61,7 +61,7 @@ const filled = (value: number, length: number): Tensor => ({
   data: new Float32Array(length).fill(value),
 });
 
-test('a job has no previous-task model or shared folder unless the welcome message names them', async (context) => {
+test('a job has no previous-task model or shared cache folder unless the coordinator provides them', async (context) => {
   const { source, manifest, shards, ...rest } = await fetched(context, new Map());
   assert.deepEqual(rest, { job, graph: JSON.parse(JSON.stringify(graph)), dataRoot: '/data', stageGpuBytes: [] });
   assert.deepEqual(
@@ -90,7 +90,7 @@ test('large frozen tensors stay memory-mapped and keep the digest of their value
     assert.equal(tensorDigest(source.get(name) as Tensor), tensorDigest(more[name]));
 });
 
-test("stage programs get the job's seed, loss and number of loss positions", () => {
+test("a stage is compiled with the job's seed, loss and maximum number of supervised tokens", () => {
   const ofStage = { trainable: ['head/output/bias'], microBatch: 4 };
   const expected = { ...ofStage, seed: 5, blockSize: 32, task: job.task, loss, lossPositionsMax: 7 };
   assert.deepEqual(programOptions({ job, graph, lossPositionsMax: 7 } as never, ofStage), expected);

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../../../test/support/fixtures/temporary-fol
 import { smallGraph } from '../../testing/small-model.ts';
 import { sourceWeightsIn } from './source-weights.ts';
 
-test('a large tensor stays memory-mapped unless some stage may train it, under any block ranking', async (context) => {
+test('a large tensor stays memory-mapped only if no stage can train it', async (context) => {
   const name = 'backbone/block1_conv/kernel';
   const file = path.join(await temporaryFolder(context), 'blob');
   const large = { shape: [smallFloatsMax + 1], data: new Float32Array(smallFloatsMax + 1) };
@@ -22,7 +22,7 @@ test('a large tensor stays memory-mapped unless some stage may train it, under a
   assert.deepEqual(['last(1)', '**', 'ranked(1)'].map(staysWith), [true, false, false]);
 });
 
-test('a tensor that is copied is read from the file, so that its mapped pages stay out of memory', async (context) => {
+test('tensors to be copied are read from the file, not through the memory mapping', async (context) => {
   const file = path.join(await temporaryFolder(context), 'blob');
   const tensors = new Map([['backbone/block1_conv/bias', { shape: [1], data: Float32Array.of(7) }]]);
   await writeFile(file, writeSafetensors(tensors));
@@ -31,7 +31,7 @@ test('a tensor that is copied is read from the file, so that its mapped pages st
   assert.deepEqual(sourceWeightsIn(file, { job, graph: smallGraph(), log: { warn: () => undefined }, map }), tensors);
 });
 
-test('frozen kernels have a lower size threshold for mapping than vectors', async (context) => {
+test('a frozen matrix is memory-mapped at a size at which a vector is still copied', async (context) => {
   const file = path.join(await temporaryFolder(context), 'blob');
   const data = new Float32Array(2 ** 15);
   const tensors = { kernel: { shape: [2, 2 ** 14], data }, vector: { shape: [2 ** 15], data } };

@@ -149,7 +149,7 @@ for (const [what, stages, given, passes] of routes) {
   });
 }
 
-test('float16 features are rounded, and the earlier full-precision cache levels are retained', async () => {
+test('caching features as float16 leaves the cached features of earlier layers in float32', async () => {
   const plain = smallGraph();
   const layers = plain.layers.map((one) =>
     one.path === 'head/pool' ? { ...one, config: { ...one.config, stored_as: 'float16' } } : one,
@@ -162,7 +162,7 @@ test('float16 features are rounded, and the earlier full-precision cache levels 
   );
 });
 
-test('on a GPU only the requested sample is read, with or without frozen layers', async () => {
+test("on a GPU, computing one sample's features reads no other samples", async () => {
   for (const boundary of ['pool', 'input'] as const) {
     assert.deepEqual(new Set((await through([boundary], { device: 'GPU' })).loaded), new Set([sample]));
   }

@@ -115,7 +115,7 @@ function apply(runtime: StageRuntime, gradient: number, { step = 1, rate = 1 } =
   runtime.apply({ step, sums, exponents, ...totals, ...measured, statistics: said }, rate);
 }
 
-test('EMA weights are swapped in temporarily, and the next stage starts from them', async () => {
+test('evaluation and the next stage use the EMA weights, while training continues from the raw weights', async () => {
   const name = 'head/output/bias';
   const { model, stages } = await theStages(headThenWhole.map((stage) => ({ ...stage, emaDecay: 0.5 })));
   const held = (): number => model.readWeights([name]).get(name)?.data[0] as number;
@@ -270,7 +270,7 @@ for (const { order, later } of [
   // The first set begins at the pixels, which are its features.
   { order: ['block1', 'block3', 'block2'], later: [] },
 ]) {
-  test(`ranked stages train the ranked blocks on up-to-date features: ${order.join(', ')}`, async () => {
+  test(`stages unfreeze layers in ranked order (${order.join(', ')}) and train on up-to-date features`, async () => {
     const ranked = [1, 2].map((count) => aStage(`ranked-${count}`, ['head/**', `ranked(${count})`]));
     const { stages, counts } = await theStages([aStage('head', ['head/**']), ...ranked]);
     const work = async (index: number): Promise<readonly string[]> => {
@@ -308,7 +308,7 @@ const mean = 'backbone/block3_bn/moving_mean';
 const frozenMean = 'backbone/block1_bn/moving_mean';
 const firstOf = (values: Weights, name: string): number => values.get(name)?.data[0] as number;
 
-test('running batch norm statistics reach the engine and digest, and survive stage changes and restores', async () => {
+test('running batch norm statistics survive stage changes and checkpoint restores', async () => {
   const last = ['head/**', 'last(1)'];
   const { model, stages } = await theStages([aStage('a', last, 'train'), aStage('b', last)]);
   const engineMean = () => firstOf(model.readWeights([mean]), mean);
@@ -330,7 +330,7 @@ test('running batch norm statistics reach the engine and digest, and survive sta
   assert.equal(engineMean(), moved);
 });
 
-test('adapted batch norm statistics are folded again and invalidate the cached features', async () => {
+test('adapting batch norm statistics invalidates the cached features', async () => {
   const { model, stages } = await theStages([aStage('a', ['head/**'], 'adapt'), aStage('b', ['head/**'])]);
   const entered = stages.enter(0, { resetOptimizer: false, revision: 1 });
   await assertFresh(entered);
@@ -398,7 +398,7 @@ for (const [sent, open] of [
   [0, 1],
   [1, 0],
 ] as const) {
-  test(`a stage-${sent} state received during stage ${open} replaces the whole local state`, async () => {
+  test(`a peer's stage-${sent} training state replaces the whole state of a trainer in stage ${open}`, async () => {
     const [sender, taker] = [await theStages(withMomentum), await theStages(withMomentum)];
     apply(sender.stages.enter(sent, entering), 1);
     const runtime = taker.stages.enter(open, entering);
@@ -421,7 +421,7 @@ test('a received state discards tensors that the receiver had trained in another
   assert.equal(taker.stages.digest(), sender.stages.digest());
 });
 
-test('an update, bit flip or restore increments the change counter and reaches the engine', async () => {
+test("an update, bit flip or restore changes the engine's weights and increments the state version", async () => {
   const { model, stages } = await theStages([aStage('a', ['head/output'])]);
   const runtime = stages.enter(0, entering);
   const start = encodeState(stages.current());
@@ -439,7 +439,7 @@ test('an update, bit flip or restore increments the change counter and reaches t
   }
 });
 
-test('entering a stage and receiving a state count as state changes, but a warm-up does not', async () => {
+test("entering a stage or receiving a peer's state increments the state version, unlike a warm-up", async () => {
   const { stages } = await theStages(withMomentum);
   const runtime = stages.enter(0, entering);
   apply(runtime, 1);
@@ -453,9 +453,7 @@ test('entering a stage and receiving a state count as state changes, but a warm-
   }
 });
 
-test('a stage runtime has its step counts and feature grids, and measures batch statistics per shard', async ({
-  mock,
-}) => {
+test('a stage derives its step counts, feature map shapes and batch norm layout from the job', async ({ mock }) => {
   const stage = aStage('a', ['head/**', 'last(1)'], 'train');
   const { model, stages } = await theStages([{ ...stage, length: { kind: 'epochs', epochs: 2 } }]);
   const opened = mock.method(model, 'stageProgram').mock;
@@ -470,9 +468,7 @@ test('a stage runtime has its step counts and feature grids, and measures batch 
   assert.deepEqual(measure(runtime, moments, 3), shardStatistics(rule, moments, 3));
 });
 
-test('feature computation checks for cancellation with the newest directive, even in a reused stage', async ({
-  mock,
-}) => {
+test('feature computation in a re-entered stage checks the newest command for cancellation', async ({ mock }) => {
   const { stages, link } = await theStages([aStage('whole', ['**'])]);
   mock.method(link, 'check', (revision: number) => assert.fail(`${revision} is superseded`));
   stages.enter(0, entering);

@@ -13,7 +13,7 @@ function aJob(augment: readonly object[]) {
 
 const flipped = [{ kind: 'flip', axis: 'horizontal' }];
 
-test('with only flips, a sample has two distinct views, each identified by its first occurrence', () => {
+test('with flips as the only augmentation, a sample has at most two distinct views', () => {
   const data = aJob(flipped);
   const [refsOf, newIn] = [trainRefs(data), rowsNewIn(data)];
   const named = new Set<string>();

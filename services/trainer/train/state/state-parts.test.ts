@@ -51,7 +51,7 @@ test('receiving a state reuses existing buffers of the right length', () => {
   assert.equal(received.get('b')?.value, fitting);
 });
 
-test('a state part has a two-word header, and shrinks to fit a state smaller than the part size', () => {
+test('a transfer message shrinks to fit a training state smaller than the part size', () => {
   const lengths = [1000, 9].map((bytes) => partLayout({ bytes, partBytes: 16 }).length);
   assert.deepEqual(lengths, [2 + 4, 2 + 3]);
 });

@@ -62,7 +62,7 @@ const entries: readonly { first: Optimizer; next: Optimizer; reset: boolean; slo
 ];
 
 for (const { first, next, reset, slots, updates } of entries) {
-  test(`switching from ${first.kind} to ${next.kind} with the state ${reset ? 'reset' : 'kept'} gives slots [${slots}] and ${updates} updates`, () => {
+  test(`switching from ${first.kind} to ${next.kind} (optimizer state ${reset ? 'reset' : 'kept'}) leaves slots [${slots}] and update count ${updates}`, () => {
     const state = trainedKernel(first);
     enterStage(state, [kernel, bias], { optimizer: next, reset, source });
     const tensor = state.get(kernel.name) as TensorState;
@@ -140,7 +140,7 @@ test('decoding rejects a state of another version or file kind, and names the fi
   }
 });
 
-test("a stage counts as entered only if the state has exactly its tensors and slots, and no other stage's EMA", () => {
+test('a training state matches a stage only if its tensors, optimizer slots and EMA all belong to that stage', () => {
   const state = trainedKernel(adam);
   const isEnteredWith = (specs: WeightSpec[], optimizer: Optimizer, stage = 1) => isEntered(state, specs, { optimizer, stage }); // biome-ignore format: one line
   assert.deepEqual(
@@ -160,7 +160,7 @@ test("a stage counts as entered only if the state has exactly its tensors and sl
   assert.equal(isEnteredWith([kernel, bias], adam), false, 'one tensor has the slots of another optimizer');
 });
 
-test('EMA weights are stored with their stage index, and the digest depends on both', () => {
+test('EMA weights and their stage index are part of the stored state and of its hash', () => {
   const averaged = (stage: number, ...values: number[]): TrainState => {
     const state = trainedKernel(adam);
     (state.get(kernel.name) as TensorState).average = { stage, values: Float32Array.from(values) };
@@ -180,7 +180,7 @@ test("a state's bytes and digest do not depend on the insertion order of tensors
   assert.deepEqual([stateDigest(reversed), encodeState(reversed)], [stateDigest(state), encodeState(state)]);
 });
 
-test('holdStatistics keeps the values of tensors that are already in the state', () => {
+test('adding batch norm statistics to a training state does not overwrite existing tensors', () => {
   const state = trainedKernel(sgd);
   holdStatistics(state, [kernel.name, bias.name], source);
   assert.deepEqual(Array.from(state.values(), ({ value, updates }) => [...value, updates]), [[7, 7, 5], [3, 0]]); // biome-ignore format: one tensor a row

@@ -69,7 +69,7 @@ test('a stored state keeps both the weights and their EMA, and the digest covers
   assert.notEqual(stateDigest(again), stateDigest(state));
 });
 
-test('the EMA replaces the weights once when another stage begins, but not within its own stage', () => {
+test('the EMA weights replace the trained weights only when the next stage begins', () => {
   const state = averagedState();
   assert.equal(settleAverages(state, 1).size, 0);
   assert.deepEqual([state.get(spec.name)?.value[0], averagesOf(state).get(spec.name)?.data[0]], [3, 2]);

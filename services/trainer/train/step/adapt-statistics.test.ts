@@ -84,7 +84,7 @@ test('adapted batch norm statistics cover only the readable samples of all shard
   assert.deepEqual(await adaptedTo([null, null], [0, 3, 3]), [2, 2]);
 });
 
-test('batch norm adaptation reads each shard in all views, in epoch order and in evenly sized blocks', async () => {
+test('batch norm adaptation reads every augmented view of each shard in evenly sized batches', async () => {
   const { found, did, loaded, shards } = adapting([[null, ...zeros(34)], zeros(3)], { views: 2 });
   await found;
   const expected = shards.flatMap((rows, shard) => {
@@ -102,7 +102,7 @@ test('batch norm adaptation reads each shard in all views, in epoch order and in
   assert.deepEqual(did, ['dispose after 76 of 76 in features', 'step 6 in exchange, with weights 68,6']);
 });
 
-test('each block load passes the next 512 samples as a prefetch hint', async () => {
+test('batch norm adaptation gives the data loader the next 512 samples as a prefetch hint', async () => {
   const { found, loaded } = adapting([zeros(18 * 32)]);
   await found;
   assert.deepEqual(
@@ -112,7 +112,7 @@ test('each block load passes the next 512 samples as a prefetch hint', async () 
   assert.deepEqual(loaded[0]?.following[0], loaded[1]?.refs[0]);
 });
 
-test('adaptation handles values far from the pretrained statistics, and rejects overflow and NaN', async () => {
+test('batch norm adaptation accepts very large activations but rejects overflow and NaN', async () => {
   const far = (value: number) => adapting([Array<number>(32).fill(value)], { views: 4 }).found;
   assert.deepEqual([...(await far(2 ** 16))], [2 ** 16, 0]);
   for (const value of [3 * 2 ** 16, Number.NaN]) {
@@ -124,7 +124,7 @@ test('adaptation handles values far from the pretrained statistics, and rejects 
   }
 });
 
-test('a superseded adaptation stops before the all-reduce and frees its program', async () => {
+test('a canceled batch norm adaptation stops before the all-reduce and frees its resources', async () => {
   const { found, did } = adapting([zeros(3)], { check: (revision) => assert.fail(`${revision} is superseded`) });
   await assert.rejects(found, /9 is superseded/);
   assert.deepEqual(did, ['dispose after 0 of 3 in features']);

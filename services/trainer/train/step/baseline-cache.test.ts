@@ -17,7 +17,7 @@ function reported(cacheDirectory: string, found: Tested, { weights = 'a', rank =
   return baselineCache({ cacheDirectory, findings, ofJob: { weights } })({ rank }, async () => found);
 }
 
-test('a new trainer reuses a cached baseline evaluation, unless the weights or its rank differ', async (context) => {
+test('a cached baseline evaluation is reused only for the same weights and trainer rank', async (context) => {
   const cache = await temporaryFolder(context);
   assert.deepEqual(await reported(cache, tested(1)), tested(1));
   assert.deepEqual(await reported(cache, tested(2)), tested(1));
@@ -36,7 +36,7 @@ test('a baseline evaluation is repeated if it had bad samples or its cache file 
   assert.deepEqual(await reported(cache, tested(4)), tested(3));
 });
 
-test('a trainer without a determinism-check cache or write access always evaluates the baseline', async (context) => {
+test('the baseline evaluation is not cached on a GPU or if the cache folder is unwritable', async (context) => {
   const file = path.join(await temporaryFolder(context), 'no-folder');
   await writeFile(file, '');
   const onCard = baselineCache({ cacheDirectory: path.dirname(file), findings: null, ofJob: {} });

@@ -53,7 +53,7 @@ function takenAt(step: number, shard: number): number[] {
   return [...order].slice(3 * (step - 11), 3 * (step - 10));
 }
 
-test("a micro-batch has its step's samples in the epoch's augmentation view, and the epoch for dropout", async () => {
+test("a micro-batch contains its step's samples with the current epoch's augmentation", async () => {
   const { cached, make } = batchesOf(null);
   const taken = takenAt(12, 2);
   assert.deepEqual(
@@ -70,7 +70,7 @@ test("a micro-batch has its step's samples in the epoch's augmentation view, and
   assert.deepEqual(await make(12, 2), { shard: 2, batch, count: 3 });
 });
 
-test('mixup blends whole feature rows, with the ratio and partners drawn for the step and shard', async () => {
+test('feature-level mixup uses the ratio and partners drawn for the step and shard', async () => {
   const rules = { seed, mixup: { alpha: 5, at: 'boundary' }, cutmix: null } as const;
   for (const place of [1, 2].map((shard) => ({ step: 12, shard }))) {
     const taken = takenAt(place.step, place.shard);

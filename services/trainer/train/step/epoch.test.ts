@@ -7,7 +7,7 @@ import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { StepResult } from '../../collective/collective.ts';
 import { anEpoch, haltingPlan, microBatch, noGradients, perEpoch, seed, shards } from './testing/recorded-epoch.ts';
 
-test('an epoch resumed after any step uses the same samples and reaches the same sums', async () => {
+test('an epoch resumed after any step uses the same samples and ends with the same metrics', async () => {
   const whole = anEpoch();
   const { appliedStep, sums } = await whole.trained;
   for (const { step, sums: priorSums } of whole.done) {
@@ -23,7 +23,7 @@ test('an epoch resumed after any step uses the same samples and reaches the same
   assert.equal(whole.done.length, perEpoch);
 });
 
-test('an epoch stops after the step at which all members agree to halt, and resuming completes it', async () => {
+test('an epoch halted by agreement of all trainers can be resumed and completed', async () => {
   const { trained, seen, done } = anEpoch({ plan: (step) => (step < 2 ? 0 : haltingPlan) });
   assert.equal((await trained).appliedStep, 2);
   assert.deepEqual(seen.applied, [1, 2]);
@@ -49,7 +49,7 @@ test('gradients precomputed during a membership change are reused', async () => 
   assert.deepEqual(rest.asked, ['fill', '0 then 7', '7 then 0']);
 });
 
-test('each step reports the acknowledged sync point, and the last step also the member that stores the state', async () => {
+test('only the last step of an epoch names the trainer that stores the checkpoint', async () => {
   const { trained, done } = anEpoch({ plan: (step) => (step < 2 ? 0 : 4) });
   await trained;
   assert.deepEqual(
@@ -62,7 +62,7 @@ test('each step reports the acknowledged sync point, and the last step also the 
   );
 });
 
-test('each applied step is recorded with the running sums, for use after a halt', async () => {
+test("the epoch's running totals are recorded after each step, so that a halted epoch can resume", async () => {
   const { trained, done, places } = anEpoch({ steps: [2, perEpoch] });
   await trained;
   assert.deepEqual(
@@ -116,7 +116,7 @@ for (const steps of [1, 2]) {
   });
 }
 
-test('a stage first caches all views that its epochs use, and the validation set', async () => {
+test('a stage first caches the features of the validation set and of all augmented views it will use', async () => {
   const { trained, seen } = anEpoch({ views: 3, stageEpochs: 2, validation: ['a', 'b'] });
   await trained;
   // Epoch 5 uses view 2, epoch 6 view 0; view 1 is left to later stages.
@@ -159,7 +159,7 @@ test('class weights scale each sample, and the sum is still divided by the sampl
 });
 
 for (const at of ['boundary', 'pixels'] as const) {
-  test(`mixup at the ${at} blends features, labels and weights with the same ratio, and skips bad samples`, async () => {
+  test(`mixup (at: ${at}) blends features, labels and sample weights with the same ratio`, async () => {
     const [bad = -1] = samplesOf(1);
     const classWeights = Array.from({ length: 19 }, (_, label) => 1 + label);
     const { trained, seen } = anEpoch({ mixup: { alpha: 5, at }, bad: [bad], classWeights });
@@ -189,7 +189,7 @@ for (const at of ['boundary', 'pixels'] as const) {
   });
 }
 
-test('micro-batches with pixel-level mixing decode their samples once per step and fill no cache', async () => {
+test('with pixel-level mixing, each sample is decoded exactly once per epoch', async () => {
   const { trained, seen } = anEpoch({ mixup: { alpha: 1, at: 'boundary' }, cutmix: { alpha: 1, at: 'pixels' } });
   await trained;
   assert.deepEqual(
@@ -292,7 +292,7 @@ for (const { what, agreed, said, tensor } of notFinite) {
   });
 }
 
-test('a skipped last step leaves the previous loss on the progress board', async () => {
+test('the displayed loss keeps its previous value if the last step is skipped', async () => {
   const agreed = (step: number): Partial<StepResult> => (step === perEpoch ? { loss: Number.NaN } : {});
   const { trained, board } = anEpoch({ onNonFinite: 'skipStep', agreed });
   await trained;
@@ -315,7 +315,7 @@ test('an epoch fails if all of its samples are unreadable', async () => {
   });
 });
 
-test('a halt after a step of bad samples is not a failure, because the epoch continues', async () => {
+test('halting an epoch after a step with only unreadable samples is not a failure', async () => {
   assert.equal((await anEpoch({ bad: samplesOf(1), plan: () => haltingPlan }).trained).appliedStep, 1);
 });
 
@@ -327,7 +327,7 @@ test('a loss sum too large for exact fixed-point addition fails as divergence', 
   });
 });
 
-test("the learning rate schedule follows the stage's step count, wherever the epoch starts or resumes", async () => {
+test('the learning rate schedule counts steps from the start of the stage, also after a resume', async () => {
   const { trained, updates } = anEpoch({
     ...{ steps: [15, 16], directive: { stageFirstStep: 11, epochFirstStep: 14 }, stageEpochs: 3 },
     stage: { learningRate: 8, warmupSteps: 1, curve: 'linear' },

@@ -104,7 +104,7 @@ async function naive(program: StageProgram, part: number) {
   return { part, count, badSamples, sums, counts: { confusion: sparseOf(confusion) }, kept: {} };
 }
 
-test('evaluation sums match a per-sample reference, however the parts are divided among trainers', async () => {
+test('evaluation totals match a per-sample reference, however the data is divided among trainers', async () => {
   const program = await aProgram();
   const expected = await Promise.all(parts.map((_, part) => naive(program, part)));
   assert.equal(
@@ -126,7 +126,7 @@ test('evaluation sums match a per-sample reference, however the parts are divide
   }
 });
 
-test('the test set has additional metrics, which do not change its sums', async () => {
+test('test-set evaluation adds confidence counts and worst mistakes to the validation metrics', async () => {
   const program = await aProgram();
   const own = [...parts.keys()];
   const [tested, validated] = [await evaluate(program, own, { set: 'test' }), await evaluate(program, own)];
@@ -150,7 +150,7 @@ test('the test set has additional metrics, which do not change its sums', async 
   );
 });
 
-test('evaluation parts are reported in numeric order, and a part may span several blocks', async () => {
+test('evaluation results are reported per data partition, in numeric order', async () => {
   const asked: number[] = [];
   // A sample's only feature is its number, and so is its loss.
   const features = {
@@ -175,7 +175,7 @@ function total(counts: EvaluatedPart__Output['counts'], name: string): number {
   return totalOf(counts[name] ?? noCounts);
 }
 
-test('losses are computed at each temperature, and test-set confidences at the first', async () => {
+test('evaluation computes the loss at each candidate calibration temperature', async () => {
   const program = await aProgram();
   const temperatures = [2, 0.5, 1];
   const own = [...parts.keys()];
@@ -253,7 +253,7 @@ for (const [kind, schema] of Object.entries(classLosses)) {
   });
 }
 
-test('each evaluation block prefetches the next and is followed by a cancellation check', async () => {
+test('evaluation prefetches the next batch and checks for cancellation after each batch', async () => {
   const did: string[] = [];
   const named = (refs: readonly SampleRef[]) => refs.map(({ index }) => index).join();
   const features = {

@@ -36,7 +36,7 @@ test('mixup and CutMix depend only on the seed, step and shard', () => {
   assert.equal(drawn(3), all[0]);
 });
 
-test('a job without mixing gets none, and a job with mixup and CutMix uses each half of the time', () => {
+test('with both mixup and CutMix enabled, each is used in about half of the steps', () => {
   assert.equal(mixOf({ seed: 3, mixup: null, cutmix: null }, { step: 1, shard: 0 }), null);
   const both = { ...cutRules, mixup: rules.mixup };
   const drawn = Array.from({ length: 400 }, (_, step) => mixOf(both, { step, shard: 0 }) as Mix);
@@ -86,7 +86,7 @@ const grids: readonly Grid[] = [
   { offset: 6, height: 2, width: 3, channels: 1 },
 ];
 
-test("CutMix pastes the partner's box into every tensor, and the ratio is the remaining area", () => {
+test("CutMix's label ratio equals the share of the area outside the pasted box", () => {
   const part = fc.double({ min: 0, max: 0.999, noNaN: true });
   fc.assert(
     fc.property(

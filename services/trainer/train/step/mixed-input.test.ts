@@ -27,7 +27,7 @@ function opened() {
   return { input, loaded };
 }
 
-test('pixels are mixed before the frozen layers run, across blocks, and bad samples get zero features', async () => {
+test('pixel-level mixup blends the images before the frozen layers run', async () => {
   const { input, loaded } = opened();
   const mix = { at: 'pixels', share: 0.75, cut: null } as const;
   const partnersOf = (present: readonly boolean[]): Int32Array => {

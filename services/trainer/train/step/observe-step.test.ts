@@ -47,7 +47,7 @@ function aTrainer(hasAccuracy = true) {
   return { board, observed, steps, begin, clock };
 }
 
-test('the progress board shows the loss including its penalty, the accuracy and the total throughput', () => {
+test('training progress shows the loss including regularization, the accuracy and the total throughput', () => {
   const { board, observed, steps } = aTrainer();
   steps(7);
   const fields = ['loss', 'accuracy', 'samplesPerSecond', 'stepSeconds', 'gradientBytes', 'step', 'epoch'] as const;
@@ -61,7 +61,7 @@ test('the progress board shows the loss including its penalty, the accuracy and 
   assert.deepEqual([observation.samples, observation.reducedBytes, observation.steps], [4, 42, 1]);
 });
 
-test("a local-step round's times are divided by its number of steps", () => {
+test('the measured time of a round of local steps is divided by its number of steps', () => {
   const { board, observed, steps } = aTrainer();
   steps(4, { round: { first: 1, last: 4 } });
   steps(8, { round: { first: 5, last: 8 } });
@@ -75,7 +75,7 @@ test("a local-step round's times are divided by its number of steps", () => {
   assert.deepEqual([observation.steps, observation.seconds.compute], [4, 0.25]);
 });
 
-test('only the first round shows per-trainer values, and its times are excluded from the averages', () => {
+test('a trainer shows its local metrics only until the first weight averaging', () => {
   const { board, steps, begin, clock } = aTrainer();
   const shown = () =>
     (['step', 'loss', 'gradientNorm', 'samplesPerSecond', 'ownSeconds'] as const).map((field) => board.get(field));
@@ -93,7 +93,7 @@ test('only the first round shows per-trainer values, and its times are excluded 
   assert.equal(board.get('ownSeconds'), 0.5);
 });
 
-test('a step without samples or with an infinite loss keeps the last loss, and is still reported', () => {
+test('the displayed loss is unchanged by a step with no samples or an infinite loss', () => {
   const { board, observed, steps } = aTrainer();
   steps(1);
   steps(2, { reduced: { ...reduced, loss: Number.POSITIVE_INFINITY }, metrics: null, stepsNonFinite: 1 });
@@ -105,7 +105,7 @@ test('a step without samples or with an infinite loss keeps the last loss, and i
   );
 });
 
-test('step times are smoothed from the second step after a membership or stage change', () => {
+test('the moving average of step times restarts after a membership or stage change', () => {
   const { board, steps } = aTrainer();
   const pace = () => [board.get('ownSeconds'), board.get('exchangeSeconds')];
   steps(1, {}, 9);

@@ -132,7 +132,7 @@ for (const [what, bad] of [
   ['over all samples of every shard', -1],
   ['excluding an unreadable sample', 4],
 ] as const) {
-  test(`a layer block's ranking uses the norm of its mean gradient, ${what}`, async () => {
+  test(`layers are ranked by the norm of their mean gradient, ${what}`, async () => {
     const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
     const model = engine.loadModel(graph, source, imageInput(preprocessing));
     const { blocks, count, ticks } = await measured(model, bad);
@@ -173,7 +173,7 @@ const reading =
   (isPresent: boolean): RankBlocksWork['loadBlock'] =>
   async (refs) => ({ input: new Uint8Array(), present: refs.map(() => isPresent) });
 
-test('layer ranking uses at most one block of samples from each shard', async () => {
+test('layer ranking uses at most one batch of samples from each shard', async () => {
   const large = { ...context, shards: [new Uint32Array(blockSize + 8), ...shards.slice(1)] };
   const { count } = await measured(withGradient(1, 1), -1, { context: large, loadBlock: reading(true) });
   assert.equal(count, blockSize + 3);
@@ -191,7 +191,7 @@ test('layer ranking fails on a non-finite gradient or without a readable sample'
   });
 });
 
-test('layer ranking reads samples in first-epoch order, and an empty shard reads nothing', async () => {
+test("layer ranking reads each shard's samples in the order of the first epoch", async () => {
   const loaded: (readonly SampleRef[])[] = [];
   const loadBlock: RankBlocksWork['loadBlock'] = (refs) => {
     loaded.push(refs);
@@ -205,7 +205,7 @@ test('layer ranking reads samples in first-epoch order, and an empty shard reads
   );
 });
 
-test('a newer directive interrupts layer ranking while it waits for samples', async () => {
+test('a new coordinator command interrupts a layer ranking that is waiting for samples', async () => {
   const link = {
     board: progressBoard(newBoardBuffer()),
     interruptible: () => Promise.reject(new Superseded()),
@@ -213,7 +213,7 @@ test('a newer directive interrupts layer ranking while it waits for samples', as
   await assert.rejects(measured(withGradient(1, 1), -1, { link, loadBlock: () => new Promise(() => {}) }), Superseded);
 });
 
-test('a superseded layer ranking stops and frees its program', async ({ mock }) => {
+test('a canceled layer ranking stops and frees its resources', async ({ mock }) => {
   const model = withGradient(1, 1);
   const dispose = mock.method(model.stageProgram({} as never), 'dispose');
   const board = progressBoard(newBoardBuffer());

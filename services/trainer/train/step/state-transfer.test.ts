@@ -41,7 +41,7 @@ function takePart(rank: number, parts: Int32Array[]) {
   return { member, done };
 }
 
-test('the state reaches a receiver in parts, on a collective of the sender and the receivers only', async () => {
+test('a training state transfer involves only the sending and the receiving trainers', async () => {
   const parts: Int32Array[] = [];
   const sender = takePart(2, parts);
   await sender.done;

@@ -18,7 +18,7 @@ function someGradients() {
   return { gradients, compute, found };
 }
 
-test('gradients survive a membership change, and new ones use the free buffers', () => {
+test('after a membership change, a trainer keeps the gradients of the shards that it still owns', () => {
   const { gradients, compute, found } = someGradients();
   gradients.begin(stage, 7, [0, 2, 5]);
   assert.deepEqual([0, 2, 5].map(compute), [0, 1, 2]);
