@@ -74,14 +74,14 @@ test('a split fails as soon as its bad samples exceed the allowed fraction', asy
   );
 });
 
-test('a missing file counts toward the bad sample limit of the whole table, not of a split', async (context) => {
+test('missing files are counted against the bad sample limit of the whole dataset, not per split', async (context) => {
   const { samples, missing, isEnough, over } = await checked(context, { '3.txt': '' }, 0.04);
   assert.deepEqual([samples, missing], [20, [{ id: '3.txt', set: null, reason: 'is missing' }]]);
   assert.deepEqual([isEnough, over], [false, [{ of: 'listed', bad: 1, samples: 20, allowed: 0 }]]);
   assert.equal((await checked(context, { '3.txt': '' }, 0.05)).isEnough, true);
 });
 
-test('a duplicate is reported with its first occurrence, in split order', async (context) => {
+test('each duplicate sample is reported together with its first occurrence', async (context) => {
   const { copies, isEnough } = await checked(context, { '18.txt': 'text number 4', '2.txt': 'text number 4' });
   assert.equal(isEnough, true);
   assert.deepEqual(
@@ -94,7 +94,7 @@ test('a duplicate is reported with its first occurrence, in split order', async 
   for (const { reason } of copies) assert.match(reason, /duplicate of 2\.txt \(train\)$/);
 });
 
-test('a text pair needs both texts, as in training', async (context) => {
+test('a text pair with an empty second text is reported as unreadable', async (context) => {
   const rows = Array.from({ length: 20 }, (_, i) => `first ${i},${i === 13 ? '' : `second ${i}`},${i % 2},${setOf(i)}`);
   const list = ['premise,hypothesis,label,split', ...rows].join('\n');
   const { unreadable, isEnough } = await checked(context, { 'list.csv': list });
@@ -102,7 +102,7 @@ test('a text pair needs both texts, as in training', async (context) => {
   assert.match(unreadable[0]?.reason ?? '', /found one text; expected two/);
 });
 
-test('a row without a label is reported with its line, even if the other rows are too few for a job', async (context) => {
+test('an unlabeled row is reported with its line number, even if the dataset has other errors', async (context) => {
   const found = await checked(context, { 'list.csv': 'path,label\n0.txt,even\n1.txt,\n2.txt,even' }, 0.5);
   assert.deepEqual(found.missing, [{ id: '1.txt', set: null, reason: 'has no "label" in line 3', line: 3 }]);
   assert.deepEqual([found.samples, found.isEnough, found.over, found.told], [3, false, [], []]);
@@ -118,7 +118,7 @@ test('a duplicate with a different label reports both labels', async (context) =
   );
 });
 
-test('invalid segments count against all segments, not against the videos', async (context) => {
+test('the bad sample limit for action detection applies to segments, not to videos', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = ['a.mp4,1,2,run,9', 'a.mp4,3,4,run,9', 'a.mp4,5,4,run,9', 'a.mp4,7,,run,9'];
   await writeFiles(folder, { 'a.mp4': '', 'list.csv': ['path,start,end,label,video_duration', ...rows].join('\n') });
@@ -170,7 +170,7 @@ async function checkedAs(
   return checkData(parseJobFile(aTinyJob({ spec }), 'job.yaml').job.spec, directories, () => {});
 }
 
-test('a conversation without an answer is reported as missing, even if it is the only one', async (context) => {
+test('a conversation without an answer is reported, even if it is the only conversation', async (context) => {
   for (const answered of [9, 0]) {
     const lines = Array.from({ length: answered }, (_, i) => JSON.stringify({ prompt: `Q${i}`, completion: 'a' }));
     const list = ['{"messages": [{"role": "user", "content": "Who?"}]}', ...lines].join('\n');
@@ -184,7 +184,7 @@ test('a conversation without an answer is reported as missing, even if it is the
   }
 });
 
-test('bucket samples are read remotely, and have a label but no line', async (context) => {
+test('an unreadable sample in an S3 bucket is reported with its id and label', async (context) => {
   const names = [1, 2, 3, 4].flatMap((i) => [`cat/${i}.jpg`, `dog/${i}.jpg`]);
   const objects = { ...Object.fromEntries(names.map((name) => [name, image])), 'dog/5.jpg': 'no picture' };
   const s3 = { endpoint: await smallBucket(context, objects) };

@@ -4,7 +4,7 @@ import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { dataSpecOf } from './data-spec.ts';
 
-test('the data spec maps jsonl to csv, and leaves an unset format to detection', () => {
+test("the job's data settings are passed to the dataset reader, with jsonl treated like csv", () => {
   const specOf = (data: object) => dataSpecOf(parseJobFile(aTinyJob({ spec: { data } }), 'job.yaml').job.spec);
   const { split, labels, missingMax, source } = specOf({ maxBadSamples: 0.25 });
   assert.deepEqual([source, labels, missingMax], ['file:images', 'classes', 0.25]);
@@ -22,7 +22,7 @@ test('the data spec maps jsonl to csv, and leaves an unset format to detection',
   }
 });
 
-test('a repeating job uses a stable split', () => {
+test('a scheduled recurring job uses a split that stays stable as samples are added', () => {
   const { spec } = parseJobFile(aTinyJob({ spec: { repeat: { schedule: '@daily' } } }), 'job.yaml').job;
   assert.deepEqual(dataSpecOf(spec).split, { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1, isStable: true });
 });

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { listWithExtraction, writtenFolder } from './extracted-samples.ts';
 
-test('inline texts are byte ranges of one file', async (context) => {
+test('texts from table cells are extracted into one cache file and addressed by byte range', async (context) => {
   const folder = await temporaryFolder(context);
   const texts = ['Grüße', '', 'z'];
   const { pieces, written } = await listWithExtraction(folder, 'list', async (list) => ({
@@ -26,7 +26,7 @@ test('inline texts are byte ranges of one file', async (context) => {
   );
 });
 
-test('texts beyond the write buffer are written once, and each table has its own file', async (context) => {
+test('extracted texts larger than the write buffer are written exactly once', async (context) => {
   const folder = await temporaryFolder(context);
   const long = await listWithExtraction(folder, 'list', async (list) => {
     list.add('x'.repeat(2 ** 20));
@@ -37,7 +37,7 @@ test('texts beyond the write buffer are written once, and each table has its own
   assert.equal(await readFile(other.file, 'utf8'), 'other');
 });
 
-test('digests of more than a thousand texts stay in their order', async (context) => {
+test('the digests of thousands of extracted texts are returned in order', async (context) => {
   const { written } = await listWithExtraction(await temporaryFolder(context), 'list', async (list) => {
     for (let i = 0; i < 2500; i++) list.add(String(i));
     return {};
@@ -49,7 +49,7 @@ test('digests of more than a thousand texts stay in their order', async (context
   assert.deepEqual([facts.length, facts.at(2500)], [2500, undefined]);
 });
 
-test('a failed or empty listing leaves no file', async (context) => {
+test('a failed or empty text extraction leaves no cache file', async (context) => {
   const folder = await temporaryFolder(context);
   const failing = listWithExtraction(folder, 'list', async (list) => {
     // More than the write buffer holds.

@@ -23,7 +23,7 @@ test('a file with several samples is read once, and each sample gets its size an
   );
 });
 
-test('labels become class indices, regression targets or 0', () => {
+test('label strings are converted to class indices or regression targets', () => {
   const column = (...labels: readonly string[]) =>
     new SampleList(
       '/',
@@ -35,7 +35,7 @@ test('labels become class indices, regression targets or 0', () => {
   assert.equal(readLabels(column('a'), { ...reading, labels: 'masks' }).numberOf('a'), 0);
 });
 
-test("each sample of an unhashed file gets the file's stamp", async () => {
+test("samples in an unhashed file share that file's change marker in place of a digest", async () => {
   const stamps = new DigestColumn(Buffer.from('aabb', 'hex'), 2);
   const found = await readDistinctFiles(['a', 'a', 'b'], async () => ({
     bytes: Float64Array.of(1, 2),

@@ -31,7 +31,7 @@ function classFolders(root: string, classes: readonly string[], perClass = 10): 
 const countsOf = ({ sets }: DataManifest): number[] => splitNames.map((name) => sets[name].ids.length);
 const idsOf = ({ sets }: DataManifest): string[] => splitNames.flatMap((name) => [...sets[name].ids]);
 
-test('a folder becomes manifest columns in byte order, with a stratified split', async (context) => {
+test('class folders are indexed in sorted order and split with stratification', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['b', 'a']));
   const { manifest, root, format, dividedBy } = await indexed(folder);
   assert.deepEqual([root, format, dividedBy], [path.join(folder, 'set'), 'imageFolder', 'fractions']);
@@ -53,7 +53,7 @@ test('a folder becomes manifest columns in byte order, with a stratified split',
   }
 });
 
-test('the digest ignores the location, and depends on every byte, name and label', async (context) => {
+test("the dataset digest depends on file contents, names and labels, but not on the dataset's location", async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b']));
   const { manifest } = await indexed(folder);
   await cp(path.join(folder, 'set'), path.join(folder, 'moved', 'elsewhere'), { recursive: true });
@@ -331,7 +331,7 @@ test('the table of a split may list a very large number of missing files', async
   assert.equal((await indexed(folder, { split, missingMax: 1 })).missing.length, lost.length);
 });
 
-test('files that are missing and rows that lack a value are skipped alike, up to one limit', async (context) => {
+test('missing files and rows with empty cells count toward the same bad sample limit', async (context) => {
   const rows = Array.from(
     { length: 18 },
     (_, i) => `set/${i % 2 ? 'a' : 'b'}/${i >> 1}.png,${i % 2 ? 'a' : 'b'},FALSE`,
@@ -358,7 +358,7 @@ test('an error mentions previously skipped samples as a possible cause', async (
   });
 });
 
-test('data rules 2 skip HEIC files, and data rules 1 also skip JFIF files', async (context) => {
+test('runs of older releases skip the HEIC and JFIF files that those releases did not support', async (context) => {
   const folder = await folderWith(context, { 'set/a/1.heic': '', 'set/a/2.jfif': '', 'set/a/3.png': '' });
   const countBy = async (dataRules: 1 | 2 | 3): Promise<number> => {
     const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
@@ -367,7 +367,7 @@ test('data rules 2 skip HEIC files, and data rules 1 also skip JFIF files', asyn
   assert.deepEqual([await countBy(1), await countBy(2), await countBy(3)], [1, 2, 3]);
 });
 
-test('an error counts rows that lack a value together with files that are missing', async (context) => {
+test('a dataset error reports the combined count of missing files and incomplete rows', async (context) => {
   const folder = await folderWith(context, {
     '1.png': '',
     '2.png': '',
@@ -379,7 +379,7 @@ test('an error counts rows that lack a value together with files that are missin
   );
 });
 
-test('a brace pattern of tars is one dataset, whose duplicates are counted as samples', async (context) => {
+test('tars selected by a brace pattern form one dataset, which is checked for duplicates across splits', async (context) => {
   const folder = await temporaryFolder(context);
   const tar = (first: string) => tarFile({ '1.png': first, '1.cls': 'a', '2.png': `not ${first}`, '2.cls': 'b' });
   await writeFiles(folder, { 'set/train.tar': tar('one'), 'set/val.tar': tar('two'), 'set/test.tar': tar('one') });
@@ -391,7 +391,7 @@ test('a brace pattern of tars is one dataset, whose duplicates are counted as sa
   assert.match(warnings.join(), /2 images .*across splits/);
 });
 
-test('a folder source accepts an explicit format and grouping by path', async (context) => {
+test('class folders are accepted with data.format imageFolder and data.split.group path', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b'], 1));
   const spec = {
     source: 'file:set',
@@ -403,7 +403,7 @@ test('a folder source accepts an explicit format and grouping by path', async (c
   assert.deepEqual([...listed.ids], ['a/0.png', 'b/0.png']);
 });
 
-test('a spreadsheet error is not a class, except under earlier data rules', async (context) => {
+test('a spreadsheet error is not accepted as a class, except in runs of older releases', async (context) => {
   const rows = splitNames.flatMap((set) => [`${set}-1.png,a,${set},p`, `${set}-2.png,#N/A,${set},p`]);
   const folder = await folderWith(context, csvRows(rows));
   const spec = { source: 'file:set.csv', split: byHash, of: anySample };
@@ -413,7 +413,7 @@ test('a spreadsheet error is not a class, except under earlier data rules', asyn
   assert.deepEqual((await by(2)).manifest.classes, ['#N/A', 'a']);
 });
 
-test('multi-label classes are collected from all samples, and a split that lacks one causes a warning', async (context) => {
+test('a multi-label class that is absent from the test set causes a warning', async (context) => {
   const folder = await folderWith(
     context,
     csvRows(['1.png,run|fly,train,p', '2.png,run|fly,val,p', '3.png,run,test,p']),
@@ -455,7 +455,7 @@ test('jobs that read a table with different settings cache its texts in differen
 
 const column = (...labels: readonly string[]) => ({ labels, locationOf: () => 'list.csv:2' });
 
-test('earlier data rules parse each number independently, whatever the other labels suggest', () => {
+test('runs of older releases parse the label 1.500 as 1.5, even if other labels use decimal commas', () => {
   const numberOf = (areByThemselves: boolean): number =>
     readLabels(column('1.500', '2,5'), {
       labels: 'numbers',

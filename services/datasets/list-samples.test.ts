@@ -39,7 +39,7 @@ async function listed(context: TestContext, ending: string, [train, validation, 
   return listSamples({ source: 'file:.', split, of: textModality, ...spec }, folder, options);
 }
 
-test('splits share one class list, and missing samples are reported with their split', async (context) => {
+test('separate tables for the splits share one class list', async (context) => {
   const lists = [
     'path,label\n1.jpg,run|jump',
     'path,label\n2.jpg,fly|jump\ngone.jpg,run',
@@ -67,7 +67,7 @@ test('a misaligned answer is reported with its split', async (context) => {
   );
 });
 
-test('either all splits have text pairs, or none has', async (context) => {
+test('a dataset is rejected if only some of its splits contain text pairs', async (context) => {
   const [pair, single] = ['premise,hypothesis,label\nIt rains.,It is wet.,yes', 'text,label\nIt rains.,yes'];
   const { arePairs, warnings } = await listed(context, 'csv', [pair, pair, pair], {});
   assert.deepEqual([arePairs, warnings], [true, []]);
@@ -78,7 +78,7 @@ test('either all splits have text pairs, or none has', async (context) => {
   });
 });
 
-test('all splits have the keypoints of the training set', async (context) => {
+test('a split whose keypoint names differ from those of the training set is rejected', async (context) => {
   const coco = (id: number, point: string) =>
     JSON.stringify({
       images: [{ id, file_name: `${id}.jpg` }],
@@ -94,7 +94,7 @@ test('all splits have the keypoints of the training set', async (context) => {
   );
 });
 
-test("the job's format is ignored for labels that tables cannot store", async (context) => {
+test('a question answering file is read even if data.format names an unrelated format', async (context) => {
   const asked = JSON.stringify({ question: 'Who?', context: 'Ada', answer: 'Ada' });
   const { format } = await listed(context, 'jsonl', [asked, asked, asked], {
     labels: 'answers',
@@ -103,7 +103,7 @@ test("the job's format is ignored for labels that tables cannot store", async (c
   assert.equal(format, 'imageFolder');
 });
 
-test('conversations that share a group are grouped across three files', async (context) => {
+test('conversation groups are detected when each split is a separate file', async (context) => {
   const asked = (prompt: string) => JSON.stringify({ prompt, completion: 'Yes', group: 'one' });
   const both = `${asked('Is it?')}\n${asked('Was it?')}`;
   const { samples } = await listed(context, 'jsonl', [both, asked('Will it?'), asked('May it?')], {
@@ -134,7 +134,7 @@ test('the segments of all splits are counted together', async (context) => {
   assert.deepEqual([samples.length, samples.segmentCount], [3, 6]);
 });
 
-test('splits that are one text file each are divided into parts', async (context) => {
+test('language modeling splits given as one text file each are divided into parts', async (context) => {
   const text = 'A line of some words.\n\n'.repeat(20);
   assert.equal((await listed(context, 'txt', [text, text, text], { labels: 'none' })).areParts, true);
 });

@@ -65,7 +65,7 @@ function ofTwo(changes: Partial<ListedSample> = {}, parts: Partial<ManifestParts
   });
 }
 
-test("every column is in id order, and annotations use the manifest's class indices", () => {
+test('the dataset manifest lists all sample attributes in the order of the sample ids', () => {
   const { paths, byteLengths, contents = [], timeRanges = [], offsets = [], regions = [] } = ofTwo().sets.test;
   assert.deepEqual(
     [paths, byteLengths, timeRanges, offsets, contents].map((column) => [...column].join()),
@@ -78,7 +78,7 @@ test("every column is in id order, and annotations use the manifest's class indi
   assert.deepEqual(ofTwo({}, { files: lookedAt(1, true) }).sets.test.byteLengths, [], 'one of them is not known');
 });
 
-test('the digest depends on time ranges, annotations and server stamps', () => {
+test('the dataset digest depends on time ranges, annotations and the versions of remote files', () => {
   const all = [
     ...[{}, { timeRange: { start: 0, end: 2 } }, { timeRange: { start: 1, end: 3 } }].map((changes) => ofTwo(changes)),
     ...[box(1), box(0, 2)].map((regions) => ofTwo({ regions })),
@@ -87,7 +87,7 @@ test('the digest depends on time ranges, annotations and server stamps', () => {
   assert.equal(new Set(all.map(({ digest }) => digest)).size, all.length);
 });
 
-test('the digest ignores local modification times', () => {
+test('the dataset digest ignores the modification times of local files', () => {
   const [one, other] = [1, 2].map((stamp) => ofTwo({}, { files: lookedAt(stamp, false) }).digest);
   assert.equal(one, other);
 });

@@ -29,7 +29,7 @@ test('Unicode variants of a label or group name are merged', () => {
   );
 });
 
-test('Unicode variants of likely groups and annotation classes are merged', () => {
+test('Unicode variants of inferred group names and annotation class names are merged', () => {
   const list = new SampleList(
     '/data',
     samples.map((sample) => ({ ...sample, likelyGroup: sample.label })),
@@ -45,7 +45,7 @@ test('Unicode variants of likely groups and annotation classes are merged', () =
   );
 });
 
-test('the location of a label is its line in the first table that contains it', () => {
+test('a label is traced to the first table line that contains it', () => {
   const lines = (...numbers: readonly number[]) => numbers;
   const list = new SampleList('/data', samples);
   assert.equal(list.locationOf('é'), '/elsewhere/7.png');
@@ -77,7 +77,7 @@ test('time ranges are stored in milliseconds, and byte ranges by offset', () => 
   assert.deepEqual([list.at(1)?.timeRange, list.at(1)?.offset, list.at(2)], [{ start: 3 }, 70, undefined]);
 });
 
-test('samples have a column of milliseconds only if they are time ranges', () => {
+test('start and end times in milliseconds are stored only for samples with time ranges', () => {
   const timeRanges = samples.map((sample, i) => ({ ...sample, timeRange: { start: i, end: i + 0.5 } }));
   assert.deepEqual(timeRangesOf(timeRanges), { timeRanges: [0, 500, 1000, 1500, 2000, 2500] });
   assert.deepEqual(timeRangesOf(samples), {});

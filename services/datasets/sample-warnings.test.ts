@@ -32,7 +32,7 @@ test('distinct images cause no warning, even if each has a single color', async 
   assert.deepEqual(await warningsOf(context, [0, 90, 200]), []);
 });
 
-test('a split of one color is reported', async (context) => {
+test('a split whose inspected images are all black causes a warning', async (context) => {
   const [warning = '', ...others] = await warningsOf(context, Array(20).fill(0));
   assert.match(warning, /^all 8 .*train.* black/);
   assert.deepEqual(others, []);
@@ -43,7 +43,7 @@ test('unreadable samples are reported with the reason', async (context) => {
   assertMessages(warnings, [/^1 of 3 .*train.*2\.png: .*unsupported image format$/]);
 });
 
-test('eight evenly spaced samples per split are inspected, local or remote, and none above 64 MB', async () => {
+test('the data sanity check inspects eight evenly spaced samples per split, skipping files over 64 MB', async () => {
   const columns = (byteLengths: number[]): SampleColumns => {
     const ids = byteLengths.map((_, i) => `${i}`);
     return { ids, paths: ids.map((id) => `${id}.png`), labels: ids.map(() => 0), byteLengths };
@@ -82,7 +82,7 @@ test('a sample is inspected with its id, time range and byte range', async () =>
   assert.deepEqual(found, ['a 1.5-2 0.tar 512+7']);
 });
 
-test('a clean dataset is not inspected again, unless it or its settings change', async (context) => {
+test('a dataset that passed the sanity check is checked again only after the data or settings change', async (context) => {
   const seen = { cacheDirectory: await temporaryFolder(context), data: digestOf('data'), settings: { side: 8 } };
   const isLookedAt = async (changes: object, warnings: string[] = []): Promise<boolean> => {
     const stamp = context.mock.fn(async () => warnings);

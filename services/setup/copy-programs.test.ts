@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { copyPrograms } from './copy-programs.mjs';
 
-test('requested programs are copied with their source maps and packages, but without V8 code caches', async (context) => {
+test('bundled programs are copied with their source maps and packages, but without V8 code caches', async (context) => {
   const [from, target] = [await temporaryFolder(context), await temporaryFolder(context)];
   const copied = [
     'new/cli.cjs',

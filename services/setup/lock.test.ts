@@ -66,7 +66,7 @@ test('a second setup reports the lock owner, and starts when the first setup has
   assert.deepEqual(order, ['first', 'second']);
 });
 
-test('a lock held on another host is never treated as stale, and the wait times out after an hour', async (context) => {
+test('setup waits for a lock held on another host, and times out after an hour', async (context) => {
   const { folder, lock } = await aFolder(context);
   const owner = `process ${nobody} started 1 on not-${os.hostname()}`;
   await symlink(owner, lock);

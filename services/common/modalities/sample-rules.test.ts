@@ -33,7 +33,7 @@ test("parses video streams, the duration and the first error from ffmpeg's log",
   assert.throws(() => headerOf('[info] nothing'), /no video stream/);
 });
 
-test('the timestamps that one ffmpeg run logs for several videos are separated by video', () => {
+test('frame timestamps in the ffmpeg log of a batch are assigned to the right video', () => {
   const said = ['1.5', '10000000.25', '-0.04', '20000003'].map((time) => `[Eval @ 0x5f] [info] ${time}`).join('\n');
   assert.deepEqual(
     [0, 1, 2, 3].map((video) => loggedTimestamps(said, video)),

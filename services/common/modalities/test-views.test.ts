@@ -12,7 +12,7 @@ const side = 16;
 const ofImages = { height: side, width: side, resize: 'crop', ...pixelPresets.unit } as const;
 const ofClips = { ...ofImages, frames: 2, framesPerSecond: 5 };
 
-test('test views are evenly spaced, and the center view is the unmodified sample', () => {
+test('test-time augmentation spaces its clips and crops evenly around the unmodified sample', () => {
   assert.deepEqual(framingsOf(), [undefined]);
   assert.deepEqual(framingsOf({ clips: 1, crops: 3 }), [{ crop: 0 }, undefined, { crop: 1 }]);
   assert.deepEqual(
@@ -27,13 +27,13 @@ test('test views are evenly spaced, and the center view is the unmodified sample
   ]);
 });
 
-test('predictions are averaged elementwise over test views, which are described as clips, crops or both', () => {
+test('test-time augmentation averages the predictions of all views', () => {
   assert.deepEqual(meanOutputs([Float32Array.of(1, 0), Float32Array.of(0.5, 0.5)]), Float32Array.of(0.75, 0.25));
   const texts = [testViewsText({ clips: 5, crops: 3 }), testViewsText({ clips: 1, crops: 3 })];
   assert.deepEqual(texts, ['15 views (5 clips x 3 crops)', '3 crops']);
 });
 
-test('a sample has one test view by default, and at most 32 clips times 3 crops', () => {
+test('test-time augmentation defaults to one view, and allows at most 32 clips times 3 crops', () => {
   assert.deepEqual([viewCount(), viewCount({ clips: 2, crops: 3 })], [1, 6]);
   assert.deepEqual(testViewsSchema.parse({}), { clips: 1, crops: 1 });
   const isTaken = (views: object): boolean => testViewsSchema.safeParse(views).success;
@@ -41,12 +41,12 @@ test('a sample has one test view by default, and at most 32 clips times 3 crops'
   assert.deepEqual([{ clips: 0 }, { clips: 33 }, { clips: 1.5 }, { crops: 0 }, { crops: 4 }].filter(isTaken), []);
 });
 
-test('temporal-only views have no crop', () => {
+test('test-time views that vary only in time have no spatial crop', () => {
   assert.deepEqual(framingsOf({ clips: 2, crops: 1 }), [{ moment: 0 }, { moment: 1 }]);
   assert.equal(testViewsText({ clips: 2, crops: 1 }), '2 clips');
 });
 
-test('the clips of test views span the video or its time range', async (context) => {
+test('test-time clips are spread over the video, or over its time range', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const reader = await clipModality.open({ settings: ofClips, augment: [] });
   const firstFrames = (timeRange?: { readonly start: number; readonly end: number }) =>
@@ -78,7 +78,7 @@ for (const [shape, turn] of [
   ['a wide', 'null'],
   ['an upright', 'transpose=cclock_flip'],
 ]) {
-  test(`test crops of ${shape} video are spread along its longer side`, async (context) => {
+  test(`test-time crops of ${shape} video are spread along its longer side`, async (context) => {
     const video = { name: 'a.mp4', size: '96x32', filter: `${stripes},${turn}` };
     const bytes = await smallVideo(await temporaryFolder(context), video);
     for (const cropFraction of [1, 0.8]) {
@@ -89,7 +89,7 @@ for (const [shape, turn] of [
   });
 }
 
-test('image crops follow the longer side after EXIF rotation', async () => {
+test('test-time crops of an image follow its longer side after EXIF rotation', async () => {
   const pixels = Uint8Array.from({ length: 96 * 32 * 3 }, (_, i) => (Math.floor(i / 96) % 3 === i % 3 ? 255 : 0));
   const wide = () => sharp(pixels, { raw: { width: 96, height: 32, channels: 3 } });
   for (const image of [wide(), wide().rotate(90), wide().withMetadata({ orientation: 6 })]) {

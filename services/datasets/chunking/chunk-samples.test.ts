@@ -34,7 +34,7 @@ function prepared(folder: string, data: Fields = {}, task = 'languageModeling'):
   return prepareJob({ jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir: folder, cacheDirectory });
 }
 
-test('sequences are cached, and rebuilt identically if the cache is gone', async (context) => {
+test('tokenized sequences are cached, and rebuilt identically after the cache is deleted', async (context) => {
   const folder = await aFolder(context);
   const first = await prepared(folder);
   const cut = path.join(folder, 'cache/cut');
@@ -51,7 +51,7 @@ test('sequences are cached, and rebuilt identically if the cache is gone', async
   assert.deepEqual(await readSampleFile(sampleFile(third.manifest, third.dataRoot, place)), row);
 });
 
-test('a language model trains its last blocks by default', async (context) => {
+test('by default, only the last two blocks of a language model are fine-tuned', async (context) => {
   const folder = await aFolder(context);
   const spec = { ...textChanges, train: { schedule: undefined, microBatch: undefined, optimizer: undefined } };
   const cacheDirectory = path.join(folder, 'cache');
@@ -87,7 +87,7 @@ test('unreadable texts are reported, and skipped up to the limit', async (contex
   assert.match(named.plan.warnings?.join() ?? '', /^2 texts are skipped: /);
 });
 
-test('the warning lists up to three skipped texts, and a split too short for one sequence is rejected', async (context) => {
+test('the warning about skipped texts lists at most three of them', async (context) => {
   const folder = await aFolder(context);
   await writeFiles(
     folder,
@@ -146,7 +146,7 @@ function chunkRemote(
   return chunkSamples({ data, samples: { settings: {} } } as unknown as UnchunkedData, options);
 }
 
-test('remote texts are tokenized locally, again after a change, and an unreadable text is skipped', async (context) => {
+test('remote texts are tokenized again after they change', async (context) => {
   const cache = await temporaryFolder(context);
   for (const stamp of ['1', '2']) {
     const { data } = await chunkRemote(cache, stamp);
@@ -156,7 +156,7 @@ test('remote texts are tokenized locally, again after a change, and an unreadabl
   }
 });
 
-test('prompts are spread over the test set, skipping texts without a prompt or question', async (context) => {
+test('prompts for sample generation are taken evenly from the usable texts of the test set', async (context) => {
   const { prompts, questions } = await chunkRemote(await temporaryFolder(context), '1', {
     promptOf: (bytes) => (String(bytes) === 'h1 ' ? [] : [...bytes.subarray(0, 1)]),
     questionOf: () => null,
@@ -164,12 +164,12 @@ test('prompts are spread over the test set, skipping texts without a prompt or q
   assert.deepEqual([prompts?.map((tokens) => String.fromCharCode(...tokens)), questions], [['f', 'j'], []]);
 });
 
-test("a split without sequences is rejected with the chunker's reason", async (context) => {
+test('a split that yields no token sequences is rejected with the reason', async (context) => {
   const cutting = chunkRemote(await temporaryFolder(context), '1', { begin: () => () => [], emptyReason: 'no answer' });
   await assert.rejects(cutting, { message: /^spec\.data\.source: .*train set.*: no answer$/ });
 });
 
-test('sequences keep their labels, and the chunker adds final sequences, classes, settings and warnings', async (context) => {
+test('every sequence cut from a text inherits the label of that text', async (context) => {
   const twice = (id: string, bytes: Uint8Array) => [1, 2].map((part) => ({ id: `${id}${part}`, bytes }));
   const { data, samples, ...others } = await chunkRemote(await temporaryFolder(context), '1', {
     begin: (set) => Object.assign(twice, { rest: () => [{ id: `end of ${set}`, bytes: Buffer.from('.') }] }),
@@ -183,7 +183,7 @@ test('sequences keep their labels, and the chunker adds final sequences, classes
   );
 });
 
-test('the cache key covers the chunker, the texts, their stamps, the limit and regression labels', async (context) => {
+test('the cache key of tokenized data depends on the texts and on the tokenization settings', async (context) => {
   const cache = await temporaryFolder(context);
   for (const [task, ...more] of [['textClassification'], ['textRegression', 'any numbers']]) {
     const { data } = await chunkRemote(cache, 'looks', { key: 'rules' }, { task });
@@ -191,7 +191,7 @@ test('the cache key covers the chunker, the texts, their stamps, the limit and r
   }
 });
 
-test('the chunker receives the readable training texts and the data rules', async (context) => {
+test('tokenization is configured from the readable training texts only', async (context) => {
   const seen: unknown[] = [];
   const openChunker = async ({ some, labels, input, dataRules }: ChunkerOptions) => {
     for await (const bytes of some()) seen.push(String(bytes));
@@ -207,7 +207,7 @@ test('the chunker receives the readable training texts and the data rules', asyn
   assert.deepEqual(seen, ['a1 ', 'b1 ', 'c1 ', 'none', { tokens: 16 }, 3]);
 });
 
-test('progress counts the texts of all splits, and questions are collected from the held-out texts', async (context) => {
+test('tokenization progress counts the texts of all splits', async (context) => {
   let now = 0;
   context.mock.method(systemClock, 'monotonic', () => {
     now += 1000;

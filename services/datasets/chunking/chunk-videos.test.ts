@@ -59,7 +59,7 @@ test('training chunks overlap, so that each segment is complete in one of them',
   ]); // biome-ignore format: a part in a line
 });
 
-test('evaluation chunks do not overlap, and segments that cross a boundary are ignored', () => {
+test('evaluation chunks of a video do not overlap, and actions that cross a chunk boundary are ignored', () => {
   assert.deepEqual(partsOf(chunksIn(videos, 'test', windowing)), [
     ['0.mp4 from 00:00:00', { start: 0, end: 8 }, [[0.5, 1.5], [3.5, 4.5, 'ignored']]],
     ['0.mp4 from 00:00:08', { start: 8, end: 16 }, [[-0.5, 0.5, 'ignored']]],
@@ -67,13 +67,13 @@ test('evaluation chunks do not overlap, and segments that cross a boundary are i
   ]); // biome-ignore format: a part in a line
 });
 
-test('a window that two chunks share is counted once', () => {
+test('a time window shared by two overlapping video chunks is counted once', () => {
   const sets = { train: videos, validation: videosOf({ seconds: 15, moments: [] }), test: videosOf() };
   const counts = windowCounts(chunkVideos({ classes: [], sets, digest: '' }, windowing), windowing);
   assert.deepEqual(counts, { train: 8 + 3, validation: 8, test: 0, ofSample: 4, seconds: 2 });
 });
 
-test('a chunk has the size and digest of its video, and a timestamp in its id', () => {
+test('a video chunk is identified by its video and its start time', () => {
   const two = videosOf({ seconds: 3, moments: [] }, { seconds: 7400, moments: [] });
   const known = { ...two, ids: ['b', 'a'], byteLengths: [5, 7], contents: ['x', 'y'], stamps: ['v', 'w'] };
   const {
@@ -90,7 +90,7 @@ test('a chunk has the size and digest of its video, and a timestamp in its id', 
   );
 });
 
-test('a segment that ends at a chunk boundary is only in that chunk, and ignored segments stay ignored', () => {
+test('an action that ends exactly at a chunk boundary does not appear in the next chunk', () => {
   const video = videosOf({ seconds: 7.5, moments: [[0, 4.5], [4.5, 6], [6, 7.5, true]] }); // biome-ignore format: one video
   assert.deepEqual(partsOf(chunksIn(video, 'test', { ...windowing, seconds: 1.5, count: 3 })), [
     ['0.mp4 from 00:00:00', { start: 0, end: 4.5 }, [[0, 3]]],
@@ -98,7 +98,7 @@ test('a segment that ends at a chunk boundary is only in that chunk, and ignored
   ]); // biome-ignore format: a part in a line
 });
 
-test('chunks of an odd number of windows overlap by less than half, and every video has a chunk', () => {
+test('training chunks with an odd number of windows overlap by less than half', () => {
   const two = videosOf({ seconds: 10, moments: [] }, { seconds: 0.5, moments: [] });
   const { ids, byteLengths } = chunksIn(two, 'train', { ...windowing, count: 3 });
   assert.deepEqual(
@@ -107,7 +107,7 @@ test('chunks of an odd number of windows overlap by less than half, and every vi
   );
 });
 
-test('the digest depends on the videos and windows, which may last fractional milliseconds', () => {
+test('the digest of chunked videos depends on the videos and on the window length and count', () => {
   const sets = { train: videosOf({ seconds: 2, moments: [] }), validation: videosOf(), test: videosOf() };
   const cut = (digest: string, changes = {}) =>
     chunkVideos({ classes: [], sets, digest }, { ...windowing, ...changes });

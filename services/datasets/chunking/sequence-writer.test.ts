@@ -20,7 +20,7 @@ async function threeRows(folder: string) {
   return sets;
 }
 
-test('sequences are concatenated in one file, and each split records their offsets', async (context) => {
+test('token sequences of all splits are written to one file and located by their offsets', async (context) => {
   const folder = await temporaryFolder(context);
   const { train, validation, test } = await threeRows(folder);
   const bytes = await readFile(path.join(folder, rowsFile(digest)), 'utf8');
@@ -62,7 +62,7 @@ test('an unfinished writer leaves no file', async (context) => {
   assert.deepEqual(await readdir(folder), []);
 });
 
-test('cached sequences are found with their warnings, unless the file size is wrong', async (context) => {
+test('cached token sequences are reused unless their file has the wrong size', async (context) => {
   const folder = await temporaryFolder(context);
   const manifest = { classes: ['x', 'y', 'z'], sets: await threeRows(folder), digest };
   assert.equal(await findCachedChunks(folder, digest), null);
@@ -103,7 +103,7 @@ test('an unwritable folder is reported with the failed operation', async (contex
   });
 });
 
-test('cache entries are named by digest, and their timestamps record the last use', async (context) => {
+test('reading cached token sequences updates the modification time of their files', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'cut');
   await cacheChunks(folder, {
     manifest: { classes: ['x', 'y', 'z'], sets: await threeRows(folder), digest },

@@ -35,7 +35,7 @@ const forge = async (file: string, text: string): Promise<void> => {
   await writeFile(file, bytes);
 };
 
-test('a file with a cached digest is read again only if its stamp changes', async (context) => {
+test('a file with a cached digest is hashed again only if its file metadata changes', async (context) => {
   const { files, digested, kept } = await begun(context);
   assert.deepEqual(await digested(), contents.map(factsOf));
   await forge(await kept(), 'one');
@@ -47,7 +47,7 @@ test('a file with a cached digest is read again only if its stamp changes', asyn
   assert.equal((await digested())[1]?.sha256, forged, 'the new digest is cached too');
 });
 
-test('byte ranges of one file are hashed separately, and cached by offset', async (context) => {
+test('byte ranges of one file are hashed and cached separately', async (context) => {
   const { files, cacheDirectory, kept } = await begun(context);
   await writeFile(files[2] as string, 'onetwosix');
   const indices = ['one', 'two', 'six'].map((_, i) => [3 * i, 3]);
@@ -105,7 +105,7 @@ test('a cache hit updates the timestamp of the cache file', async (context) => {
   assert.equal((await stat(await kept())).mtimeMs, tomorrow);
 });
 
-test('a file that changes between stat and read is not cached', async (context) => {
+test('the digest of a file that changes while being hashed is not cached', async (context) => {
   const {
     files: [file = ''],
     cacheDirectory,
@@ -119,7 +119,7 @@ test('a file that changes between stat and read is not cached', async (context) 
   assert.deepEqual([[...found], await readdir(cacheDirectory).catch(() => [])], [[factsOf('and after')], []]);
 });
 
-test('a fresh copy is not cached, even with an old modification time', async (context) => {
+test('the digest of a just-copied file is not cached, even if its modification time is old', async (context) => {
   const now = Date.now();
   const { files, digested, cacheDirectory } = await begun(context);
   for (const file of files) await utimes(file, 1, 1);
@@ -142,7 +142,7 @@ test('digests of older files are cached even if another file has just changed', 
   }
 });
 
-test('datasets with the same name have separate caches, and a read-only command caches nothing', async (context) => {
+test('datasets with the same folder name have separate digest caches', async (context) => {
   const { files, cacheDirectory } = await begun(context);
   for (const [source, keepsDigests] of [
     ['/a/set', true],
@@ -153,7 +153,7 @@ test('datasets with the same name have separate caches, and a read-only command 
   assert.equal((await readdir(path.join(cacheDirectory, digestFolder))).length, 2);
 });
 
-test('an oversized dataset is not read, and its stamps depend only on size and modification time', async (context) => {
+test('files of a dataset too large to hash are identified by size and modification time', async (context) => {
   const { files, cacheDirectory } = await begun(context);
   for (const file of files) await utimes(file, 1, 1);
   // Reading a folder would fail.

@@ -30,7 +30,7 @@ test('reads the size, timestamps and digest of a file larger than the read buffe
   assert.throws(() => readFiles({ files: [path.join(folder, 'gone')], digests: false }), { code: 'SourceNotFound' });
 });
 
-test('digests are found in any order, and only for matching stamps', async (context) => {
+test("a cached file digest is returned only if the file's metadata matches exactly", async (context) => {
   const file = path.join(await temporaryFolder(context), 'kept');
   const stamps = Float64Array.from({ length: 4 * stampLength }, (_, i) => i + 0.5);
   const digests = Uint8Array.from({ length: 4 * digestBytes }, (_, i) => Math.floor(i / digestBytes));

@@ -5,7 +5,7 @@ import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type FileBatch, openReaders } from './file-readers.ts';
 import { readFiles } from './file-stamps.ts';
 
-test('a worker thread returns the same results in batches, and reports an unreadable file', async (context) => {
+test('hashing files in a worker thread gives the same results as in the main thread', async (context) => {
   const folder = await folderWith(context, { all: Uint8Array.from({ length: 300 }, (_, i) => i) });
   const file = path.join(folder, 'all');
   const readers = openReaders(1000);

@@ -6,14 +6,14 @@ import { clipsIn, rowsOf, shotsOf } from './camera-films.ts';
 
 const clip = (label: string) => ({ file: `${label}.mp4`, label, scene: 'cat' });
 
-test('clips are read from their CSV file with their labels and scenes', async (context) => {
+test('the clips of the camera example are read from a CSV file with their labels and scenes', async (context) => {
   const folder = await folderWith(context, { 'clips.csv': 'path,label,move,scene\nclips/a.mp4,pan,pan-left,cat\n' });
   assert.deepEqual(await clipsIn(path.join(folder, 'clips.csv')), [
     { file: path.join(folder, 'clips/a.mp4'), label: 'pan', scene: 'cat' },
   ]);
 });
 
-test('a video has fourteen moves, with one to four still clips before, between and after them', () => {
+test('a generated video has fourteen camera moves, separated by one to four still clips', () => {
   const clips = ['still', 'pan', 'zoom'].map(clip);
   const filmOf = (draw: (from: number, to: number) => number) =>
     shotsOf(clips, draw)
@@ -29,7 +29,7 @@ test('a video has fourteen moves, with one to four still clips before, between a
   );
 });
 
-test('a move lasts 16 frames at 15 fps, and is shifted by the skipped frames', () => {
+test('each camera move in a generated video is annotated with its start and end time', () => {
   const shots = ['still', 'pan', 'still', 'zoom'].map(clip);
   assert.deepEqual(rowsOf({ name: 'cat-0.mp4', scene: 'cat', shots, skipped: 1 }), [
     'films/cat-0.mp4,1.000,2.067,pan,cat',

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { cameraMove } from './camera-move.ts';
 import { clipOptions, clipVersionFor } from './camera-moves.ts';
 
-test('data rules 1 to 3 select v1 of the example, and later rules select v2 with freeze-frame scenes', () => {
+test('runs of older releases use v1 of the camera-moves example, and new runs use v2', () => {
   for (const rules of [1, 2, 3] as const)
     assert.deepEqual(clipVersionFor(rules), { stillScenes: new Set(), version: 'v1' });
   assert.deepEqual(clipVersionFor(4), clipVersionFor());
@@ -18,7 +18,7 @@ function optionOf(name: string, changes: Partial<typeof scene>, number = 0): str
   return options[options.indexOf(name) + 1] ?? '';
 }
 
-test('a clip has 16 frames, and can start at any frame that leaves that many', () => {
+test('a 16-frame example clip can start at any frame that has enough frames after it', () => {
   const firstFrames = (length: number) =>
     new Set(Array.from({ length: 30 }, (_, number) => Math.round(15 * Number(optionOf('-ss', { length }, number)))));
   assert.deepEqual(
@@ -28,7 +28,7 @@ test('a clip has 16 frames, and can start at any frame that leaves that many', (
   assert.deepEqual([optionOf('-frames:v', {}), optionOf('-i', {})], ['16', 'cat.mkv']);
 });
 
-test('the camera move is applied before scaling, and a freeze-frame scene loops a single frame', () => {
+test('the simulated camera move is applied before the frames are resized', () => {
   const moved = `${cameraMove(scene, 'pan-left', { frames: 16, number: 2 })},scale=112:112:`;
   assert.ok(optionOf('-vf', {}, 2).startsWith(moved));
   assert.ok(optionOf('-vf', { isStill: true }, 2).startsWith(`loop=loop=15:size=1,${moved}`));

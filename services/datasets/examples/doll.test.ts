@@ -20,7 +20,7 @@ function dollOf(number: number) {
 
 const dolls = Array.from({ length: 6 }, (_, number) => dollOf(number));
 
-test('a doll stands upright and faces the viewer, so that its left side is on the right', () => {
+test('the synthetic person of the keypoint example stands upright and faces the viewer', () => {
   for (const { at } of dolls) {
     for (const part of ['eye', 'ear', 'shoulder', 'elbow', 'hip', 'knee'])
       assert.ok(at(`left_${part}`).x > at(`right_${part}`).x, part);
@@ -37,7 +37,7 @@ test('a doll stands upright and faces the viewer, so that its left side is on th
   }
 });
 
-test('a doll is painted at its keypoints and along its limbs', () => {
+test('the synthetic person is drawn at all its keypoints and along its limbs', () => {
   for (const { points, at, pixelAt } of dolls) {
     assert.deepEqual(
       points.map(([x, y, confidence]) => [pixelAt(x, y)[3], confidence]),

@@ -30,7 +30,7 @@ test('each example announces its downloads, including those of the example that 
   }
 });
 
-test('a cached example is not downloaded, and earlier data rules use their own version', async (context) => {
+test('a cached example dataset is not downloaded again', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   for (const [dataRules, version] of [
     [3, 'v1'],

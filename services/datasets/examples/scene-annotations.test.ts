@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sceneAnnotations } from './scene-annotations.ts';
 
-test('boxes are left, top, width and height, and RLE is column-major', () => {
+test('generated scenes are annotated with COCO boxes and column-major RLE masks', () => {
   const list = sceneAnnotations(['cat', 'dog']);
   const image = { width: 4, height: 3, data: new Uint8Array(36) };
   const owners = Int8Array.from([...[-1, 0, 0, -1], ...[-1, 0, 1, 1], ...[-1, -1, 1, -1]]);
@@ -48,7 +48,7 @@ test('boxes are left, top, width and height, and RLE is column-major', () => {
   );
 });
 
-test('a keypoint is visible, occluded or outside, and a flip swaps left and right', () => {
+test('generated keypoints are marked as visible, occluded or outside the image', () => {
   const skeleton = {
     names: ['nose', 'left', 'right'],
     mirrored: [0, 2, 1],

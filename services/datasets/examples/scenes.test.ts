@@ -15,7 +15,7 @@ const emoji = (subcategory: string, i: number, unified = (0x1f400 + i).toString(
 const subcategories = ['animal-bird', 'food-fruit', 'animal-mammal', 'transport-ground'];
 const list = subcategories.flatMap((name) => Array.from({ length: 20 }, (_, i) => emoji(name, i)));
 
-test('every emoji is in one split: 13 of 20 for training, 2 for validation and 5 for testing', () => {
+test('the 20 emoji of a class are split into 13 for training, 2 for validation and 5 for testing', () => {
   const sets = (['train', 'valid', 'test'] as const).map((set) => emojiOf(list, set));
   for (const name of ['bird', 'fruit', 'mammal', 'vehicle']) {
     const chosen = sets.map((set) => set.get(name) ?? []);
@@ -27,7 +27,7 @@ test('every emoji is in one split: 13 of 20 for training, 2 for validation and 5
   }
 });
 
-test("a composed emoji shares its base emoji's split, and animal parts are excluded", () => {
+test('a composed emoji is in the same split as its base emoji', () => {
   const joined = Array.from({ length: 20 }, (_, i) =>
     emoji('animal-mammal', 100 + i, `${(0x1f400 + i).toString(16)}-200d-2b1b`),
   );
@@ -39,7 +39,7 @@ test("a composed emoji shares its base emoji's split, and animal parts are exclu
   }
 });
 
-test('splits are rounded fractions of the available emoji, regardless of input order', () => {
+test('the split of the emoji does not depend on their input order', () => {
   const ten = list.slice(0, 10);
   const mixed = [{ ...emoji('animal-bird', 30), has_img_google: false }, ...ten.toReversed()];
   for (const [set, count] of [

@@ -7,7 +7,7 @@ import { bitmapFile } from '../../../test/support/fixtures/bitmap-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { pairsIn, sideBySide, writePairs } from './skin-patches.ts';
 
-test('each folder contributes two pairs per photograph, and incomplete pairs are skipped', () => {
+test('the skin example selects two complete image pairs per photograph', () => {
   const similar = [0, 1, 2, 3, 4, 10, 11, 12, 13, 14];
   const files = similar.flatMap((pair) => [`patch${pair}a.bmp`, `patch${pair}b.bmp`]);
   assert.deepEqual(pairsIn(files), [0, 1, 10, 11]);
@@ -16,7 +16,7 @@ test('each folder contributes two pairs per photograph, and incomplete pairs are
   assert.deepEqual(pairsIn(different), [5, 6, 15, 16]);
 });
 
-test('a pair is concatenated horizontally', () => {
+test('the two images of a pair are concatenated side by side', () => {
   const column = (upper: number, lower: number) => {
     return { width: 1, height: 2, pixels: Uint8Array.from([upper, upper, upper, lower, lower, lower]) };
   };
@@ -27,7 +27,7 @@ test('a pair is concatenated horizontally', () => {
   assert.deepEqual(sideBySide(row, row), { width: 4, height: 1, pixels: Uint8Array.of(...row.pixels, ...row.pixels) });
 });
 
-test('a pair is labeled by its folder, and ten consecutive numbers belong to one lesion', async (context) => {
+test('each image pair of the skin example is listed with its label and its lesion', async (context) => {
   const folder = await temporaryFolder(context);
   const gray = (level: number) => bitmapFile({ bits: 24, rows: [[level, level, level]] });
   for (const pair of ['Similar/patch1', 'Similar/patch10', 'nonSimilar/patch16'])

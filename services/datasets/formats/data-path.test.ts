@@ -11,7 +11,7 @@ async function namesIn(dataPath: DataPath): Promise<string[][]> {
   return [[...files], [...folders]];
 }
 
-test('the parent folder lists its files and folders in byte order', async (context) => {
+test('the folder that contains a data file is listed recursively, in byte order', async (context) => {
   const folder = await folderWith(context, { 'b/c/1': '', 'b/Z': '', 'a\uFFFD': '', 'list.csv': '' });
   const { isFile, above } = await DataPath.at(path.join(folder, 'list.csv'), 'data');
   assert.deepEqual([isFile, above.isFile, above.field, above.location], [true, false, 'data', folder]);
@@ -21,7 +21,7 @@ test('the parent folder lists its files and folders in byte order', async (conte
   ]);
 });
 
-test('a brace pattern defines the whole listing, and all its files must exist', async (context) => {
+test('a brace pattern such as {a,c} lists exactly the named files, which must all exist', async (context) => {
   const folder = await folderWith(context, { a: '', b: '', c: '' });
   assert.deepEqual(await namesIn(await DataPath.at(path.join(folder, '{c,a}'), 'data')), [['a', 'c'], []]);
   await assert.rejects(DataPath.at(path.join(folder, '{e,a,d}'), 'data'), {
@@ -30,7 +30,7 @@ test('a brace pattern defines the whole listing, and all its files must exist', 
   });
 });
 
-test('a broken link is listed as a file on request', async (context) => {
+test('a broken symlink can optionally be listed as a file', async (context) => {
   const folder = await temporaryFolder(context);
   await symlink('gone', path.join(folder, 'lost'));
   assert.deepEqual(await namesIn(new DataPath(folder, { field: 'data', isFile: false, keepsLost: true })), [
@@ -39,7 +39,7 @@ test('a broken link is listed as a file on request', async (context) => {
   ]);
 });
 
-test('folders of file servers, archives and desktops are not data', () => {
+test('system folders such as .git, __MACOSX and lost+found are recognized as non-data', () => {
   const made = [
     '.git',
     '@eaDir',

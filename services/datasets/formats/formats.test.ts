@@ -62,7 +62,7 @@ for (const [task, name, files, needed] of [
   ['imageClassification', 'l.csv', { 'l.csv': 'path,label\na.jpg,cat', 'a.jpg': '', 'b.jpg': '' }, ['a.jpg', 'l.csv']],
   ['chat', '.', { 'a.jsonl': '' }, ['a.jsonl']],
 ] as const) {
-  test(`${task}: the files to upload are exactly the table and its samples`, async (context) => {
+  test(`${task}: only the table and the files that it lists are selected for upload`, async (context) => {
     const folder = await folderWith(context, { ...files, 'notes.doc': '' });
     const of = { ...modalityOf(task), secondsOf: async () => null };
     const found = await findData(await DataPath.at(path.join(folder, name), 'data'), {
@@ -88,7 +88,7 @@ test('the error for an empty folder lists the formats that support the label typ
   await assert.rejects(findData(dataPath, { of, labels: 'tags' }), /found nothing; expected a CSV\/JSONL[^:]*$/);
 });
 
-test('each label type declares its support for tables and tars, and its writers', () => {
+test('each label type declares which formats it can be read from and exported to', () => {
   const kinds = Object.keys(formats) as (keyof typeof formats)[];
   assert.deepEqual(
     kinds.filter((kind) => supportsTables(kind)),
@@ -115,7 +115,7 @@ test('language modeling rejects a source with split folders, to avoid training o
   });
 });
 
-test('each label type is read from all formats that support it, most informative first', () => {
+test('the dataset formats of each label type are tried in a fixed priority order', () => {
   const [inTars, tables, list] = ['tar shards', tableFolder.title, sampleTable.title];
   for (const [kind, ...titles] of [
     ['classes', inTars, splitFlags.title, tables, 'one folder per class', list],
@@ -134,7 +134,7 @@ test('each label type is read from all formats that support it, most informative
   assert.match(formats.moments.map(({ title }) => title).join(), /ActivityNet.*Label Studio.*BORIS.*table/);
 });
 
-test('writers declare their file extension and whether they need texts', () => {
+test('each export format declares its file extension and whether it is only for texts', () => {
   const reported = (kind: keyof typeof formats) =>
     writersOf(kind).map(
       ({ name, extension = '', isForTexts }) => `${name}${extension}${isForTexts ? ' of texts' : ''}`,

@@ -16,7 +16,7 @@ async function proposedJob(guess: Promise<unknown>) {
   return parseJobFile(error.message.slice(error.message.indexOf('\n')), 'job.yaml').job.spec;
 }
 
-test('a table of texts next to as many videos is not taken for a text dataset', async (context) => {
+test('a folder of videos with tables of titles is inferred as video, not text, classification', async (context) => {
   const tableOf = (split: string) =>
     csv(
       'title,label',
@@ -76,7 +76,7 @@ for (const [what, others] of [
   });
 }
 
-test('folders of images and masks are not classes, but real classes may share file names', async (context) => {
+test('folders of images and masks are inferred as segmentation, not as two classes', async (context) => {
   const folders = (...names: string[]) => mediaFiles(names.flatMap((name) => ids.map((i) => `${name}/${i}.jpg`)));
   assert.equal((await proposedJob(guessFiles(context, folders('originals', 'manual')))).task, 'semanticSegmentation');
   assert.equal((await guessFiles(context, folders('with_mask', 'without_mask'))).task, 'imageClassification');

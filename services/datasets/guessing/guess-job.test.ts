@@ -175,7 +175,7 @@ for (const [what, files, name, message] of refusals) {
   });
 }
 
-test('timeline exports are inferred as action detection, which is an alternative for time range tables', async (context) => {
+test('Label Studio timelines and BORIS exports are inferred as action detection', async (context) => {
   const folder = await temporaryFolder(context);
   const names = ['a.mp4', 'b.mp4'];
   await writeVideos(folder, { 'a.mp4': 20, 'b.mp4': 20 });
@@ -232,7 +232,7 @@ test('text tasks and multi-label tasks are inferred from the files', async (cont
     assert.equal(await guessed(context, files, name), expected);
 });
 
-test('a path without samples is rejected with a summary of its files, and so is a broken JSON dataset', async (context) => {
+test('task inference on a path without samples fails with a description of the files found', async (context) => {
   for (const [files, name, message] of [
     [{}, '.', /: found nothing; expected images/],
     [{ 'a.bin': '', 'b.doc': '' }, '.', /: found 1 \.\w+, 1 \.\w+; expected images/],
@@ -249,7 +249,7 @@ test('images with masks are identified by their folders', async (context) => {
   assert.equal(found, 'semanticSegmentation: 1 image with masks');
 });
 
-test('semantic segmentation gets 2 shards below 200 images', async (context) => {
+test('an inferred semantic segmentation job uses 2 shards for fewer than 200 images', async (context) => {
   const folder = await temporaryFolder(context);
   const pair = (i: number) => ({ [`images/${i}.jpg`]: image, [`masks/${i}.png`]: image });
   await writeFiles(folder, Object.assign({}, ...Array.from({ length: 199 }, (_, i) => pair(i))));
@@ -258,7 +258,7 @@ test('semantic segmentation gets 2 shards below 200 images', async (context) => 
   assert.equal((await guessJob(folder)).shards, undefined);
 });
 
-test('each task gets a suitable model', async (context) => {
+test('the inferred job uses a default pretrained model that matches its task', async (context) => {
   const outlined = `<annotation><object><name>cat</name><polygon><x>1</x><y>1</y><x>3</x><y>1</y><x>3</x><y>3</y></polygon></object></annotation>`;
   for (const [files, expected] of [
     [classes, { model: 'hf:timm/efficientnet_b0.ra_in1k' }],
@@ -279,7 +279,7 @@ test('each task gets a suitable model', async (context) => {
   }
 });
 
-test('a chat job gets fewer shards below 600 packed sequences, counting a long conversation as one', async (context) => {
+test('an inferred chat job uses fewer shards for fewer than 600 packed sequences', async (context) => {
   const folder = await temporaryFolder(context);
   // A sequence has 512 characters, of which the template takes 120.
   const shardsOf = async (count: number, characters: number) => {
@@ -292,7 +292,7 @@ test('a chat job gets fewer shards below 600 packed sequences, counting a long c
   assert.deepEqual([await shardsOf(600, 392), await shardsOf(600, 391), await shardsOf(599, 400)], [undefined, 4, 4]);
 });
 
-test('task inference skips an invalid row, and reports missing videos', async (context) => {
+test('task inference skips an invalid table row', async (context) => {
   const folder = await folderWith(context, {
     'list.csv': 'text,label,split\nHi you,a,train\nHi all,a,soon\nBuy it,b,test\nBuy more,b,val',
     'events.csv': 'Media file name,Behavior,Behavior type,Start (s),Stop (s)\ngone.mp4,run,STATE,1,2',
@@ -346,7 +346,7 @@ test('the task is inferred for split files, and for tables of boxes, scores or i
     assert.equal((await guessed(context, files)).slice(0, expected.length), expected);
 });
 
-test('task inference prefers a label column, honors a given task, and reports alternatives and ambiguity', async (context) => {
+test('task inference on a table with ambiguous label columns reports the alternatives', async (context) => {
   const folder = await temporaryFolder(context);
   await writeVideos(folder, { 'a.mp4': 20 });
   await writeFiles(folder, {

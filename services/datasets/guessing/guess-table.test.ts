@@ -11,7 +11,7 @@ async function guessed(context: TestContext, ...lines: readonly string[]) {
   return { task, ...(columns && { columns }), ...(labelCandidates && { labelCandidates }) };
 }
 
-test('the column with the longest values is the text, and the one with the fewest values is the label', async (context) => {
+test('unconventionally named text and label columns are inferred from their values', async (context) => {
   const rows = [
     ['1', 'it never arrived', 'en', 'post'],
     ['2', 'much too large', 'en', 'size'],
@@ -26,7 +26,7 @@ test('the column with the longest values is the text, and the one with the fewes
   });
 });
 
-test('image or video extensions determine the task, and a column named label provides the classes', async (context) => {
+test('the file extensions in a table determine whether the task is image or video classification', async (context) => {
   const list = (extension: string, label: string) =>
     guessed(
       context,
@@ -74,7 +74,7 @@ test('a table with two texts per row becomes a text pair job', async (context) =
   assert.deepEqual(columns, { text: 'question', textPair: 'sentence', label: 'entails' });
 });
 
-test('unlabeled texts do not count toward the micro-batch size', async (context) => {
+test('unlabeled texts are not included in the reported number of samples', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = Array.from({ length: 400 }, (_, i) => {
     const label = i % 10 ? [] : [i % 20 ? 'ham' : 'spam'];

@@ -58,7 +58,7 @@ const times = ['1,5;4,25', '0:01.5;0:04.25', '00:00:01,500;00:00:04,250', '1.5s;
 
 for (const [i, [kind, nameOf]] of Object.entries(names).entries()) {
   const first = times[i % times.length];
-  it(`clip and action tables both read ${kind}, and times such as ${first}`, async (context) => {
+  it(`tables for video classification and action detection both accept ${kind}, and times such as ${first}`, async (context) => {
     const list = table('video;label;start_time;end_time', (i) => [
       `${nameOf(i)};wave;${first}`,
       `${nameOf(i)};clap;6;9`,
@@ -102,7 +102,7 @@ const layouts = {
 };
 
 for (const [name, files] of Object.entries(layouts)) {
-  it(`the suggested action detection reads a folder with ${name}`, async (context) => {
+  it(`action detection is suggested and works for a video folder with ${name}`, async (context) => {
     const folder = await dataset(context, { ...takes(), ...files });
     assert.ok((await guessJob(folder)).alternatives?.actionDetection);
     const { found, manifest } = await guessed(folder, 'actionDetection');
@@ -138,7 +138,7 @@ it('video regression is reported as unsupported, and the suggested binning into 
 const inFolders = (folders: string[]) =>
   videos(folders.flatMap((folder, f) => range(4).map((i) => `${folder}/v${f}${i}.mp4`)));
 
-it('numbered folders become classes only with --task, and a table labels their videos', async (context) => {
+it('numbered folders such as P01 and P02 are read as classes only with --task', async (context) => {
   const parts = ['Anomaly-Videos-Part-1/Abuse', 'Anomaly-Videos-Part-2/Arson', 'Testing_Normal_Videos'];
   for (const folders of [parts, ['nturgbd_rgb_s001', 'nturgbd_rgb_s002'], ['P01', 'P02'], ['00000', '00001']]) {
     const files = inFolders(folders);
@@ -179,7 +179,7 @@ function shards(keyOf: (v: number, c: number) => string, fieldsOf: (v: number) =
   };
 }
 
-it('clips of one video in tars stay in one split, by their keys, a known field or data.split.group', async (context) => {
+it('clips in tar shards that come from the same video stay in one split', async (context) => {
   const plain = (v: number, c: number) => String(100 + 7 * v + c);
   for (const [files, group] of [
     [
@@ -213,7 +213,7 @@ it('clips of one video in tars stay in one split, by their keys, a known field o
   );
 });
 
-it('a field with a different value for each clip does not change the splits', async (context) => {
+it('a metadata field that is unique to each clip does not affect the splits', async (context) => {
   let count = 0;
   const key = (v: number, c: number) => String(100 + 7 * v + c);
   const testIds = async (fieldsOf: () => object) => [

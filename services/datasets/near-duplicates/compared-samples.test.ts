@@ -21,13 +21,13 @@ function manifestOf(train: SampleColumns, validation = columns('v', []), test = 
 const idsOf = (...asked: Parameters<typeof comparedSamples>) => comparedSamples(...asked).map(({ id }) => id);
 const ones = (length: number): number[] => new Array<number>(length).fill(1);
 
-test('samples are evenly spaced in each split, and splits are interleaved by size', () => {
+test('the near-duplicate search takes evenly spaced samples from each split', () => {
   const limits = { train: 4, validation: 3, test: 1 };
   const sets = manifestOf(columns('a', ones(10)), columns('v', ones(2)), columns('t', ones(3)));
   assert.deepEqual(idsOf(sets, limits), ['a0', 'v0', 't0', 'a2', 'a5', 'v1', 'a7']);
 });
 
-test('fewer samples are selected if they are large, and oversized ones are skipped', () => {
+test('the near-duplicate search compares fewer samples if the files are large', () => {
   const limits = { train: 8, validation: 0, test: 0 };
   const sized = (bytes: number) =>
     idsOf(
@@ -44,7 +44,7 @@ test('fewer samples are selected if they are large, and oversized ones are skipp
   assert.deepEqual(idsOf(mixed, { ...limits, train: 200 }).slice(0, 2), ['a0', 'a2']);
 });
 
-test('a large dataset is subsampled to 4,000 training samples and 1,000 from each other split', () => {
+test('the near-duplicate search uses at most 4,000 training samples and 1,000 from each other split', () => {
   const ids = idsOf(manifestOf(columns('a', ones(4001)), columns('v', ones(1001)), columns('t', ones(1001))));
   assert.deepEqual(
     [...'avt'].map((set) => ids.filter((id) => id.startsWith(set)).length),
@@ -52,7 +52,7 @@ test('a large dataset is subsampled to 4,000 training samples and 1,000 from eac
   );
 });
 
-test('byte ranges and time ranges are preserved', () => {
+test('samples selected for the near-duplicate search keep their byte ranges and time ranges', () => {
   const pieces = columns('a', [5, 7], { offsets: [0, 5], timeRanges: [1500, 2000, 0, 2 ** 32 - 1] });
   assert.deepEqual(comparedSamples(manifestOf(pieces)), [
     { set: 'train', id: 'a0', path: 'a0.png', timeRange: { start: 1.5, end: 2 }, piece: { offset: 0, bytes: 5 } },
@@ -63,7 +63,7 @@ test('byte ranges and time ranges are preserved', () => {
 const manifest = manifestOf(columns('a', [1]));
 const check = { compared: { train: 1, validation: 0, test: 0 }, found: { validation: 0, test: 0 }, listed: [] };
 
-test('a cached result applies only to the same dataset', async (context) => {
+test('a cached near-duplicate result is reused only for the same dataset', async (context) => {
   const folder = await temporaryFolder(context);
   assert.equal(await readSplitCheck(folder, manifest), null);
   await cacheSplitCheck(folder, manifest, check);
@@ -71,7 +71,7 @@ test('a cached result applies only to the same dataset', async (context) => {
   assert.equal(await readSplitCheck(folder, { ...manifest, digest: 'sha256:2' }), null);
 });
 
-test('reading a cached result marks it as used, and other versions are ignored', async (context) => {
+test('reading a cached near-duplicate result updates its modification time', async (context) => {
   const folder = await temporaryFolder(context);
   const name = 'lookalikes/sha256-1.json';
   await cacheSplitCheck(folder, manifest, check);
@@ -110,7 +110,7 @@ test('time ranges of one file are compared by their own content', async (context
   );
 });
 
-test('the search downloads all of a small remote dataset, and 2% of a large one', () => {
+test('the near-duplicate search downloads all of a small remote dataset, and 2% of a large one', () => {
   const limits = [30, 10_000].map((length) => {
     const split = { ids: { length }, byteLengths: new Array(length).fill(1e6) };
     return Math.min(length, remoteLimits({ sets: { train: split, validation: split, test: split } } as never).train);

@@ -49,7 +49,7 @@ function manifestOf(files: Readonly<Record<SplitName, readonly string[]>>, bytes
 /** Something that the other image lacks. */
 const spot = Buffer.from('<svg width="40" height="40"><circle cx="20" cy="20" r="14" fill="#fd0"/></svg>');
 
-it('the search finds copies with another size, quality or brightness, and no other image', async () => {
+it('the near-duplicate search finds exactly the resized, recompressed or brightened copies', async () => {
   const train = ['a', 'b', 'c', 'd', 'e', 'f'];
   const files = {
     train: await Promise.all(train.map((name) => written(`${name}.png`, syntheticImage(name).png()))),
@@ -89,7 +89,7 @@ it('the search finds copies with another size, quality or brightness, and no oth
   assert.deepEqual(likenesses, [...likenesses].sort().reverse());
 });
 
-it('the search compares a bounded number of evenly spaced images, fewer if they are large', async () => {
+it('the near-duplicate search compares a bounded number of evenly spaced images', async () => {
   const names = await Promise.all(
     Array.from({ length: 9 }, (_, i) => written(`many-${i}.png`, syntheticImage(`many ${i}`).png())),
   );
@@ -107,7 +107,7 @@ it('the search compares a bounded number of evenly spaced images, fewer if they 
   assert.deepEqual(fewer.compared, { train: 1, validation: 1, test: 0 });
 });
 
-it('the search covers the same fraction of every split when it stops early', async () => {
+it('an interrupted near-duplicate search has covered the same fraction of every split', async () => {
   const names = await Promise.all(
     Array.from({ length: 8 }, (_, i) => written(`${i}.png`, syntheticImage(`${i}`).png())),
   );
@@ -121,7 +121,7 @@ it('the search covers the same fraction of every split when it stops early', asy
   assert.deepEqual(check.compared, { train: 4, validation: 2, test: 1 });
 });
 
-it('the search runs in a child process, which finishes a small dataset and stops on request', async () => {
+it('the near-duplicate search runs in a child process that can be stopped', async () => {
   const names = await Promise.all(['p', 'q'].map((name) => written(`${name}.png`, syntheticImage(name).png())));
   const manifest = manifestOf({ train: names, validation: names, test: [] });
   const failures: string[] = [];
@@ -143,7 +143,7 @@ it('the search runs in a child process, which finishes a small dataset and stops
   assert.deepEqual(failures, []);
 });
 
-it('a completed search is not repeated on the same data', async () => {
+it('a completed near-duplicate search is not repeated on the same data', async () => {
   const names = await Promise.all(['r', 's'].map((name) => written(`${name}.png`, syntheticImage(name).png())));
   const manifest = { ...manifestOf({ train: names, validation: names, test: [] }), digest: 'sha256:ab' };
   const cacheDirectory = path.join(folder, 'cache');
@@ -170,7 +170,7 @@ const numbers: CheckOptions['fingerprints'] = {
   },
 };
 
-it('the search reads local and remote byte ranges, and reports the most similar earlier sample', async (context) => {
+it('the near-duplicate search reports the most similar sample of an earlier split, locally or remotely', async (context) => {
   const content = [13, 11, 19, 50, 10].join('');
   await writeFile(path.join(folder, 'pieces'), content);
   const address = `${await smallBucket(context, { pieces: content, whole: '52' })}/data`;
@@ -188,7 +188,7 @@ it('the search reads local and remote byte ranges, and reports the most similar 
   }
 });
 
-it('the search counts all duplicates and lists 24, breaking ties by id and by first original', async () => {
+it('the near-duplicate report counts all matches but lists only 24', async () => {
   await writeFile(path.join(folder, 'seven'), '7');
   const ids = [...'abcdefghijklmnopqrstuvwxy'];
   const inSet = (set: SplitName) => (id: string) => ({ set, id, path: 'seven' });

@@ -39,7 +39,7 @@ async function listed(
   };
 }
 
-test('classes of a bucket are listed over several pages, with the size of each sample', async (context) => {
+test('class folders in a bucket are read completely from a paginated listing', async (context) => {
   const cats = Object.fromEntries([1, 2, 3, 4, 5].map((i) => [`cat/${i}.png`, 'x'.repeat(i)]));
   const others = {
     'cat/6.tga': '',
@@ -55,7 +55,7 @@ test('classes of a bucket are listed over several pages, with the size of each s
   assert.match(warnings.join(), /^not used: .*\.tga/);
 });
 
-test('split folders in a bucket define the splits, and files outside their classes are skipped', async (context) => {
+test('train, val and test folders in a bucket define the splits', async (context) => {
   const inSets = ['test/cat/1.png', 'train/cat/2.png', 'train/dog/deep/3.png', 'val/dog/4.png'];
   const names = ['notes/a.tga', 'spare/cat/5.png', 'train/6.png', 'train/7.png', 'train/cat/8.tga', ...inSets];
   const objects = Object.fromEntries(names.map((name, i) => [name, 'x'.repeat(i)]));
@@ -70,7 +70,7 @@ test('split folders in a bucket define the splits, and files outside their class
   golden('split folders', warnings);
 });
 
-test('split folders in a bucket must include a training split, and samples in each class', async (context) => {
+test('split folders in a bucket are rejected if the training split is missing or a class is empty', async (context) => {
   await assert.rejects(listed(context, { 'train/cat/1.png': '', 'train/dog/2.tga': '', 'test/cat/3.png': '' }), {
     message: /s3:\/\/data\/train: found no image in "dog" \(1 \.tga\); expected one folder per class/,
   });
@@ -79,7 +79,7 @@ test('split folders in a bucket must include a training split, and samples in ea
   });
 });
 
-test('a split folder next to the classes of a bucket is a split, except under earlier data rules', async (context) => {
+test("a split folder next to a bucket's class folders is a split, except in runs of older releases", async (context) => {
   const objects = { '0.png': '', 'cat/1.png': 'a', 'dog/2.png': 'bb', 'test/cat/3.png': 'ccc' };
   const { lines, looked } = await listed(context, objects);
   assert.deepEqual(lines, ['cat/1.png cat train', 'dog/2.png dog train', 'test/cat/3.png cat test']);
@@ -117,13 +117,13 @@ test('tars in a brace pattern are read in name order, and must all exist', async
   });
 });
 
-test('a sample next to tars makes a class folder dataset, but a class list is not a sample', async (context) => {
+test('a bucket with both tars and loose samples is read as class folders', async (context) => {
   assert.deepEqual((await listed(context, { '0.tar': tar, 'a.png': '', 'cat/1.png': '' })).lines, ['cat/1.png cat']);
   const objects = { '0.tar': tarFile({ 'a.txt': 'Hello', 'a.cls': '1' }), 'classes.txt': 'spam\nham' };
   assert.deepEqual((await listed(context, objects, { of: textModality })).lines, ['0.tar/a.txt ham']);
 });
 
-test('a file with any name is a table if the job sets the format, or on a web server', async (context) => {
+test('a remote file without an extension is read as a table if data.format is csv or the URL is HTTP', async (context) => {
   const objects = { list: 'path,label\n1.png,cat', '1.png': 'a' };
   const address = `${await smallBucket(context, objects)}/data/list`;
   for (const spec of [{ source: 's3://data/list', format: 'csv' }, { source: address }] as const) {
@@ -149,7 +149,7 @@ test('a tar that changes while it is listed is rejected', async (context) => {
   });
 });
 
-test("a table in a bucket uses the job's group column, and keeps line numbers when a file is missing", async (context) => {
+test('a table in a bucket keeps its groups and line numbers when a listed file is missing', async (context) => {
   const objects = {
     'a.csv': 'path,label,farm\ngone.png,cat,x\n1.png,cat,y\nin/2.png,dog,z',
     '1.png': 'a',
@@ -219,7 +219,7 @@ for (const [what, objects, spec, code, message] of refusals) {
   test(`rejected in a bucket: ${what}`, (context) => assert.rejects(listed(context, objects, spec), { code, message }));
 }
 
-test('rejected on a web server: a folder, bounding boxes and inline texts', async (context) => {
+test('folders, bounding boxes and inline texts are rejected as sources on a web server', async (context) => {
   const address = `${await smallBucket(context, { 'a.csv': 'text,label\nHello,ham' })}/data`;
   const directories = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
   for (const [spec, code, message] of [
@@ -265,7 +265,7 @@ test('a tar in a bucket is read again after it is replaced by a tar of the same 
   }
 });
 
-test("a table on a web server uses the job's columns and encoding, and its digest identifies the files", async (context) => {
+test("a table on a web server is read with the job's column names and encoding", async (context) => {
   const lists = {
     'a.csv': Buffer.from('Bild,Art\n1.png,Käfer\n2.png,Käfer', 'latin1'),
     'b.csv': 'Bild,Art\n1.png,Café\n2.png,Cafe\u0301',

@@ -7,7 +7,7 @@ import { smallBucket } from './testing/small-bucket.ts';
 
 const stampOf = (content: string): string => createHash('md5').update(content).digest('hex');
 
-test('a sample that has changed since it was listed is rejected, if files are identified by their ETags', async (context) => {
+test('a remote sample is rejected if its ETag has changed since it was listed', async (context) => {
   const root = bucketRoot('s3://data', 'data', { endpoint: await smallBucket(context, { 'a.png': 'new' }) });
   const read = async (hasEtags: boolean, listedAs: string) =>
     String(await filesOf(root, hasEtags).read({ path: 'a.png', stamp: stampOf(listedAs) }));

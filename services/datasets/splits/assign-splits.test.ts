@@ -41,7 +41,7 @@ test('a column named group is used automatically', () => {
   assert.deepEqual([earlier.warnings, tornOf(earlier, film) > 0], [[], true]);
 });
 
-test('clips that published datasets have cut out of one video stay together', () => {
+test('clips whose UCF101-style names show the same source video stay in one split', () => {
   const name = (i: number): string => `/data/v_${i % 8 < 4 ? 'Run' : 'Jump'}_g${10 + (i >> 2)}_c0${i % 4}.avi`;
   const list = samples(64, (i) => ({ file: name(i) }));
   const divided = assignSplits(list, { split, of: clipModality });
@@ -51,7 +51,7 @@ test('clips that published datasets have cut out of one video stay together', ()
   assert.deepEqual([byItself.warnings, tornOf(byItself, film) > 0], [[], true]);
 });
 
-test('time ranges of a file stay together whatever their groups are called', () => {
+test('time ranges of one file stay in one split, even if the group column separates them', () => {
   const list = samples(64, (i) => ({
     file: `/data/${film(i)}`,
     group: film(i),
@@ -62,7 +62,7 @@ test('time ranges of a file stay together whatever their groups are called', () 
   assert.equal(tornOf(assignSplits(list, { split, of: clipModality }), film), 0);
 });
 
-test('groups that would leave a split empty, or span predefined splits, cause a leakage warning', () => {
+test('a leakage warning is given if an inferred group ends up in several splits', () => {
   const few = samples(64, (i) => ({ likelyGroup: i < 32 ? 'one' : 'two' }));
   few.groupColumn = 'group';
   const divided = assignSplits(few, { split, of: anySample });
@@ -75,14 +75,14 @@ test('groups that would leave a split empty, or span predefined splits, cause a 
   assert.match(assignSplits(listed, { split, of: anySample }).warnings.join(), torn);
 });
 
-test('groups are broken up if a class would be missing from training, but not for regression', () => {
+test('inferred groups are broken up if keeping them whole would leave a class out of training', () => {
   const list = samples(64, (i) => ({ likelyGroup: film(i), label: i % 4 === 0 ? `${i}` : '-1' }));
   list.groupColumn = 'film';
   const wholeBy = (labels: 'classes' | 'numbers') => assignSplits(list, { split, of: anySample, labels }).groupColumn;
   assert.deepEqual([wholeBy('classes'), wholeBy('numbers')], [undefined, 'film']);
 });
 
-test('samples without a likely group are not counted as a group', () => {
+test('samples with an empty group value do not form a group of their own', () => {
   const sets = ['train', 'validation', 'test'] as const;
   const warnings = (more: (i: number) => Partial<ListedSample>) => {
     const list = samples(30, (i) => ({ ...((i === 0 || i === 3) && { likelyGroup: 'pair' }), ...more(i) }));
@@ -114,7 +114,7 @@ for (const [other, counts, warning] of [
   });
 }
 
-test('creating a missing split keeps likely groups whole, and a missing training set is never created', () => {
+test('a test set carved out of predefined splits keeps inferred groups whole', () => {
   const list = samples(120, (i) => ({ set: i < 40 ? 'validation' : 'train', likelyGroup: film(i) }));
   list.groupColumn = 'group';
   const divided = assignSplits(list, { split, of: anySample });
@@ -131,7 +131,7 @@ test('data with a training set alone is split by hash', () => {
   assert.deepEqual([countsOf(sets), warnings], [[12, 4, 4], []]);
 });
 
-test('with a stable split, adding samples does not move a sample out of the created split', () => {
+test('with a stable split, adding samples does not move samples out of a carved-out test set', () => {
   const setsOf = (count: number) => {
     const list = samples(count, (i) => ({ set: i === 0 ? 'train' : 'validation' }));
     return assignSplits(list, { split: { ...split, isStable: true }, of: anySample }).sets;
@@ -153,7 +153,7 @@ test('a validation set created for action detection includes the rare classes', 
   for (const first of [0, 1, 2]) assert.deepEqual([sets[first], sets[first + 3]].sort(), ['train', 'validation']);
 });
 
-test('questions with the same context move to the earliest split that contains one of them', () => {
+test('questions with the same context in several splits are moved into one split, preferring training', () => {
   const divided = (...questions: readonly (readonly [text: string, set: SplitName])[]) => {
     const list = samples(questions.length, (i) => ({
       group: questions[i]?.[0] as string,
@@ -188,7 +188,7 @@ test('cross-validation rejects predefined splits, with a remedy', () => {
   assert.throws(divide, /split column.*; .*without/);
 });
 
-test('likely groups stay intact in folds if there are enough, or else cause a leakage warning', () => {
+test('cross-validation keeps inferred groups whole if there are enough groups for the folds', () => {
   const list = samples(32, (i) => ({ likelyGroup: film(i) }));
   list.groupColumn = 'film';
   const whole = assignSplits(list, { split: inFold(2, 4), of: anySample });
@@ -198,7 +198,7 @@ test('likely groups stay intact in folds if there are enough, or else cause a le
   assert.match(torn.warnings.join(), /of 8 groups .*"film" .*several splits/);
 });
 
-test('rare objects are spread over the folds, and only multi-label classes may be in a single fold', () => {
+test('images with a rare object class are spread over the cross-validation folds', () => {
   const withRare = (count: number): SampleList => {
     const list = samples(24, (i) => {
       const boxes = [{ label: i < count ? 1 : 0, edges: [0, 0, 1, 1], isIgnored: false }] as const;
@@ -218,7 +218,7 @@ test('rare objects are spread over the folds, and only multi-label classes may b
   for (const count of [1, 2, 3, 4]) assert.deepEqual(plain(count), plain(0));
 });
 
-test('a missing split of regression data is not stratified, except under earlier data rules', () => {
+test('a missing validation or test set for regression is created without stratification', () => {
   const counted = (other: SplitName, dataRules?: 3) => {
     const list = samples(120, (i) => ({ label: String(i), set: i < 80 ? 'train' : other }));
     return countsOf(assignSplits(list, { split, of: anySample, labels: 'numbers', dataRules }).sets);
@@ -228,7 +228,7 @@ test('a missing split of regression data is not stratified, except under earlier
   assert.deepEqual(counted('validation', 3), [120, 0, 0]);
 });
 
-test('half of the validation videos become the test set, even if each has a unique action', () => {
+test('half of the validation videos become the test set if the dataset has none', () => {
   const list = samples(6, (i) => {
     const boxes = [{ label: i % 2, edges: [0, 0, 1, 1], isIgnored: false }] as const;
     const regions = packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes });
@@ -239,7 +239,7 @@ test('half of the validation videos become the test set, even if each has a uniq
     assert.deepEqual(countsOf(assignSplits(list, { split, of: anySample, labels }).sets), [4, 1, 1]);
 });
 
-test('a created split is stratified by class', () => {
+test('a validation or test set that is created automatically is stratified by class', () => {
   const list = samples(41, (i) => ({ label: `class ${i % 10}`, set: i < 40 ? 'validation' : 'train' }));
   const { sets } = assignSplits(list, { split, of: anySample });
   const tested = [...sets.keys()].filter((i) => sets[i] === 'test').map((i) => i % 10);

@@ -11,7 +11,7 @@ const listed = (...samples: readonly (readonly [id: string, label: string, group
     samples.map(([id, label, group]) => ({ id, file: `/data/${id}`, label, ...(group !== undefined && { group }) })),
   );
 
-test('a single class is rejected, suggesting its folder as the source if it contains class folders', () => {
+test('a dataset with a single class is rejected, with a hint if the class folders are nested deeper', () => {
   requireClasses(['a', 'b'], listed(), '/data');
   const one = { message: /^spec\.data\.source: \/data .*one class \("all"\); .*or more$/ };
   assert.throws(() => requireClasses(['all'], listed(['all/1.png', 'all'], ['all/2.png', 'all']), '/data'), one);
@@ -58,7 +58,7 @@ test('each class needs a training sample, and the error lists up to five classes
   );
 });
 
-test('an empty split is reported with its folder, or with a hint about hashing in a repeating job', () => {
+test('the error for an empty split names its folder, or explains hash-based splitting in a recurring job', () => {
   const [samples, sets] = [listed(['1', 'a'], ['2', 'b']), ['train', 'test'] as const];
   const folders = { kind: 'explicit', train: 'learn', validation: 'check', test: 'exam' } as const;
   assert.throws(() => requireSamples(samples, { sets, split: folders, dividedBy: 'folders' }), {

@@ -29,7 +29,7 @@ test('each split gets a sample of a rare label, if there are enough', () => {
   assert.deepEqual(collectTags(samples, sets, 'list.csv'), { classes: ['fly', 'run'], warnings: [] });
 });
 
-test('labels missing from a split are reported, and a table without labels is rejected', () => {
+test('a label that is absent from the training or validation set causes a warning', () => {
   const sets: readonly SplitName[] = ['train', 'train', 'validation', 'test'];
   const { classes, warnings } = collectTags(listed([['run'], [], ['run'], ['run', 'fly']]), sets, 'list.csv');
   assert.deepEqual(classes, ['fly', 'run']);

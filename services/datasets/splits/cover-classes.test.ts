@@ -38,7 +38,7 @@ test('every class with at least three groups appears in each split, even if grou
   assert.ok(improved > 0, 'by earlier rules classes are missing');
 });
 
-test('a small class among large ones is in each split', () => {
+test('a rare class with four samples appears in all three splits', () => {
   const labels = [...Array.from({ length: 150 }, (_, i) => `${i % 3}`), 'rare', 'rare', 'rare', 'rare'];
   const samples = labels.map((label, i) => ({ id: `${i}`, label }));
   const sets = splitSamples(samples, fractions);
@@ -76,13 +76,13 @@ for (const [what, before, after] of [
   });
 }
 
-test('an oversized split gives up redundant groups, and a split with a target of 0 stays empty', () => {
+test('a split that is too large gives up groups whose classes it already covers', () => {
   const { sets, ...groups } = groupsOf('train:a train:b train:b validation:a validation:a train:c');
   coverClasses(sets, groups, { train: 4, validation: 2, test: 0 });
   assert.equal(sets.join(' '), 'train validation train train validation train');
 });
 
-test("a split may lack a class if training needs that class's groups to cover other classes", () => {
+test('a group is not moved to validation if that would remove a class from training', () => {
   const { sets, ...groups } = groupsOf('train:ab train:ac validation:d');
   coverClasses(sets, groups, { train: 2, validation: 1, test: 0 });
   assert.equal(sets.join(' '), 'train train validation');

@@ -47,7 +47,7 @@ it('an image with two labels is reported once, in any split', () => {
   assert.deepEqual(duplicateWarnings([file('a/1', 'train', 'x'), file('a/2', 'train', 'x')]), []);
 });
 
-it('the warning lists up to three conflicting duplicates, and time ranges of a file may differ in label', () => {
+it('the warning about duplicates with conflicting labels lists at most three', () => {
   const twice = [...'wxyz'].flatMap((id) => [file(id, 'train'), { ...file(`${id}2`, 'train', id), label: 'b' }]);
   assert.match(
     duplicateWarnings(twice, 'text').join(),
@@ -56,7 +56,7 @@ it('the warning lists up to three conflicting duplicates, and time ranges of a f
   assert.deepEqual(duplicateWarnings(twice.map((sample, start) => ({ ...sample, timeRange: { start } }))), []);
 });
 
-it('all duplicates are found by comparing the full digest', () => {
+it('exact duplicates are found by comparing whole digests, not prefixes', () => {
   const repeated = (...ends: readonly string[]) => [
     ...duplicateIndices(new DigestColumn(Buffer.from(ends.map((end) => end.padStart(32, '0')).join(''), 'hex'), 32)),
   ];

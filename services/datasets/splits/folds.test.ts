@@ -65,7 +65,7 @@ test('fold assignment does not depend on row order', () => {
     );
 });
 
-test('fewer groups than folds, or a class in only one fold, is rejected for any fold number', () => {
+test('cross-validation is rejected if there are too few groups or a class occurs in only one fold', () => {
   const grouped = Array.from({ length: 30 }, (_, i) => ({ id: `${i}`, label: 'a', group: `${i % 3}` }));
   const rare = [...grouped.map(({ id }) => ({ id, label: 'a' })), { id: 'x', label: 'rare' }];
   for (const number of [1, 5]) {
@@ -81,7 +81,7 @@ test('fewer groups than folds, or a class in only one fold, is rejected for any 
 /** One sample for each letter, which is its class. */
 const lettered = (labels: string): SplitSample[] => [...labels].map((label, i) => ({ id: `${i}`, label }));
 
-test('there may be as many folds as samples, and at least two are needed', () => {
+test('the number of folds may not exceed the number of samples or groups', () => {
   assert.deepEqual([...foldOfEach(lettered('abc'), 3)].sort(), [1, 2, 3]);
   assert.equal(foldOfEach(lettered('ab'), 3), 'found 2 samples for 3 folds; expected at most 2 folds');
   assert.equal(foldOfEach(lettered('a'), 3), 'found 1 sample for 3 folds; expected more samples');
@@ -95,7 +95,7 @@ test('the error names the first class, by name, that occurs in only one fold', (
   }
 });
 
-test('the largest group is assigned first, to the fold with the smallest fractions of its classes', () => {
+test('groups are assigned to folds largest first, keeping the classes balanced', () => {
   for (const name of 'pqrstu') {
     const foldsOf = (...groups: readonly string[]): string => {
       const samples = groups.flatMap((labels, i) => lettered(labels).map((one) => ({ ...one, group: `${name}${i}` })));

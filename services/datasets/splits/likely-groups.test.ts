@@ -21,7 +21,7 @@ const groupsOf = (samples: SampleList): (string | undefined)[] | null => {
   return groups && Array.from(samples, (sample) => groups.of(sample));
 };
 
-test('a column defines groups if two files share a value', () => {
+test('a column is used for grouping only if at least two files share a value', () => {
   assert.equal(likelyGroups(new SampleList('/', []), {}), null);
   assert.equal(groupsOf(inColumn({ file: '/1', likelyGroup: 'x' }, { file: '/2', likelyGroup: 'y' })), null);
   assert.equal(groupsOf(inColumn({ file: '/1', likelyGroup: 'x' }, { file: '/1', likelyGroup: 'x' })), null);
@@ -30,7 +30,7 @@ test('a column defines groups if two files share a value', () => {
   assert.equal(likelyGroups(shared, {})?.what, 'from the column "group"');
 });
 
-test('clips in a tar are grouped by their own names', () => {
+test('clips in a tar are grouped by the source video in their member names', () => {
   const names = ['v_Run_g01_c01', 'v_Run_g01_c02', 'v_Run_g02_c01'];
   const clips = names.map((name) => ({ id: `0.tar/${name}.avi`, file: '/0.tar', label: 'a', offset: 0, bytes: 1 }));
   const samples = new SampleList('/', clips);
@@ -56,7 +56,7 @@ test('groups that share a file are merged transitively', () => {
   assert.deepEqual(groupsOf(samples), ['a', 'a', 'a', 'a', 'e', 'a', 'a', 'a']);
 });
 
-test('clips of one video belong together, and the message shows one of their names', () => {
+test('clips are grouped by the source video in their file names', () => {
   const sourceOf = (file: string): string | null => /(v\d)_\d/.exec(file)?.[1] ?? null;
   const files = (...names: readonly string[]) =>
     new SampleList(
@@ -70,7 +70,7 @@ test('clips of one video belong together, and the message shows one of their nam
   assert.equal(likelyGroups(files('a.mp4', 'b.mp4'), { sourceOf }), null);
 });
 
-test('regrouping replaces existing groups', () => {
+test("applying inferred groups replaces the samples' existing groups", () => {
   const list = inColumn({ file: '/1', group: 'old' }, { file: '/2', group: 'old' });
   const other = regrouped(list, { what: '', of: ({ file }) => (file === '/1' ? 'new' : undefined) });
   assert.deepEqual(
@@ -80,7 +80,7 @@ test('regrouping replaces existing groups', () => {
   assert.deepEqual([other.length, other.at(2)], [2, undefined]);
 });
 
-test('samples with an empty group cell get no likely group, and time ranges keep their existing group', () => {
+test('samples with an empty group cell are not grouped with each other', () => {
   assert.equal(groupsOf(inColumn({ file: '/1' }, { file: '/2' })), null);
   const timeRange = { start: 0, end: 1 };
   const samples = inColumn(
@@ -93,7 +93,7 @@ test('samples with an empty group cell get no likely group, and time ranges keep
   assert.deepEqual(groupsOf(samples), ['x', 'x', 'x', 'own', 'own']);
 });
 
-test('existing groups are not described as clips of one video', () => {
+test('no groups are inferred from file names that show no source video', () => {
   const named = inColumn({ file: '/1', group: 'own' }, { file: '/2', group: 'own' });
   assert.equal(likelyGroups(named, { sourceOf: videoOfClip }), null);
 });

@@ -26,7 +26,7 @@ function foldsOfGroups(foldOf: ReadonlyMap<string, number>, size: number): numbe
   return new Set([...foldOf].map(([id, fold]) => `${Math.floor(Number(id) / size)} ${fold}`)).size;
 }
 
-it('selection folds contain every sample except the test set', () => {
+it('cross-validation folds for model selection contain every sample outside the test set', () => {
   const list = listOf();
   const { sets } = assignSplits(list, spec);
   const { foldOf, available, groups } = selectionFolds(list, spec, all);
@@ -37,13 +37,13 @@ it('selection folds contain every sample except the test set', () => {
   assert.deepEqual([available, groups, new Set(foldOf.values()).size], [180, null, 5]);
 });
 
-it('selection folds exclude a test set that the table defines', () => {
+it('model selection folds exclude a test set that the table defines', () => {
   const list = listOf((index) => ({ set: index < 50 ? 'test' : index < 70 ? 'validation' : 'train' }));
   const ids = [...selectionFolds(list, spec, all).foldOf.keys()].map(Number);
   assert.deepEqual([ids.length, Math.min(...ids)], [150, 50]);
 });
 
-it('selection folds keep both explicit and inferred groups whole', () => {
+it('model selection folds keep both explicit and inferred groups whole', () => {
   const groupOf = (index: number): string => `patient ${Math.floor(index / 4)}`;
   const suggested = listOf((index) => ({ likelyGroup: groupOf(index) }));
   suggested.groupColumn = 'patient';
@@ -54,7 +54,7 @@ it('selection folds keep both explicit and inferred groups whole', () => {
   }
 });
 
-it('a subsample has two samples per class, and is contained in larger subsamples', () => {
+it('a small subsample for model selection is a subset of any larger subsample', () => {
   const taken = (samplesMax: number) => [...selectionFolds(listOf(), spec, { folds: 5, samplesMax }).foldOf.keys()];
   const [few, more] = [taken(10), taken(100)];
   const rareIn = (ids: readonly string[]): number => ids.filter((id) => Number(id) % 20 === 0).length;
@@ -62,19 +62,19 @@ it('a subsample has two samples per class, and is contained in larger subsamples
   assert.ok(few.every((id) => more.includes(id)));
 });
 
-it('selection folds reject too few groups, and too small a subsample', () => {
+it('model selection is rejected if there are too few groups or samples for its folds', () => {
   const list = listOf((index) => ({ group: String(index % 5) }));
   assert.throws(() => selectionFolds(list, spec, all), /--folds: .*4 groups for 5 folds/);
   const few = { folds: 2, samplesMax: 3 };
   assert.throws(() => selectionFolds(listOf(), spec, few), /--samples: found 3 for 2 classes; expected at least 4/);
 });
 
-it('selection folds do not stratify regression targets', () => {
+it('model selection folds do not stratify regression targets', () => {
   const list = listOf((index) => ({ label: String(index) }));
   assert.equal(selectionFolds(list, { ...spec, labels: 'numbers' }, { folds: 2, samplesMax: 10 }).foldOf.size, 10);
 });
 
-it('a subsample consists of the samples whose ids have the lowest hashes', () => {
+it('the subsample for model selection consists of the samples with the lowest id hashes', () => {
   const [list, numbers] = [listOf(), { ...spec, labels: 'numbers' } as const];
   const taken = (samplesMax: number) => [...selectionFolds(list, numbers, { folds: 2, samplesMax }).foldOf.keys()];
   const hashed = taken(200).map((id) => `${createHash('sha256').update(`taken ${id}`).digest('hex')} ${id}`);
@@ -87,7 +87,7 @@ it('a subsample consists of the samples whose ids have the lowest hashes', () =>
   );
 });
 
-it('a minimal subsample has two samples per class, or fewer if no more are available', () => {
+it('the smallest subsample for model selection has two samples per class, if available', () => {
   assert.equal(selectionFolds(listOf(), spec, { folds: 2, samplesMax: 4 }).foldOf.size, 4);
   const three = listOf((index) => ({ set: index < 2 ? 'train' : index < 3 ? 'validation' : 'test' }));
   assert.deepEqual([...selectionFolds(three, spec, { folds: 2, samplesMax: 3 }).foldOf.keys()], ['0', '1', '2']);

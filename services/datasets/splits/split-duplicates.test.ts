@@ -19,7 +19,7 @@ function splitOf(all: readonly ListedSample[], changes: object, duplicates?: Map
   return assignSplits(new SampleList('/', all), { split, of: imageModality, duplicates }).sets;
 }
 
-test('duplicates share a split, with groups, a stable split, folds and a missing validation set', () => {
+test('exact duplicates are assigned to the same split under every splitting method', () => {
   const stable = { train: 0.4, validation: 0.3, test: 0.3, isStable: true };
   for (const [all, changes] of [
     [samples, {}],
@@ -43,14 +43,14 @@ test('the folds test each sample once', () => {
   assert.ok(samples.every((_, i) => folds.filter((sets) => sets[i] === 'test').length === 1));
 });
 
-test('the split is unchanged if it separates no duplicates, or if every usable split does', () => {
+test('duplicates do not change the split if they are already together or cannot be kept together', () => {
   const plain = splitOf(samples, {});
   const together = samples.filter((_, i) => plain[i] === 'test').map(({ id }) => [id, 'same'] as const);
   assert.deepEqual(splitOf(samples, {}, new Map(together)), plain);
   assert.deepEqual(splitOf(samples, {}, new Map(samples.map(({ id, label }) => [id, label]))), plain);
 });
 
-test('identical texts share a split, except under data rules 4 or defaults=1', async (context) => {
+test('identical texts are assigned to the same split, except with the behavior of older releases', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = samples.map(({ label }, i) => `text number ${i % 60},${label}`);
   await writeFile(path.join(folder, 'a.csv'), ['text,label', ...rows].join('\n'));

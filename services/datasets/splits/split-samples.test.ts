@@ -25,7 +25,7 @@ test('each class is split in proportion', () => {
   }
 });
 
-test('no group is in two splits, and order of listing does not matter', () => {
+test('samples of one group are assigned to the same split, in any input order', () => {
   const sample = fc.record({ group: fc.constantFrom('p', 'q', 'r', 's', 't'), label: fc.constantFrom('a', 'b') });
   fc.assert(
     fc.property(fc.array(sample, { minLength: 1, maxLength: 60 }), (drawn) => {
@@ -92,7 +92,7 @@ test('classes too small to stratify are pooled to fill the splits', () => {
   }
 });
 
-test('few groups leave no split empty', () => {
+test('no split is left empty even if the dataset has only four or five groups', () => {
   const samples = Array.from({ length: 50 }, (_, i) => ({ id: `${i}`, file: '', label: 'a', group: `${i % 5}` }));
   assert.equal(new Set(setsOf(samples, fractions).values()).size, 3);
   assert.equal(
@@ -114,7 +114,7 @@ test('splitting 100,000 samples of one class takes at most a few seconds', () =>
   assert.ok(process.cpuUsage(before).user < 8e6, 'microseconds of a processor, which may have others to serve');
 });
 
-test('a stable split keeps assignments when samples are added or removed, and keeps groups whole', () => {
+test('a stable split keeps each sample in its split when other samples are added or removed', () => {
   const stable = { ...fractions, isStable: true } as const;
   const all = Array.from({ length: 3000 }, (_, i) => ({
     ...{ id: `${i}`, file: '', label: `${i % 7}` },
@@ -129,7 +129,7 @@ test('a stable split keeps assignments when samples are added or removed, and ke
   }
 });
 
-test('a stable split thresholds the hash of a sample or its group', () => {
+test('a stable split assigns each sample by the hash of its id or its group', () => {
   const setOf = (name: string): string => {
     const [first = 0] = createHash('sha256').update(name).digest();
     return first < 128 ? 'train' : first < 224 ? 'validation' : 'test';
@@ -145,7 +145,7 @@ test('a stable split thresholds the hash of a sample or its group', () => {
   );
 });
 
-test('a split is topped up only if it has less than half of its target size', () => {
+test('a split receives extra samples only if stratification leaves it below half of its target size', () => {
   const tested = (singles: number): number => {
     const samples = Array.from({ length: 8 + singles }, (_, i) => ({ id: `${i}`, label: i < 8 ? 'usual' : `${i}` }));
     return splitSamples(samples, { train: 6, validation: 1, test: 1 }).filter((set) => set === 'test').length;
@@ -162,7 +162,7 @@ function countsIn(set: string, sizes: readonly number[], shares: Fractions): num
   return sizes.map((_, label) => samples.filter((one, i) => one.label === `${label}` && sets[i] === set).length);
 }
 
-test('without a test set, validation has its share of each class, and one sample of a rare class', () => {
+test('a train/validation split is stratified, and gives validation one sample of a rare class', () => {
   const shares = { train: 0.8, validation: 0.2, test: 0 };
   assert.deepEqual(countsIn('validation', [90, 10], shares), [18, 2]);
   assert.equal(countsIn('validation', [90, 2], shares)[1], 1);
@@ -172,7 +172,7 @@ test('a test set too small for all classes is not enlarged to include them', () 
   assert.deepEqual(countsIn('test', [31, 3, 3, 3], { train: 0.65, validation: 0.3, test: 0.05 }), [2, 0, 0, 0]);
 });
 
-test('a sample centered on a boundary belongs to the later split', () => {
+test('when split fractions fall exactly on half a sample, the later split gets that sample', () => {
   const counts = ['train', 'validation', 'test'].flatMap((set) =>
     countsIn(set, [10], { train: 11, validation: 4, test: 5 }),
   );

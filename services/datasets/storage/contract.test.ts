@@ -88,7 +88,7 @@ it('the folders of data.split.folders may be inside a source in a bucket', async
   assert.match(manifest.sets.train.paths.at(0) ?? '', /^test\//);
 });
 
-it("a table in a bucket names neither this machine's files nor objects outside its dataset", async (context) => {
+it('a table in a bucket cannot refer to local files or to objects outside its dataset', async (context) => {
   const inside = range(20).map((i) => `${i}.mp4`);
   const outside = [path.join(folder, 'video.mp4'), `../../..${folder}/video.mp4`, '../secret.mp4'];
   const list = csv(

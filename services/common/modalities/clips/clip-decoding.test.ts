@@ -7,7 +7,7 @@ import { ClipDecoding } from './clip-decoding.ts';
 import { type BatchedSpan, nextClipBatch } from './decode-batch.ts';
 import { decodeClip } from './decode-clip.ts';
 
-test('only videos up to 2 MiB or 256 KiB per second are batched with others in one ffmpeg run', async (context) => {
+test('small or low-bitrate videos are decoded together in one ffmpeg process', async (context) => {
   const decoding = new ClipDecoding(new DecodingShells(decodingLimits, 1));
   context.mock.method(decoding.clips, 'submit', ({ isLarge }: BatchedSpan) =>
     Promise.reject(new Error(isLarge ? 'alone' : 'together')),
@@ -26,7 +26,7 @@ test('only videos up to 2 MiB or 256 KiB per second are batched with others in o
   }
 });
 
-test('a decoding batch includes all clips of its videos, and a large video is decoded alone', () => {
+test('all pending clips of a video are decoded in the same batch', () => {
   const wanted = { height: 8, width: 8, resize: 'squash' } as const;
   const batchOf = (names: string, shells: number): string => {
     const waiting = [...names].map((video) => ({
@@ -45,7 +45,7 @@ test('a decoding batch includes all clips of its videos, and a large video is de
   );
 });
 
-test('batched header reads return each duration, up to the first file without a header', async (context) => {
+test('video durations are read in a batch, and a non-video file gets no duration', async (context) => {
   const folder = await temporaryFolder(context);
   const videos = [await smallVideo(folder, { name: 'a.mp4' }), await smallVideo(folder, { name: 'b.mp4', seconds: 1 })];
   const { headers } = new ClipDecoding(new DecodingShells(decodingLimits, 1));

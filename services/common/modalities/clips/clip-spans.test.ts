@@ -47,13 +47,13 @@ for (const [what, sample, place, frames] of [
   });
 }
 
-test('a clip that a batch decodes with fewer than half of its frames is retried individually', async (context) => {
+test('a clip is decoded again on its own if batch decoding yields fewer than half of its frames', async (context) => {
   decodedGrey(context);
   const reader = await clipModality.open({ settings, augment: [] });
   await assert.rejects(reader.read({ bytes, timeRange: { start: 2, end: 3 } }, null), { message: 'decoded alone' });
 });
 
-test('a thumbnail has four frames of its time range in reading order, and a fingerprint uses the middle frame', async (context) => {
+test("a clip's thumbnail is a 2 x 2 grid of frames from its time range", async (context) => {
   const asked = decodedGrey(context);
   const timeRange = { start: 2, end: 8 };
   const { jpeg, width } = await clipModality.thumbnail(bytes, timeRange);

@@ -34,7 +34,7 @@ test('a clip becomes model input of shape [frames, height, width, 3]', async (co
   assert.ok(Math.abs(last - (row.at(-1) as number) / 255) < 1e-6);
 });
 
-test('a time range without an end extends to the duration in the header', async (context) => {
+test('a time range without an end time runs to the end of the video', async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const reader = await clipModality.open({ settings, augment: [] });
   const rowOf = (timeRange: TimeRange) => reader.read({ bytes: file, timeRange }, null);
@@ -78,7 +78,7 @@ test('augmentation crops the video in time and space', async (context) => {
     await reader.read({ bytes, timeRange: { start: 0, end: 3.2 } }, keyedStream(1, 'augment', view, 'a'));
 });
 
-test('a crop is taken from the full frame, and is the same in each frame', async (context) => {
+test('a random crop selects the same region of the uncropped video in every frame', async (context) => {
   const half = { name: 'a.mp4', size: '64x48', filter: 'drawbox=x=32:w=32:color=white:t=fill' };
   const bytes = await smallVideo(await temporaryFolder(context), half);
   const whole = { kind: 'crop', area: [1, 1], aspect: [4 / 3, 4 / 3] } as const;
@@ -98,7 +98,7 @@ test('a crop is taken from the full frame, and is the same in each frame', async
   assert.ok(shares.has(0) && shares.has(10), [...shares].join());
 });
 
-test('a thumbnail shows four frames, and resized copies are near-duplicates', async (context) => {
+test('a video and its resized copy are detected as near-duplicates', async (context) => {
   const folder = await temporaryFolder(context);
   const pattern = 'drawbox=x=9:y=9:w=20:h=20:color=white:t=fill,drawbox=x=40:w=9:color=red:t=fill';
   const [large, small] = await Promise.all([
@@ -124,7 +124,7 @@ test('an unreadable clip causes a warning', async () => {
   assert.match((await clipModality.warnings('train', samples)).join('\n'), /^1 of 1 train clip .*: a\.mp4: .*empty$/);
 });
 
-test('a clip with too few frames for the job causes a warning', async (context) => {
+test('a video with fewer frames than the job samples causes a warning', async (context) => {
   const video = await smallVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 1 });
   const samples = [{ id: 'a.mp4', read: async () => video }];
   assert.match(

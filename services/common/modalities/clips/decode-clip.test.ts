@@ -148,7 +148,7 @@ async function aVideo(context: TestContext): Promise<Buffer> {
   return smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
 }
 
-test('a clip defaults to the middle of the video, and decoding is deterministic', async (context) => {
+test('without a time range, the clip is taken from the middle of the video', async (context) => {
   const video = await aVideo(context);
   const [one, other] = await Promise.all([decodeClip(video, {}, wanted), decodeClip(video, {}, wanted)]);
   assert.deepEqual(one, other);

@@ -81,7 +81,7 @@ test('a lost MPEG-TS packet counts as corruption, even if the decoder does not n
   assert.equal(await verdictsOf(damaged, whole, center), '...xx...');
 });
 
-test('frames that the Matroska demuxer skips count as corruption, not as a pause', async (context) => {
+test('frames that the Matroska demuxer skips are treated as corruption, not as a gap in the recording', async (context) => {
   const { whole, packets } = await encode(context, 'a.mkv', `${h264(0)} -cluster_time_limit 999`);
   const { position } = packetAt(packets, 55);
   // The demuxer resumes at the next cluster, which starts with the next keyframe.

@@ -15,7 +15,7 @@ function chosen(input: StatedSampling, facts: SamplingFacts): string {
   return `${sampling} ${segments}`;
 }
 
-test('longer videos get more segments, up to four', () => {
+test('by default, more temporal segments are sampled from longer videos, up to four', () => {
   const durations = [undefined, 0.2, 4, 5, 12, 13, 30, 600];
   for (const [name, expected] of [
     ['image', 'uniform 1, uniform 1, uniform 1, uniform 1, uniform 1, dense 4, dense 4, dense 4'],
@@ -27,7 +27,7 @@ test('longer videos get more segments, up to four', () => {
   }
 });
 
-test("the job's sampling fields take precedence, and determine the other defaults", () => {
+test("frame sampling settings in the job override the model's defaults", () => {
   for (const [name, input, expected] of [
     ['vjepa2', { sampling: 'uniform' }, 'uniform 1'],
     ['vjepa2', { segments: 7 }, 'dense 7'],
@@ -42,7 +42,7 @@ test("the job's sampling fields take precedence, and determine the other default
   }
 });
 
-test('video durations are needed unless the job sets the segments or the model has trained settings', () => {
+test('video durations are read only if neither the job nor the model fixes the frame sampling', () => {
   const trained = { stated: { frames: 8, framesPerSecond: 4 }, seconds: 60 };
   assert.deepEqual(defaultSampling({}, trained), {});
   assert.deepEqual(
@@ -55,7 +55,7 @@ const center = { frames: 8, framesPerSecond: 4 };
 const dense = (segments: number) => samplingOf({ ...center, segments });
 const uniform = (segments: number) => samplingOf({ frames: 8, sampling: 'uniform', segments });
 
-test('the coverage warning gives the longest unsampled gap and the fewest segments that close it', () => {
+test('sparse frame sampling causes a warning that states the longest unsampled gap', () => {
   for (const [clip, facts, expected] of [
     [center, { seconds: 4 }, null],
     [center, { seconds: 10 }, /up to 4 s; .*segments: 3$/],
@@ -73,7 +73,7 @@ test('the coverage warning gives the longest unsampled gap and the fewest segmen
   }
 });
 
-test('applying the suggested segment count removes the coverage warning', () => {
+test('using the suggested number of segments removes the warning about unsampled gaps', () => {
   for (const model of Object.values<SamplingFacts>(models)) {
     for (const seconds of [3, 8, 20, 100, 200, 500, 2000]) {
       const warningWith = (input: StatedSampling): string | null => {

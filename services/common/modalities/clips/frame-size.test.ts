@@ -8,7 +8,7 @@ test('the resize before a fractional crop rounds down, as in timm', () => {
   assert.equal(crop, 'crop=8:6');
 });
 
-test('a random crop has the sampled area, aspect ratio and offset, and fills the frame', () => {
+test('the ffmpeg crop filter uses the sampled area, aspect ratio and offset', () => {
   const window = { area: 0.25, aspect: 2, left: 0.1, top: 0.9 };
   const [crop, scale] = resizeFilters({ width: 8, height: 6, resize: 'pad', window });
   const size = "w='iw*min(1,sqrt(0.500000/dar))':h='ih*min(1,sqrt(0.125000*dar))'";
@@ -16,7 +16,7 @@ test('a random crop has the sampled area, aspect ratio and offset, and fills the
   assert.match(scale ?? '', /^scale=8:6:/);
 });
 
-test('a crop moves only along the longer side, and a padded frame is centered', () => {
+test('the ffmpeg filters shift a crop along the longer side only, and center a letterboxed frame', () => {
   const [, crop] = resizeFilters({ width: 8, height: 6, resize: 'crop', cropFraction: 0.7, crop: 1 });
   assert.equal(crop, "crop=8:6:x='(iw-ow)*if(gt(ih,8),0.5,1)':y='(ih-oh)*if(gt(ih,8),1,0.5)'");
   const [scale, pad] = resizeFilters({ width: 8, height: 6, resize: 'pad' });

@@ -63,7 +63,7 @@ for (const isLong of [false, true]) {
   });
 }
 
-test('an MP4 edit list delays and trims the track, and a multi-part edit list yields no frame list', () => {
+test('an MP4 edit list shifts the frame timestamps of its track', () => {
   const edited = (...edits: number[][]): Buffer =>
     Buffer.concat([box('mvhd', words(0, 0, 0, 100)), aFilm(false, { edits }), aFilm(false, { handler: 'soun' })]);
   const [delay, fromOneSecond] = [
@@ -85,7 +85,7 @@ test('an MP4 edit list delays and trims the track, and a multi-part edit list yi
   assert.equal(videoTrack(edited(fromOneSecond, fromOneSecond)), null);
 });
 
-test('the duration is unknown for a fragmented file, or without exactly one video track', () => {
+test('the MP4 index gives a duration only for an unfragmented file with exactly one video track', () => {
   const [film, sound] = [aFilm(false), aFilm(false, { handler: 'soun' })];
   const movies = [[sound, film], [film, box('mvex')], [film, film], [sound]];
   assert.deepEqual(
@@ -94,7 +94,7 @@ test('the duration is unknown for a fragmented file, or without exactly one vide
   );
 });
 
-test('the moov box is found after a box with a 64-bit size, and an invalid size is rejected', async () => {
+test('the MP4 moov box is found even after a box with a 64-bit size', async () => {
   const large = Buffer.concat([words(1), Buffer.from('mdat'), words(0, 20, 7)]);
   const film = aFilm(false);
   assert.deepEqual(await withReader(Buffer.concat([box('ftyp'), large, box('moov', film)]), findMoovBox), film);
@@ -102,7 +102,7 @@ test('the moov box is found after a box with a 64-bit size, and an invalid size 
   await assert.rejects(withReader(words(7, 0, 0, 0), findMoovBox), new RangeError('found a box of 7 bytes'));
 });
 
-test('reading the MP4 index stops at the end of the moov box, and a box over 16 MiB is skipped', async () => {
+test('the MP4 moov box is read without the data after it, unless the box exceeds 16 MiB', async () => {
   const film = aFilm(false);
   assert.deepEqual(
     await withReader(Buffer.concat([box('moov', film), box('mdat', words(1, 2, 3))]), findMoovBox),
@@ -111,7 +111,7 @@ test('reading the MP4 index stops at the end of the moov box, and a box over 16 
   assert.equal(await withReader(Buffer.concat([words(2 ** 24 + 1), Buffer.from('moov'), film]), findMoovBox), null);
 });
 
-test('only a single video track with one H.264 description is supported', () => {
+test('the MP4 index reader supports only files with a single H.264 video track', () => {
   const [film, sound] = [aFilm(false), aFilm(false, { handler: 'soun' })];
   const untilTheEnd = Buffer.concat([words(0), film.subarray(4)]);
   for (const [what, tracks, isKnown] of [

@@ -128,7 +128,7 @@ for (const [codec, extension] of [
   [`${h264} -bf 0`, 'mp4'],
   [`${h264} -bf 0`, 'ts'],
 ] as const) {
-  test(`after a resolution change, frames keep their timing and are cropped for their own size: ${extension}`, async (context) => {
+  test(`frames keep their timing and crop when a video changes resolution midway: ${extension}`, async (context) => {
     const { steady, changing } = await changingVideo(await temporaryFolder(context), codec, extension);
     const found = await clipsOf(changing);
     const references = await Promise.all(steady.map((file) => clipsOf(file)));
@@ -142,7 +142,7 @@ for (const [codec, extension] of [
   });
 }
 
-test('twenty batched runs on videos that change resolution never reach a timeout', async (context) => {
+test('batch decoding of videos that change resolution midway never times out', async (context) => {
   const { changing } = await changingVideo(await temporaryFolder(context), vp8, 'webm');
   const bytes = await readFile(changing);
   const run = context.mock.method(DecodingShell.prototype, 'run');

@@ -17,7 +17,7 @@ const ranges = fc
 /** Covers the offset that sample times have against rounding. */
 const toleranceSeconds = 2e-4;
 
-test('each segment has evenly spaced frames inside its part of the range, at any temporal offset', () => {
+test('sampled frames are evenly spaced within each temporal segment, at any temporal offset', () => {
   fc.assert(
     fc.property(samplings, ranges, between(0, 1), (clip, range, moment) => {
       const spans = spansOf(range, 0, { ...clip, moment });
@@ -35,7 +35,7 @@ test('each segment has evenly spaced frames inside its part of the range, at any
   );
 });
 
-test('without an offset, frame times are symmetric within the time range (by default the whole video)', () => {
+test('without a temporal offset, the sampled frames are centered in the time range', () => {
   fc.assert(
     fc.property(samplings, ranges, (clip, { start, end }) => {
       const times = spansOf({ start }, end, clip).flatMap(sampleTimes);
@@ -51,7 +51,7 @@ for (const [clip, numbers, times] of [
   [{ frames: 2, sampling: 'dense', segments: 2, framesPerSecond: 4 }, [2, 0.5, 2], [1.875, 2.125, 5.875, 6.125]],
   [{ frames: 2, framesPerSecond: 4 }, [2, 4], [3.875, 4.125]],
 ] as const) {
-  test(`the sampling description includes every number that determines the frame times: ${JSON.stringify(clip)}`, () => {
+  test(`the text that describes frame sampling states all sampling parameters: ${JSON.stringify(clip)}`, () => {
     assert.deepEqual(
       samplingSentences(clip)
         .match(/\d+(\.\d+)?/g)

@@ -205,7 +205,7 @@ function numbersOf(clip: Uint8Array, reference: readonly ShownFrame[]): number[]
   return frames.map((frame) => reference.findIndex(({ pixels }) => pixels === frame));
 }
 
-test("a seek must land at or before the clip's start, and a frame is repeated across gaps over 0.5 s", () => {
+test('a video seek is accepted only if it lands at or before the start of the clip', () => {
   const place = { stream: 0, first: 2, frames: 8, framesPerSecond: 12.5, isTrimmed: true } as const;
   for (const [told, reached, still] of [
     [[], false, false],

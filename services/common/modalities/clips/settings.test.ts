@@ -47,7 +47,7 @@ test("a size in the job sets the clip's shape", () => {
   );
 });
 
-test('augmentations keep their order, and double rescaling gives a warning', () => {
+test('clip augmentations keep the order given in the job', () => {
   const augment = [{ flip: { axis: 'vertical' } }, { moment: {} }] as const;
   const settled = clipModality.resolve({ ...said({}), augment }, model(ofClips));
   assert.deepEqual(settled.augment, [{ kind: 'flip', axis: 'vertical' }, { kind: 'moment' }]);
@@ -72,7 +72,7 @@ test('recognizes common video extensions', () => {
   }
 });
 
-test('each window of a long video is one clip long, with settings independent of the window count', () => {
+test('each window of a long video has the length and preprocessing of one clip', () => {
   const settled = (input: object) =>
     videoModality.resolve(said({ framesPerSecond: 2.5, ...input }), model(ofClips)).settings;
   const ofClip = clipModality.resolve(said({ framesPerSecond: 2.5 }), model(ofClips)).settings;
@@ -100,7 +100,7 @@ test('a preview shows up to four frames side by side, from first to last', async
   }
 });
 
-test('the cache key includes the rules and decoder versions', async () => {
+test('the clip cache key includes the versions of the frame sampling code and of ffmpeg', async () => {
   const { key } = await clipModality.open(clipModality.resolve(said({}), model(ofClips)));
   assert.ok(key.includes(clipRules) && key.includes(ffmpegVersion), key);
 });

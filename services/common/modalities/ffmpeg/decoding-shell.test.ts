@@ -69,7 +69,7 @@ for (const [what, status, expected, isOfFile] of [
   });
 }
 
-test('detects system errors from stderr, and a killed decoder from its status', async (context) => {
+test('a full disk, too many open files or an out-of-memory kill of ffmpeg is raised as a system error', async (context) => {
   const { shell } = await shellIn(context, '/bin/sh');
   const failing = (words: string) => shell.run(['-c', `echo '[error] ${words}' >&2; exit 1`]);
   for (const [words, errno] of [
@@ -93,7 +93,7 @@ test('a decoder runs under CPU time and memory limits', async (context) => {
   assert.equal(output.toString(), `120\n${3 * 2 ** 20}\n`);
 });
 
-test('a hung decoder is killed with its shell, which is then unusable', async (context) => {
+test('a decoder that times out is killed together with the shell process that runs it', async (context) => {
   const { shell } = await shellIn(context, '/bin/sh');
   await assert.rejects(shell.run(['-c', 'exec sleep 600'], { seconds: 0.001 }), (thrown: Error) => {
     assert.match(thrown.message, /timed out.* 0\.001 s$/);
@@ -103,7 +103,9 @@ test('a hung decoder is killed with its shell, which is then unusable', async (c
   await assert.rejects(shell.run(['-c', 'exit 0']), isNoBadSample);
 });
 
-test('ending a shell kills its decoder and deletes its files', { timeout: 60_000 }, async (context) => {
+test("closing a decoder's shell process kills the decoder and deletes its temporary files", {
+  timeout: 60_000,
+}, async (context) => {
   const { shell, folder } = await shellIn(context, '/bin/sh');
   const running = shell.run(['-c', ': >begun; exec sleep 600']);
   while (!existsSync(path.join(folder, 'begun'))) await delay(1, null, { signal: context.signal });
@@ -112,7 +114,7 @@ test('ending a shell kills its decoder and deletes its files', { timeout: 60_000
   while (existsSync(folder)) await delay(1, null, { signal: context.signal });
 });
 
-test('an ended shell writes nothing to its deleted folder', { timeout: 60_000 }, async (context) => {
+test('a closed decoder shell rejects new inputs and commands', { timeout: 60_000 }, async (context) => {
   const { shell, folder } = await shellIn(context, '/bin/sh');
   shell.end();
   while (existsSync(folder)) await delay(1, null, { signal: context.signal });
@@ -120,7 +122,7 @@ test('an ended shell writes nothing to its deleted folder', { timeout: 60_000 },
   await assert.rejects(shell.run(['-c', 'exit 0']), { message: /shell .*exited/ });
 });
 
-test('a shell that is killed by another process leaves no files', { timeout: 60_000 }, async (context) => {
+test('a decoder shell that is killed externally leaves no temporary files', { timeout: 60_000 }, async (context) => {
   const { shell, folder } = await shellIn(context, '/bin/sh');
   await assert.rejects(shell.run(['-c', 'kill -KILL $PPID; exec sleep 600']), { message: /shell .*exited/ });
   while (existsSync(folder)) await delay(1, null, { signal: context.signal });

@@ -13,7 +13,7 @@ function shells(atOnce: number, hasProgram = true): DecodingShells {
   return { atOnce, use } as DecodingShells;
 }
 
-test('concurrent decoding requests are split into small batches across the shells', async () => {
+test('concurrent video decoding requests are split into small batches across the decoder processes', async () => {
   const runs: number[][] = [];
   const work = new RequestBatcher<number, number>(shells(2), async (_shell, requests) => {
     runs.push([...requests]);
@@ -24,7 +24,7 @@ test('concurrent decoding requests are split into small batches across the shell
   assert.deepEqual(runs.map(({ length }) => length), [7, 5, 3, 1, 1]); // biome-ignore format: one line
 });
 
-test('a failed batch or an unavailable shell returns null, so that requests are retried individually', async () => {
+test('all requests of a failed decoding batch return null, to be retried individually', async () => {
   const work = new RequestBatcher<number, number>(shells(1), async (_shell, requests) => {
     if (requests.includes(3)) throw new Error('broken');
     return requests;
@@ -35,7 +35,7 @@ test('a failed batch or an unavailable shell returns null, so that requests are 
   assert.deepEqual(await Promise.all([1, 2].map((one) => nowhere.submit(one))), [null, null]);
 });
 
-test('only requests without a result are retried individually', async () => {
+test('in a partly successful decoding batch, only the requests without a result return null', async () => {
   const work = new RequestBatcher<number, number>(shells(1), async () => [0, null]);
   assert.deepEqual(await Promise.all([1, 2, 3].map((one) => work.submit(one))), [0, null, null]);
 });

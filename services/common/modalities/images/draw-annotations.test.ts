@@ -58,7 +58,7 @@ test('a ground-truth box is white and dashed', async () => {
   assert.deepEqual([at(26, 7), at(26, 8), at(26, 11), at(26, 12)], [black, white, white, black]);
 });
 
-test("a box's caption is its class name, with any characters and at most 40 of them", async () => {
+test('the class name drawn on a box is truncated to 40 characters', async () => {
   const blank = sharp({ create: { width: 500, height: 24, channels: 3, background: black } });
   const image = await blank.png().toBuffer();
   const named = (name: string) => drawAnnotations(image, [{ regions: ofBoxes(box) }], ['', '', '', name]);
@@ -67,7 +67,7 @@ test("a box's caption is its class name, with any characters and at most 40 of t
   assert.equal(Buffer.compare(await named(forty), await named(`${forty}WW`)), 0);
 });
 
-test('confident keypoints are colored by side and connected by lines', async () => {
+test('high-confidence keypoints are drawn in different colors for the left and right side', async () => {
   const points = [[200, 30, 1], [300, 30, 0.2], [400, 30, 1], [500, 30, 0.19]] as const; // biome-ignore format: a table
   const skeleton = { names: [], sigmas: [], mirrored: [0, 2, 1, 3], links: [[0, 1], [2, 3], [3, 2]] as const }; // biome-ignore format: a table
   const regions = ofBoxes({ ...box, pose: { area: 1, points } });
@@ -99,7 +99,7 @@ test('instance masks of one class have different colors', async () => {
   assert.deepEqual([at(200, 30), at(150, 30)], [colorOf(2), black]);
 });
 
-test('a mask is scaled to its image, and a ground-truth mask is drawn as contours', async () => {
+test('a predicted mask is drawn as a tint, and a ground-truth mask as contours', async () => {
   const small = { width: 12, height: 4 };
   const classes = Uint8Array.of(0, 2, 2, ignoreIndex, 0, 2);
   const regions = { kind: 'mask', ...small, mask: { kind: 'mask', width: 3, height: 2, classes } } as const;

@@ -10,7 +10,7 @@ async function printOf(levelAt: (x: number, y: number) => number): Promise<Finge
   return imageFingerprints.of(await image.png().toBuffer());
 }
 
-test('the perceptual hash has one bit per cell, set if it is darker than its right neighbor, in row order', async () => {
+test('the perceptual hash sets a bit for each grid cell that is darker than its right neighbor', async () => {
   const print = await printOf((x, y) => (y < 2 ? 10 * x : y >= 8 && y < 10 && x >= 2 ? 200 : 0));
   assert.deepEqual(print?.hash, [0b1111_1111, 0b1]);
   // A cell is two pixels wide, so every other stripe is darker.
@@ -22,7 +22,7 @@ test('an image with a standard deviation below 2 is blank', async () => {
   assert.notEqual(await printOf((x) => (x < 9 ? 100 : 105)), null);
 });
 
-test('near-duplicates differ in at most six hash bits, and their colors correlate by at least 0.99', () => {
+test('near-duplicate images differ in at most six hash bits and have a color correlation of 0.99 or more', () => {
   const one: Fingerprint = { hash: [0, 0], colours: Float32Array.of(1, 0) };
   for (const [hash, correlation, isAlike] of [
     [[0x8001_0100 | 0, 0b111], 1, true],

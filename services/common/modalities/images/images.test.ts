@@ -9,7 +9,7 @@ import { pixelPresets } from './settings.ts';
 
 const settings = { height: 6, width: 8, resize: 'crop', ...pixelPresets.unit } as const;
 
-test('the job sets the input shape if it gives both sides', () => {
+test('a job determines the image input shape only if it sets size, or both height and width', () => {
   assert.deepEqual(
     [{}, { height: 6 }, { width: 8 }, { size: 9 }, { height: 6, width: 8 }].map((input) =>
       imageModality.wantedShape(input),
@@ -19,7 +19,7 @@ test('the job sets the input shape if it gives both sides', () => {
   assert.deepEqual(imageModality.inputShape(settings), [6, 8, 3]);
 });
 
-test('warns only if the model rescales the pixels again', () => {
+test('a model with its own 1/255 rescaling layer causes a double-rescaling warning', () => {
   const said = { source: 'file:a', input: { preset: 'unit' }, augment: [] } as const;
   const warningsOf = (scale: number) =>
     imageModality.resolve(said, { source: 'file:a', graph: layerChain([6, 8, 3], ['first', 'Rescaling', { scale }]) })
@@ -37,7 +37,7 @@ test("the cache key contains exactly the settings that change an image's bytes",
   assert.equal(await keyOf({ ...pixelPresets.caffe, cropFraction: 1 }), await keyOf({}));
 });
 
-test('the data check decodes an image to 32 x 32 pixels, and reports the reason for a failure', async () => {
+test('the data check decodes each image at 32 x 32 pixels to find unreadable files', async () => {
   const check = (await imageModality.openCheck?.()) ?? assert.fail();
   const pixels = await check.read({ bytes: bitmapFile({ bits: 24, rows: [[90, 90, 90]] }) }, null);
   assert.equal(Buffer.compare(pixels, Buffer.alloc(32 * 32 * 3, 90)), 0);
@@ -53,7 +53,7 @@ test('the thumbnail of a noisy image is compressed more to stay within 24 KiB', 
   assert.ok(jpeg.length <= 24 * 1024, `${jpeg.length} bytes`);
 });
 
-test('stored image settings round-trip, and clip settings or invalid values are rejected', () => {
+test('stored image settings are validated when they are read back', () => {
   const cropped = { ...settings, cropFraction: 1 };
   const others = ['squash', 'pad'].map((resize) => ({ ...settings, ...pixelPresets.caffe, resize }));
   for (const stored of [settings, cropped, ...others]) assert.deepEqual(imageModality.stored.parse(stored), stored);
@@ -75,7 +75,7 @@ test('recognizes common image extensions', () => {
   }
 });
 
-test('the image reader augments only when given a random stream, and transforms annotations to match', async () => {
+test('the image reader applies the same random augmentation to an image and its annotations', async () => {
   const samples = {
     settings: { ...settings, height: 1, width: 2 },
     augment: [{ kind: 'flip', axis: 'horizontal' }],

@@ -55,7 +55,7 @@ test('pixel values are mapped to the range first, then normalized by mean and st
   assertNear(valuesOf(settings, 255), [0.25, 1, 1]);
 });
 
-test("setting any one of range, mean, std or channels replaces all of the model's own normalization", () => {
+test("any normalization setting in the job replaces the model's entire default normalization", () => {
   const bytes = { height: 24, width: 24, resize: 'squash', ...own, scale: 1 };
   for (const [input, changed] of [
     [{ range: [-51, 0] }, { scale: 0.2, mean: [51, 51, 51] }],
@@ -112,7 +112,7 @@ test('a model that takes no images is rejected', () => {
   });
 });
 
-test("the suggested preprocessing uses the model's layers and name before its file name", () => {
+test("the preprocessing preset is suggested from the model's layers, else its name, else its file name", () => {
   const net = layerBuilder({ height: 24, width: 24 });
   const rescaling = net.graph(net.add('Rescaling', net.input, { scale: 1 / 255, offset: 0, name: 'first' }));
   const source = 'file:models/vgg16.h5';

@@ -33,7 +33,7 @@ for (const [what, text, lower, kept] of cases) {
   });
 }
 
-test('a run started under earlier data rules keeps accents and non-ASCII punctuation', () => {
+test('in runs of older releases, BERT pre-tokenization keeps accents and does not split at Unicode punctuation', () => {
   assert.deepEqual(bert(true)('Café’s, ok'), ['cafe', '’', 's', ',', 'ok']);
   assert.deepEqual(bert(true, 3)('Café’s, ok'), ['cafe\u0301’s', ',', 'ok']);
 });

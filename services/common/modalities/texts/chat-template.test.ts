@@ -16,7 +16,7 @@ const speakerOf = (source: string) => ({
   end: 0,
 });
 
-test('the chat template named default is chosen among several, and a model without one is rejected', () => {
+test('among several chat templates, the template named default is used', () => {
   assert.equal(openTemplate({ chat_template: [tools, { name: 'default', template: 'plain' }] })([], true), 'plain');
   for (const config of [{}, { chat_template: [tools] }]) {
     assert.throws(() => openTemplate(config), { code: 'NotSupported', message: /without a chat template/ });
@@ -39,12 +39,12 @@ test('a prompt that the template rejects is reported with its roles and the reas
   });
 });
 
-test('rejects a template whose answer does not follow its generation prompt', () => {
+test('a chat template is rejected if its assistant turns do not start with its generation prompt', () => {
   const speaker = speakerOf('{% if add_generation_prompt %}asked{% else %}said{% endif %}');
   assert.throws(() => encodeConversation(turns, speaker), /generation prompt/);
 });
 
-test('a template gets the BOS and EOS tokens in either form, or an empty string if undefined', () => {
+test('the chat template receives BOS and EOS tokens that are defined as strings or as objects', () => {
   const written = (signs: object) =>
     openTemplate({ chat_template: '{{ bos_token }}x{{ eos_token }}', ...signs })([], false);
   assert.equal(written({ bos_token: '<s>', eos_token: { content: '</s>' } }), '<s>x</s>');

@@ -40,7 +40,7 @@ async function aCutter(
 
 const tokensIn = (bytes: Uint8Array): number[] => [...new Int32Array(Uint8Array.from(bytes).buffer)];
 
-test('the classification sequence length fits 95% of the texts, and truncation is counted', async (context) => {
+test('the default sequence length for text classification fits 95% of the texts', async (context) => {
   const lengths = [...new Array<number>(95).fill(20), ...new Array<number>(5).fill(90)];
   const texts = lengths.map((length) => 'x'.repeat(length));
   const cutter = await aCutter(context, texts);
@@ -93,7 +93,7 @@ test('language modeling concatenates texts, but never across splits', async (con
   );
 });
 
-test('a generation prompt ends at a word boundary, and is at most half of a short text', async (context) => {
+test('the prompt for sample generation is cut from a text at a word boundary', async (context) => {
   const cutter = await aCutter(context, [], { labels: 'none' as const, input: { tokens: 40 } });
   const promptOf = (text: string): string => String.fromCharCode(...(cutter.promptOf?.(Buffer.from(text)) ?? []));
   assert.equal(promptOf('All rights of the author are reserved.'), 'All rights of the');
@@ -102,7 +102,7 @@ test('a generation prompt ends at a word boundary, and is at most half of a shor
   assert.equal((await aCutter(context, ['A text'])).promptOf, undefined);
 });
 
-test('parts of one document are joined without an EOS token, and have a different cache key', async (context) => {
+test('consecutive parts of one document are concatenated without an EOS token', async (context) => {
   const options = { labels: 'none' as const, input: { tokens: 4 } };
   const [parts, whole] = [
     await aCutter(context, [], { ...options, areParts: true }),
@@ -114,7 +114,7 @@ test('parts of one document are joined without an EOS token, and have a differen
   assert.notEqual(parts.key, whole.key);
 });
 
-test('document separators act like the end of a file, except under earlier data rules', async (context) => {
+test('<|endoftext|> inside a text file ends a document like the end of the file', async (context) => {
   const marked = 'ab<|endoftext|>\ncd\n<|endoftext|><|endoftext|>\n';
   const rowsOf = async (wishes: Partial<ChunkerOptions<TextSettings>>): Promise<number[]> => {
     const cutter = await aCutter(context, [], { labels: 'none' as const, input: { tokens: 1 }, ...wishes });

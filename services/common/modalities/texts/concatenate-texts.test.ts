@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { concatenatingChunker, documentEnds, promptOf } from './concatenate-texts.ts';
 import { documentSeparators } from './end-of-text.ts';
 
-test('documents end with the EOS token and at separators; earlier data rules need a named EOS token', () => {
+test('concatenated documents end with the EOS token, even if the tokenizer config does not name it', () => {
   const [named, unnamed] = [true, false].map((isNamed) => ({ id: 7, name: '</s>', isNamed }));
   for (const [dataRules, endToken, end, marks] of [
     [undefined, unnamed, 7, documentSeparators('</s>')],
@@ -31,7 +31,7 @@ test('a very long text is tokenized in parts, split at line breaks', () => {
   );
 });
 
-test('a prompt is at most 32 tokens and half of the first document', () => {
+test('the prompt for sample generation is limited to 32 tokens and to half of the first document', () => {
   const encode = (text: string): number[] => [...Buffer.from(text)];
   const decode = (ids: readonly number[]): string => String.fromCharCode(...ids);
   for (const [text, prompt] of [

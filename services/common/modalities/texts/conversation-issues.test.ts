@@ -12,7 +12,7 @@ function doubtsOf(roles: string, tokens = 100, template = plain): string[] {
   return conversationIssues(turns, { template, encodePart: (text) => [...Buffer.from(text)], end: undefined, tokens });
 }
 
-test('expects the system prompt first, alternating roles, and an answer last', () => {
+test('a conversation with roles out of order or without a final answer is flagged', () => {
   for (const [roles, expected = /^$/] of [
     ['system developer assistant user assistant'],
     ['user assistant tool tool assistant'],
@@ -26,7 +26,7 @@ test('expects the system prompt first, alternating roles, and an answer last', (
   }
 });
 
-test('answers beyond the sequence length are reported with the required length', () => {
+test('the warning about a truncated conversation states the sequence length that would fit it', () => {
   for (const [tokens, expected = /^$/] of [
     [16],
     [15, /^is truncated at 15 .* 1 of 4 .*input\.tokens: 16$/],
@@ -37,7 +37,7 @@ test('answers beyond the sequence length are reported with the required length',
   }
 });
 
-test('if each answer is a separate sequence, the longest sets the required length', () => {
+test('if a conversation is split into one sequence per answer, the suggested length fits the longest', () => {
   const marking: ChatTemplate = (turns, isAsking) => (turns.length > 2 ? '!' : '') + plain(turns, isAsking);
   assert.match(
     doubtsOf('user assistant user assistant', 10, marking).join('\n'),

@@ -25,7 +25,7 @@ function wordsOf(text: string, pattern: RegExp): string[] {
   return encodedWords(text, { encodePart: encoderOf(pattern) }).map(({ start, end }) => text.slice(start, end));
 }
 
-test("the words' tokens equal the tokens of the whole text", () => {
+test('grouping tokens by word yields the same tokens as encoding the whole text', () => {
   const sign = fc.constantFrom('a', 'don', 't', "'", 's', '.', '!', '"', '(', '€', '5', ' ', '\n', '北', 'é', '🙂');
   const text = fc.array(sign, { maxLength: 100 }).map((signs) => signs.join('').trimEnd());
   for (const encode of [joining, dividing].map(encoderOf)) {
@@ -77,7 +77,7 @@ test('models from earlier releases tokenize each word separately', () => {
   assert.deepEqual([tokensOf(), tokensOf(true)], [3, 2]);
 });
 
-test('new runs tokenize in context, and runs and models from earlier releases do not', async (context) => {
+test('only new runs tokenize words in context; runs and models of older releases do not', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const [tokenizer, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
@@ -106,7 +106,7 @@ test('word offsets refer to the original text', () => {
   assert.deepEqual([words.length, words.at(-3)?.text], [6, 'Ann']);
 });
 
-test('in-context tokens take precedence, and a word without tokens is dropped', () => {
+test('a word gets the tokens it has within the text, not those it would have in isolation', () => {
   const cases: readonly (readonly [text: string, tokens: Record<string, number[]>, words: string[]])[] = [
     ['a.', { 'a.': [1, 2], a: [1], '.': [9] }, ['a 1', '. 2']],
     ['a.', { 'a.': [0], a: [0], '.': [0] }, ['a. 0']],

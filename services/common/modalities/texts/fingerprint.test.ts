@@ -23,13 +23,13 @@ test('short phrases have no fingerprint', async () => {
   assert.equal(await textFingerprints.of(rowOf([1, 2, 3, 4, 5, 6, 7, -1, -1])), null);
 });
 
-test('a fingerprint needs 16 five-token shingles, excluding padding', async () => {
+test('a text with fewer than 16 five-token shingles has no near-duplicate fingerprint', async () => {
   const counted = (length: number): number[] => Array.from({ length }, (_, token) => token);
   assert.equal((await textFingerprints.of(rowOf(counted(20))))?.length, 16);
   assert.equal(await textFingerprints.of(rowOf([...counted(19), -1, -1, -1])), null);
 });
 
-test('a long sequence keeps its 64 smallest hashes, sorted', async () => {
+test('the fingerprint of a long text consists of its 64 smallest shingle hashes', async () => {
   const hashesOf = async (tokens: readonly number[]) => [...((await textFingerprints.of(rowOf(tokens))) ?? [])];
   const row = some(577);
   // The two parts cover all shingles, and each is short enough to keep all of its hashes.
@@ -37,7 +37,7 @@ test('a long sequence keeps its 64 smallest hashes, sorted', async () => {
   assert.deepEqual(await hashesOf(row), all.sort((a, b) => a - b).slice(0, 64));
 });
 
-test('sequences match if they share seven of their ten smallest hashes', () => {
+test('two texts are near-duplicates if they share seven of their ten smallest shingle hashes', () => {
   const one = Uint32Array.of(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
   assert.equal(textFingerprints.likeness(one, Uint32Array.of(1, 3, 4, 6, 7, 9, 10, 11, 12, 13, 14)), 0.7);
   assert.equal(textFingerprints.likeness(one, Uint32Array.of(1, 3, 4, 6, 7, 9, 11, 12, 13, 14, 15)), null);

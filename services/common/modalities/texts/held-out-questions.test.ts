@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { storedQuestionsSchema } from './held-out-questions.ts';
 
-test('a stored held-out prompt needs at least one non-negative integer token, and its turns are optional', () => {
+test('a stored evaluation prompt must have at least one token, and only valid token IDs', () => {
   const plain = { text: 'The', tokens: [0, 7] };
   const stored = { questions: [plain, { ...plain, turns: [{ role: 'user', content: 'Who?' }] }] };
   assert.deepEqual(storedQuestionsSchema.parse(stored), stored);

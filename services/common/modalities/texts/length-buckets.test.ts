@@ -50,7 +50,7 @@ test('a text is padded to the smallest length bucket that fits, and truncation i
   }
 });
 
-test('token classification truncates at a word boundary, and returns the words that the model reads', async (context) => {
+test('token classification truncates a long text at a word boundary', async (context) => {
   const { known, reader } = await aReader(context, { hasWords: true });
   const text = Buffer.from('seven letters '.repeat(4).trim());
   const { cut } = await reader.read({ bytes: text });
@@ -59,7 +59,7 @@ test('token classification truncates at a word boundary, and returns the words t
   assert.deepEqual([words?.length, words?.at(-1)?.end], [5, 33]);
 });
 
-test('inference is limited to the training length if the context is no larger or the weights fix the length', () => {
+test("inference accepts texts up to the model's context length, or its fixed input length", () => {
   const fixed = layerChain([16], ['end', 'Dense', { units: 2 }]);
   const free = layerChain([16], ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }]);
   assert.deepEqual(
@@ -69,7 +69,7 @@ test('inference is limited to the training length if the context is no larger or
   assert.equal(inferenceLengthMax(48, aGraph()), 48);
 });
 
-test('token 0 is an ordinary token, and special tokens count once', async (context) => {
+test('token ID 0 is not mistaken for padding at inference', async (context) => {
   const signs = { type: 'RobertaProcessing', cls: ['<s>', 0], sep: ['</s>', 1] };
   const tokenizer = await writtenTokenizer(context, {
     ...wordTokenizer('<s>', '</s>', 'a', '?'),

@@ -95,7 +95,7 @@ test('line endings do not change the tokens', () => {
 
 const letters = [...'abcdefghijklmnopqrst'].join(' ');
 
-test('windows overlap by a third of the space after the question, and at most 128 tokens', () => {
+test('context windows overlap by a third of their context tokens, up to 128 tokens', () => {
   // Seven of twenty tokens are not context, so four of the other thirteen overlap.
   assert.deepEqual(
     cut(letters, '', 20).map(({ id, label: { width, window } }) => [id, width, window?.index, window?.text]),
@@ -108,7 +108,7 @@ test('windows overlap by a third of the space after the question, and at most 12
   assert.deepEqual(starts, [0, 2 * (400 - 128)]);
 });
 
-test('every window that contains the whole answer is labeled, excluding adjacent punctuation', () => {
+test('the answer span is labeled in every context window that contains all of it', () => {
   for (const [context, answer, places] of [
     [letters, 'j', ['15-15', '6-6']],
     [letters, 'l m', ['17-18', '8-9']],
@@ -128,7 +128,7 @@ test('the numbers of questions that were split into windows or truncated are rep
   golden('windowed and truncated questions', questionWarnings({ all: 9, inWindows: 2, cutOff: 3 }, 21));
 });
 
-test('joining a question and its context collapses the question to one line and preserves the context', () => {
+test('a question and its context are recovered from their joined text, with the question on one line', () => {
   assert.deepEqual(splitQuestion(joinQuestion(' Who\n came? ', ' Ada\ndid.')), {
     question: 'Who came?',
     text: ' Ada\ndid.',

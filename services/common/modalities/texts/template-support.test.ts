@@ -32,7 +32,7 @@ function encoded(body: string, turns: readonly Turn[]): string[] {
 const eachCall = (body: string): string => `{% for c in m.tool_calls or [] %}${body}{% endfor %}`;
 const calls = eachCall('{{ c.function.arguments | tojson }}');
 
-test('tool calls and reasoning are targets, and tools and their results are context', () => {
+test('the loss covers tool calls and reasoning, but not tool definitions or tool results', () => {
   const body = `{{ tools | tojson if tools and loop.first }}{{ m.thinking }}{{ m.content }}${calls}`;
   const result = { role: 'tool', content: '1', resultOf: call };
   assert.deepEqual(encoded(body, [{ ...asked, tools: [{ a: 1 }] }, calling, result, { ...said, reasoning: 'Hm.' }]), [
@@ -65,7 +65,7 @@ test("converts arguments, call ids and reasoning to a template's notation", () =
   ]);
 });
 
-test('each answer follows its own prompt if the template moves the system prompt to the last question', () => {
+test('a template that moves the system prompt to the last user turn yields one sequence per answer', () => {
   const body =
     "{{ messages[0].content if loop.last and m.role == 'user' and messages[0].role == 'system' }}{{ m.content if m.role != 'system' }}";
   assert.deepEqual(encoded(body, [{ role: 'system', content: 'Hm ' }, asked, said, asked, said]), [

@@ -58,7 +58,7 @@ function aCutter(wishes: Partial<ChunkerOptions<TextSettings, { tokens?: number 
   return openTextChunker({ ...usual, graph, tokenizer: filesOf('pairs'), some, ...wishes });
 }
 
-test('a text pair shares one sequence, is truncated longest first, and is displayed as two texts', async () => {
+test('a text pair is encoded as one sequence, truncating the longer text first', async () => {
   const cutter = await aCutter({ arePairs: true });
   const rows = ['a\nbc', 'abcdefg\nhi', 'ab\ncde'].flatMap((pair) => cutter.begin('train')('x', Buffer.from(pair)));
   assert.deepEqual(rows.map(spelled), ['|a|bc|__', '|abc|hi|', '|ab|cde|']);
@@ -68,7 +68,7 @@ test('a text pair shares one sequence, is truncated longest first, and is displa
   await assert.rejects(aCutter({ arePairs: true, tokenizer: filesOf('plain') }), { code: 'HeadMismatch' });
 });
 
-test('a truncated text keeps its end token and causes a warning, and a text that fits causes none', async () => {
+test('a truncated text keeps its final special token and causes a warning', async () => {
   const said = async (input: object, text: string) => {
     const cutter = await aCutter({ input });
     return [...cutter.begin('train')('x', Buffer.from(text)).map(spelled), ...cutter.warnings()];
@@ -78,7 +78,7 @@ test('a truncated text keeps its end token and causes a warning, and a text that
   assert.match((await said({ tokens: 20 }, 'x'.repeat(19))).join(), /^\|x{18}\|,.*; .*maximum/);
 });
 
-test('a text with entities becomes sequences of whole words, tagged at their first tokens', async () => {
+test("NER texts are split into sequences of whole words, with each tag on a word's first token", async () => {
   const name = { label: 1, edges: [3, 0, 8, 1], isIgnored: false } as const;
   const regions = packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes: [name] });
   const cutter = await aCutter({ labels: 'entities', input: { tokens: 10 } });
@@ -91,7 +91,7 @@ test('a text with entities becomes sequences of whole words, tagged at their fir
   assert.deepEqual(cutter.classesOf?.(['a', 'b']), ['O', 'B-a', 'I-a', 'B-b', 'I-b']);
 });
 
-test('counts questions that need windows or exceed half the sequence length', async () => {
+test('warnings count the truncated questions and the contexts that are split into windows', async () => {
   const cutter = await aCutter({ labels: 'answers', input: { tokens: 16 } });
   const cut = (sample: string) => cutter.begin('train')('x', Buffer.from(sample)).map(spelled);
   assert.deepEqual([cut('Eight on\nAda'), cutter.warnings()], [['|Eight on|Ada|__'], []]);
@@ -105,14 +105,14 @@ test('counts questions that need windows or exceed half the sequence length', as
   assert.throws(() => cut('Who?\n '), /without a context/);
 });
 
-test("a language model's prompt is whole words from the start of a text, at most half a sequence", async () => {
+test('the prompt for sample generation is the first words of a text, at most half a sequence long', async () => {
   const cutter = await aCutter({ labels: 'none', tokenizer: filesOf('plain'), input: { tokens: 16 } });
   const question = (text: string) => cutter.questionOf?.(Buffer.from(text));
   assert.deepEqual(question('It is raining cats and dogs'), { text: 'It is', tokens: [...Buffer.from('It is')] });
   assert.equal(question('abcdef')?.text, 'abc');
 });
 
-test('a chat prompt has as many turns as leave room for an answer', async () => {
+test('the sample prompt of a chat model keeps as many turns as fit with room for an answer', async () => {
   const cutter = await aCutter({ labels: 'replies', tokenizer: filesOf('plain'), input: { tokens: 16 } });
   const question = (...contents: string[]) => cutter.questionOf?.(spoken(...contents))?.text;
   assert.equal(question('A', 'B', 'C', 'D'), 'u:A;a:B;u:C;a:');
@@ -187,7 +187,7 @@ test("the default sequence length fits most texts with their separators, within 
   }
 });
 
-test('a trained model stores its text settings, and each variant has its own cache key', async () => {
+test('each combination of text settings gets its own cache key', async () => {
   const keys = new Set<string>();
   const ways = [
     [{}, {}],
@@ -219,7 +219,7 @@ test('a trained model stores its text settings, and each variant has its own cac
   assert.deepEqual(textModality.stored.parse(chat), chat);
 });
 
-test('question answering needs a tokenizer for pairs, and stores window text only for evaluation splits', async () => {
+test('question answering stores the text of each context window only for validation and test', async () => {
   await assert.rejects(aCutter({ labels: 'answers', tokenizer: filesOf('plain') }), { code: 'HeadMismatch' });
   const cutter = await aCutter({ labels: 'answers' });
   const hasWindow = (['train', 'validation', 'test'] as const).map((set) => {
@@ -241,7 +241,7 @@ test('conversations are packed, except in the test set or with absolute position
   }
 });
 
-test("an export's chat prompt neither ends with an answer nor contains an escaped special token", async () => {
+test('the sample prompt of a chat model ends before an answer or a literal special token', async () => {
   const cutter = await aCutter({ labels: 'replies', input: { tokens: 64 } });
   const twice = ['user', 'assistant', 'assistant'].map((role) => ({ role, content: 'A' }));
   const first = { turns: [{ role: 'user', content: 'A' }], text: 'u:A;a:', tokens: [...Buffer.from('u:A;a:')] };
@@ -250,7 +250,7 @@ test("an export's chat prompt neither ends with an answer nor contains an escape
   assert.equal(cutter.questionOf?.(spoken('<|endoftext|>', 'B')), null);
 });
 
-test('the data check applies data.encoding, and requires both texts of a pair', async () => {
+test('the data check decodes texts with the encoding in data.encoding', async () => {
   const read = async (bytes: Uint8Array, options: object) =>
     String(await (await textModality.openCheck?.(options))?.read({ bytes }, null));
   assert.equal(await read(Buffer.from('né\r\nb', 'latin1'), { encoding: 'windows-1252', arePairs: true }), 'né\nb');
@@ -258,13 +258,13 @@ test('the data check applies data.encoding, and requires both texts of a pair', 
   await assert.rejects(read(Buffer.from('one'), { arePairs: true }), /found one text; expected two/);
 });
 
-test('a token sequence is decoded to text without its padding, at any byte alignment', async (context) => {
+test('a padded token sequence is decoded to text without the padding', async (context) => {
   const tokenizer = await writtenTokenizer(context, wordTokenizer('zero', 'one', '?'));
   const row = Buffer.concat([Buffer.of(9), new Uint8Array(Int32Array.of(1, 0, -1).buffer)]).subarray(1);
   assert.equal(await textModality.quote?.(row, { tokens: 3, tokenizer }), 'one zero');
 });
 
-test('the sequence length is 8 to 4096 tokens, stored in four bytes each', async () => {
+test('the configured sequence length must be an integer from 8 to 4096', async () => {
   const isTaken = (tokens: number): boolean => textModality.fields.input.safeParse({ tokens }).success;
   assert.deepEqual([7, 8, 8.5, 4096, 4097].filter(isTaken), [8, 4096]);
   const settings = { tokens: 9 };

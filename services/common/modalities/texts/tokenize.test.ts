@@ -47,7 +47,7 @@ test('splits off digits of all scripts, individually if the tokenizer requires i
   }
 });
 
-test("a tokenizer's digest equals the digest of its files only if the tokenizer is unpatched", async (context) => {
+test('a tokenizer that needs a compatibility patch gets a different digest than its files', async (context) => {
   for (const [changes, isOfFiles] of [
     [{}, true],
     [digits(true), false],
@@ -60,7 +60,7 @@ test("a tokenizer's digest equals the digest of its files only if the tokenizer 
   }
 });
 
-test('the end-of-turn token comes from the template or else the named EOS token; other stop tokens are distinct', async (context) => {
+test('the end-of-turn token comes from the chat template, falling back to the EOS token', async (context) => {
   const named = { eos_token: '<|endoftext|>' };
   for (const [behind, config, answerEnds, end, otherEnds] of [
     ['<|done|>', named, [], 257, [256]],
@@ -90,7 +90,7 @@ test('special tokens in message content stay text, and other added tokens are un
   assert.equal(signless.escapeSpecialTokens()('ab'), 'ab');
 });
 
-test('a reopened tokenizer is rebuilt only if its files, EOS token or rules differ', async (context) => {
+test('a loaded tokenizer is reused unless its files or its options have changed', async (context) => {
   const files = await writtenTokenizer(context, wordTokenizer('a', 'b', '?'));
   assert.equal(await openTokenizer(files), await openTokenizer({ ...files }));
   assert.notEqual((await openUnsharedTokenizer(files)).encode, (await openTokenizer(files)).encode);
@@ -101,7 +101,7 @@ test('a reopened tokenizer is rebuilt only if its files, EOS token or rules diff
   assert.deepEqual((await openTokenizer(files)).encode('b'), [0]);
 });
 
-test('a sequence is padded, or truncated before its last token', () => {
+test('truncating a token sequence keeps its last token', () => {
   assert.deepEqual(
     [5, 4, 3].map((tokens) => padOrTruncate([1, 2, 3, 4], tokens).join(' ')),
     ['1 2 3 4 -1', '1 2 3 4', '1 2 4'],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isUnspaced, isWithinWord, wordsIn } from './word-segmentation.ts';
 
-test('letters and digits form words; each symbol, and each letter of an unspaced script, is its own word', () => {
+test('word segmentation makes each symbol and each Chinese or Thai character a separate word', () => {
   for (const [text, words] of [
     ['B2b, cafe\u0301s?!', 'B2b , cafe\u0301s ? !'],
     ['ab北京のカナcd', 'ab 北 京 の カ ナ cd'],
@@ -18,7 +18,7 @@ test('letters and digits form words; each symbol, and each letter of an unspaced
   }
 });
 
-test('there is no word boundary between letters, including non-BMP letters, or before a combining accent', () => {
+test('an offset between two letters, or before a combining accent, is inside a word', () => {
   for (const [text, within] of [
     ['abc de.', [1, 2, 5]],
     ['e\u0301 北京a', [1]],

@@ -39,7 +39,7 @@ test("only a word's first token is tagged: B- for an entity's first word, and I-
   assert.deepEqual([...classes], [255, 1, 255, 2, 3, 255, 0, 255]);
 });
 
-test('a text is decoded in its own encoding, and a blank one is a bad sample', () => {
+test('a text file is decoded with the given encoding, and a blank file is rejected', () => {
   const latin = Buffer.from('né\r\n', 'latin1');
   assert.equal(readText(latin, 'windows-1252'), 'né\n');
   assert.equal(readOriginalText(latin, 'windows-1252'), 'né\r\n');
@@ -49,7 +49,7 @@ test('a text is decoded in its own encoding, and a blank one is a bad sample', (
   assert.throws(() => readText(Buffer.from(' \n')), /whitespace/);
 });
 
-test('the overlap between sequences leaves room for the next word', () => {
+test('the overlap between sequences shrinks so that the next word fits', () => {
   assert.deepEqual(
     wordSequences('a b cde', 6, { ...encoder, overlap: 2 }).map(({ ids }) => [...ids]),
     [

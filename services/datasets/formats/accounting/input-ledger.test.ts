@@ -34,7 +34,7 @@ for (const [task, required, record] of tasks) {
       [`a.${type}`]: write(range(count).map((i) => ({ ...record(i), ...change(i) }))),
     });
 
-    test(`${task} in ${type}: an unknown field is reported with its count, until it is acknowledged`, async (context) => {
+    test(`${task} in ${type}: an unknown field causes a warning unless data.ignore lists it`, async (context) => {
       const clean = await indexFiles(
         context,
         task,
@@ -82,7 +82,7 @@ const folders: readonly (readonly [TaskName, DatasetFiles])[] = [
 ];
 
 for (const [task, files] of folders) {
-  test(`${task}: unknown files are reported, and the suggested data.ignore hides no sample`, async (context) => {
+  test(`${task}: the data.ignore patterns suggested for unknown files exclude no real sample`, async (context) => {
     const clean = await indexFiles(context, task, { ...files, LICENSE: '' });
     assert.deepEqual(clean.warnings, []);
     const file = fc
@@ -103,7 +103,7 @@ for (const [task, files] of folders) {
   });
 }
 
-test('data.ignore removes a folder or a column that would be read, and a typo in it is reported', async (context) => {
+test('data.ignore excludes a folder or a column from the dataset', async (context) => {
   const { manifest, warnings } = await indexFiles(
     context,
     'imageClassification',
@@ -118,7 +118,7 @@ test('data.ignore removes a folder or a column that would be read, and a typo in
   assert.deepEqual((await indexFiles(context, 'textClassification', table, { ignore: ['split'] })).counts, [32, 4, 4]);
 });
 
-test('ids, timestamps and provenance fields are metadata, unless their name or value suggests content', () => {
+test('fields such as ids and timestamps count as metadata, unless they look like sample content', () => {
   for (const name of ['id', 'userId', 'created_at', 'Unnamed: 0', 'source'])
     assert.ok(isMetadataField(name, '7'), name);
   for (const name of ['label_id', 'input_ids', 'start_timestamp', 'weight', 'valid'])
@@ -126,14 +126,14 @@ test('ids, timestamps and provenance fields are metadata, unless their name or v
   assert.ok(!isMetadataField('source', 'Es regnet seit drei Tagen ohne Pause.'));
 });
 
-test('a new field name in every record needs bounded memory, and is still counted', () => {
+test('tracking unused fields takes bounded memory, even if every record has a new field name', () => {
   const ledger = new InputLedger();
   for (const i of range(5000)) ledger.useFields({ [`field${i}`]: 1 }, { used: [] }, 'a:1');
   assert.deepEqual([ledger.entries.length, ledger.entries.at(-1)?.count], [1001, 4000]);
   assert.ok(JSON.stringify([ledger.reading, unusedWarnings(ledger)]).length < 4000);
 });
 
-test('a metadata field is reported as unused if one of its first values looks like content', () => {
+test('an unused metadata field is reported if its values look like sample content', () => {
   const ledger = new InputLedger();
   for (const source of ['web', '今天下了一整天的雨我们没有出门', 'web'])
     ledger.useFields({ source }, { used: [] }, 'a:1');

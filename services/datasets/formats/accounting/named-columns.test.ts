@@ -12,7 +12,7 @@ const table = {
   ),
 };
 
-test('column names are an error for class folders, and the message names an unrelated table', async (context) => {
+test("setting data.columns for class folders is an error if the dataset's only table is unrelated", async (context) => {
   const files = { ...mediaFiles(paths), 'notes.csv': csv('shot,kind', [['x', 'a']]) };
   await assert.rejects(indexFiles(context, 'imageClassification', files, { columns: { label: 'kind' } }), {
     code: 'DataInvalid',
@@ -20,7 +20,7 @@ test('column names are an error for class folders, and the message names an unre
   });
 });
 
-test('column names are only a warning for class folders without any table', async (context) => {
+test('setting data.columns for class folders is only a warning if the dataset has no table', async (context) => {
   const { warnings } = await indexFiles(context, 'imageClassification', mediaFiles(paths), {
     columns: { label: 'kind' },
   });

@@ -84,7 +84,7 @@ test('invalid segments are skipped and reported with their line numbers', async 
   assertMessages(warnings, [/ 1 duplicate .*\(at l\.csv:10\)$/]);
 });
 
-test('visually identical class names are merged, and similar ones cause a warning', async (context) => {
+test('class names that differ only in whitespace are merged', async (context) => {
   const { take } = await folderWith(context, { 'a.mp4': 20 });
   const names = ['long run', 'long  run', 'Long-Run', 'jump'];
   const rows = names.map((name, i) => `a.mp4,${i},${i + 1},${name}`);
@@ -108,7 +108,7 @@ test('a table in another unit than seconds is rejected', async (context) => {
   );
 });
 
-test('videos are split whole, with all classes in each split, and the manifest stores their segments', async (context) => {
+test('action detection data is split by video, with rare classes spread over the splits', async (context) => {
   const names = Array.from({ length: 12 }, (_, i) => `${i}.mp4`);
   const { folder } = await folderWith(context, Object.fromEntries(names.map((name, i) => [name, 10 + i])));
   const rows = names.flatMap((name, i) => [

@@ -98,7 +98,7 @@ test('a video that the split column assigns to two splits is rejected with its l
   await assert.rejects(taken('sets.csv', rows.join('\n')), /sets\.csv:4: a\.mp4 .*split "test".*"train"/);
 });
 
-test('a row that cannot be understood, and a table without videos or times, are rejected', async () => {
+test('a malformed segment table is rejected with the reason', async () => {
   for (const [name, content, message] of [
     ['l.csv', 'path,start,end,label,split\na.mp4,1,2,run,extra', /l\.csv:2: unknown split "extra"/],
     ['l.csv', 'path,start,end,label\n,1,2,run', /l\.csv has no row/],
@@ -112,7 +112,7 @@ test('a row that cannot be understood, and a table without videos or times, are 
     await assert.rejects(taken(name, content), { code: 'DataInvalid', message });
 });
 
-test('a segment with a negative start or no end is skipped, and duplicates are counted', async () => {
+test('a segment with a negative start time or an unparsable end time is skipped', async () => {
   const rows = ['a.mp4,-1,2,run', 'a.mp4,1,soon,run', ...Array(3).fill('a.mp4,0,2,run')];
   const { lines, column, warnings } = await taken('odd.csv', ['path,start,end,label', ...rows].join('\n'));
   assert.deepEqual(lines, ['a.mp4 run 0-2']);
@@ -146,7 +146,7 @@ test('a duration column is used only if the video reports no duration', async ()
   });
 });
 
-test("groups come from the job's column, or are inferred from a column named group", async () => {
+test('videos are grouped by the column that the job names, or else by a column named group', async () => {
   const rows = ['path,start,end,label,group,team', 'a.mp4,1,2,run,g1,red', 'b.mp4,1,2,run,g2,blue'];
   const likely = await taken('groups.csv', rows.join('\n'));
   assert.deepEqual(
@@ -164,7 +164,7 @@ test("groups come from the job's column, or are inferred from a column named gro
   );
 });
 
-test('an ActivityNet database defines no splits if some of its videos have no known split', async () => {
+test('ActivityNet subsets are not used as splits if any video has an unknown subset', async () => {
   const { samples } = await taken('some.json', { database: { a: entry('training', 'run'), b: entry('extra', 'run') } });
   assert.deepEqual(
     samples.map(({ set }) => set),
@@ -172,14 +172,14 @@ test('an ActivityNet database defines no splits if some of its videos have no kn
   );
 });
 
-test('times are rejected if more than half of the segments begin after the end of their video', async () => {
+test('a table is rejected if more than half of its segments start after the end of their video', async () => {
   const startingAt = (...starts: readonly number[]) =>
     taken('late.csv', ['path,start,end,label', ...starts.map((start) => `a.mp4,${start},${start + 1},run`)].join('\n'));
   assert.deepEqual((await startingAt(1, 200.5)).lines, ['a.mp4 run 1-2']);
   await assert.rejects(startingAt(1, 200.5, 300), /2 of 3 segments .*each file$/);
 });
 
-test('integer times suggest frames up to 62 fps, and milliseconds beyond that', async () => {
+test('the error for out-of-range integer times suggests whether they are frames or milliseconds', async () => {
   for (const [start, end, remedy] of [
     [6000, 6200, 'like frames'],
     [6000, 6201, 'like milliseconds'],
@@ -193,7 +193,7 @@ test('integer times suggest frames up to 62 fps, and milliseconds beyond that', 
   }
 });
 
-test('a segment must start within its video, and may end 1 s plus 0.1% after it', async () => {
+test('a segment may end slightly after its video, but must start within the video', async () => {
   const rows = ['a.mp4,99,101.1,run', 'a.mp4,98,101.2,run', 'a.mp4,100,100.5,run', 'a.mp4,7,7,run'];
   const { lines, column } = await taken('ends.csv', ['path,start,end,label', ...rows].join('\n'));
   assert.deepEqual(lines, ['a.mp4 run 99-100']);
@@ -207,7 +207,7 @@ test('a segment must start within its video, and may end 1 s plus 0.1% after it'
   );
 });
 
-test('a row with only a path is a video without actions; empty rows and whitespace are ignored', async () => {
+test('a table row with only a path describes a video without actions', async () => {
   const row = (path: string, start = '', end = '', label = '') => ({ path, start, end, label });
   const rows = [row(' a.mp4 ', ' 0:01 ', '2', 'run '), row(''), row('b.mp4', ' '), row('a.mp4', '', '2')];
   const { lines, column } = await taken('rows.json', rows);
@@ -215,7 +215,7 @@ test('a row with only a path is a video without actions; empty rows and whitespa
   assert.deepEqual(column.misplaced, [{ id: 'rows.json:1.4', reason: 'has no "label"' }]);
 });
 
-test('a duration can come from several columns or a database, is rounded up, and must not be 0', async () => {
+test("a video's duration can be read from a table column or from ActivityNet JSON", async () => {
   const names = ['Video length', 'Media duration (s)', 'media_length', 'fileDuration'];
   const lists = names.map((name) => `path,start,end,label,${name}\na.mp4,1,2,run,2.25\nb.mp4,1,2,run,0`);
   const database = { a: { ...entry('', 'run'), duration: 2.25 }, b: {} };
@@ -244,7 +244,7 @@ test('a video in two groups, or listed in two splits of an ActivityNet database,
   );
 });
 
-test('BORIS times start at the offset, and continue across the videos of the first player', async () => {
+test('BORIS event times are converted to times within each video of an observation', async () => {
   const header = 'Source,Media duration (s),Time offset (s),Media file name,Behavior,Behavior type,Start (s),Stop (s)';
   const observation = 'player #1:/in/a.mp4;/in/b.mp4;/in/v_c.mp4|player #2:d.mp4,10.5;20;30|7,2';
   const events = ['a.mp4,run,STATE,3,4', 'b.mp4,run,STATE,13.5,15', 'v_c.mp4,run,STATE,33,34'];
@@ -267,7 +267,7 @@ test('a table with only some BORIS or Label Studio field names is read as a plai
 const taskOf = (data: object, ...result: readonly unknown[]) => ({ data, annotations: [{ result }] });
 const sound = { value: { start: 3, end: 4, labels: ['call'] } };
 
-test('the frame rate warning appears only for frame ranges without a rate', async () => {
+test('the Label Studio frame rate warning appears only if frame ranges are given without a frame rate', async () => {
   for (const name of ['fps', 'frameRate', 'framerate', 'frame_rate']) {
     const tasks = [taskOf({ [name]: 10, video: 'a.mp4' }, range(11, 25)), taskOf({ video: 'b.mp4' }, sound)];
     const { lines, warnings } = await taken('rate.json', tasks);
@@ -277,7 +277,7 @@ test('the frame rate warning appears only for frame ranges without a rate', asyn
   assert.deepEqual([lines, warnings.length], [['a.mp4 call 3-4', 'a.mp4 run 1-2'], 1]);
 });
 
-test('other Label Studio results are skipped, and an invalid segment is reported with its task', async () => {
+test('Label Studio results that are not video segments are skipped', async () => {
   const values = [
     null,
     { start: '1', end: 2, labels: ['text'] },
@@ -298,7 +298,7 @@ test('other Label Studio results are skipped, and an invalid segment is reported
   );
 });
 
-test('an export without segments is rejected, counting annotated and unannotated tasks', async () => {
+test('a Label Studio export without segments is rejected, stating its number of tasks', async () => {
   const tasks = [taskOf({ video: 'a.mp4' }), taskOf({ video: 'b.mp4' }), { data: { video: 'c.mp4' }, annotations: [] }];
   await assert.rejects(taken('quiet.json', tasks), /quiet\.json: found 3 Label Studio tasks /);
 });
@@ -315,13 +315,13 @@ test('Label Studio timelines and ActivityNet databases are detected from the fir
   );
 });
 
-test('two simultaneous classes are two segments, and a row with only a start time is invalid', async () => {
+test('two actions with the same start and end time are read as two segments', async () => {
   const { lines, column } = await taken('both.csv', 'path,start,end,label\na.mp4,1,2,run\na.mp4,1,2,call\na.mp4,3,,');
   assert.deepEqual(lines, ['a.mp4 run 1-2', 'a.mp4 call 1-2']);
   assert.deepEqual(column.misplaced, [{ id: 'both.csv:4', reason: 'has no "label"' }]);
 });
 
-test('an ActivityNet database reports only its existing unlabeled splits, and has no line numbers', async () => {
+test('an unlabeled validation subset in ActivityNet JSON is reported as unused', async () => {
   const { warnings, column } = await taken('two.json', {
     database: { a: entry('training', 'run'), b: entry('validation') },
   });
@@ -337,7 +337,7 @@ test('Label Studio JSON-MIN segments are read only from objects inside arrays', 
 const byEarlierRules = (name: string) =>
   loadSegments(path.join(folder, name), { of: { ...clipModality, secondsOf: async () => 100 }, dataRules: 4 });
 
-test('a cell may name simultaneous actions, except under data rules 4', async () => {
+test('a label cell with several actions yields one segment per action', async () => {
   const table = (cell: string) => `path,start,end,label\nb.mp4,1,2,run\nb.mp4,3,4,call\na.mp4,5,6,"${cell}"`;
   assert.deepEqual((await taken('two.csv', table('run, fast'))).lines.slice(2), ['a.mp4 run, fast 5-6']);
   assertMessages((await taken('two.csv', table('run + call'))).warnings, [/^"run \+ call" counts as a class/]);
@@ -346,12 +346,12 @@ test('a cell may name simultaneous actions, except under data rules 4', async ()
   assert.deepEqual((await byEarlierRules('two.csv')).lines.slice(2), ['a.mp4 run|call 5-6']);
 });
 
-test('clock times that fit when divided by 60 are explained as a spreadsheet conversion', async () => {
+test('the error for times 60 times too large explains that a spreadsheet read minutes as hours', async () => {
   await assert.rejects(taken('hours.csv', 'path,start,end,label\na.mp4,00:50:00,01:10:00,run'), /hours and minutes/);
   await assert.rejects(taken('hours.csv', 'path,start,end,label\na.mp4,00:50:01,01:10:00,run'), /each file$/);
 });
 
-test('a BORIS state is divided among the videos that it spans', async () => {
+test('a BORIS state event that spans several videos yields a segment in each', async () => {
   const header = 'Source,Media duration (s),Media file name,Behavior,Behavior type,Start (s),Stop (s)';
   const { lines } = await taken(
     'long.csv',
@@ -361,7 +361,7 @@ test('a BORIS state is divided among the videos that it spans', async () => {
   assert.equal((await byEarlierRules('long.csv')).column.misplaced.length, 1);
 });
 
-test('the videos of a BORIS 7 observation must add up to its total length', async () => {
+test('a BORIS 7 observation is rejected if its video durations do not add up to its total length', async () => {
   const header = 'Observation id,Total length,Media file,Behavior,Behavior type,Start (s),Stop (s)';
   const events = ['b.mp4,sit,STATE,110,120', 'a.mp4,sit,STATE,1,2'];
   const lasting = (total: number, rows = events) =>
@@ -371,7 +371,7 @@ test('the videos of a BORIS 7 observation must add up to its total length', asyn
   assertMessages((await lasting(200, events.slice(1))).warnings, [/assuming that a\.mp4 is the first/]);
 });
 
-test("BORIS's tabular events are refused with the name of the supported export", async () => {
+test('a BORIS tabular events export is rejected, naming the supported export type', async () => {
   const text = 'Observation id,x\n\nTime,Media file path,Behavior,Status\n1,a.mp4,sit,START';
   await assert.rejects(taken('tabular.csv', text), /Aggregated events/);
 });

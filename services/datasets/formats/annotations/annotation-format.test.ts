@@ -40,7 +40,7 @@ for (const [what, position, needed] of [
   ['images with their masks', 'drawn', ['drawn/images/a.jpg', 'drawn/masks/a.png']],
   ['an annotation file with its images', 'coco/list.json', ['coco/a.jpg', 'coco/list.json']],
 ] as const) {
-  test(`the files to upload are exactly ${what}`, async () => {
+  test(`the dataset files selected for upload are exactly ${what}`, async () => {
     const found = await findData(await DataPath.at(path.join(root, position), 'data'), {
       of: imageModality,
       labels: 'boxes',

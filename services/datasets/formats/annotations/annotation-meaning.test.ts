@@ -98,7 +98,7 @@ test('COCO: skeleton links to keypoints that do not exist are dropped and counte
   assertMessages(warnings, [/3 skeleton link annotations/]);
 });
 
-test('YOLO: keypoints without kpt_shape are not a polygon, except under data rules 4', async () => {
+test('YOLO: keypoint lines without kpt_shape are read as boxes, not as polygons', async () => {
   const folder = await folderWith({
     'classes.txt': 'cat',
     'a.txt': '0 .5 .5 .2 .2 .5 .5 2 .4 .4 1\n0 .2 .2 .2 .2 .2 .2 1 0 0 0',
@@ -113,14 +113,14 @@ const bndbox = '<bndbox><xmin>1</xmin><ymin>2</ymin><xmax>30</xmax><ymax>40</yma
 const vocText = `<annotation><object><name>cat</name>${bndbox}</object>
 <object id="2"><name>dog</name><difficult>true</difficult>${bndbox}</object></annotation>`;
 
-test('Pascal VOC: objects may have attributes, and a truncated file is refused', async () => {
+test('Pascal VOC: object elements with XML attributes are read', async () => {
   const folder = await folderWith({ 'a.xml': vocText });
   assert.deepEqual(boxLines(await loadImages(folder)), ['a.jpg cat 1 2 30 40', 'a.jpg ~dog 1 2 30 40']);
   assert.deepEqual(boxLines(await loadImages(folder, 'boxes', 4)), ['a.jpg cat 1 2 30 40']);
   await assert.rejects(loadImages(await folderWith({ 'a.xml': vocText.slice(0, -30) })), /no complete <annotation>/);
 });
 
-test('dev.txt lists the validation set, except under data rules 4', async () => {
+test('dev.txt defines the validation set, except in runs of older releases', async () => {
   const folder = await folderWith({
     'a.xml': vocText,
     'b.xml': vocText,

@@ -69,7 +69,7 @@ test('a column may mix embedded images and paths', async (context) => {
   assert.deepEqual((await indexFiles(context, 'imageClassification', files)).missing, []);
 });
 
-test('masks in Parquet are read, and a test set without masks is reported', async (context) => {
+test('segmentation masks embedded in Parquet files are read', async (context) => {
   const shard = async (name: string, length: number) => {
     const rows = await rowsOf(length, async (i) => ({
       pixel_values: { bytes: await noise(`${name} ${i}`), path: null },

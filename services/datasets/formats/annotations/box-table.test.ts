@@ -48,7 +48,7 @@ test('an ambiguous box format causes a warning unless the column name specifies 
   assert.deepEqual([boxLines(stated), stated.warnings], [['photos/a.jpg object 1 2 20 30'], []]);
 });
 
-test('boxes that cannot be interpreted are refused', async (context) => {
+test('a table with invalid boxes or ambiguous columns is rejected', async (context) => {
   for (const [text, message] of [
     ['path,xmin,ymin,xmax,ymax\na.jpg,60,0,40,20', /1 of 1 boxes are empty or exceed/],
     ['path,xmin,ymin,xmax,ymax\na.jpg,6,,40,20', /a\.csv:2: found the box/],

@@ -45,7 +45,7 @@ test('boxes are clipped and deduplicated, and empty ones are skipped', () => {
   golden('box problems', warnings.toSorted());
 });
 
-test('label problems are counted by kind, with the first image', () => {
+test('annotation warnings give the count and the first affected image for each kind of problem', () => {
   const mistakes = new LabelMistakes();
   for (const where of ['a', 'b', 'c']) mistakes.count('scaled', where);
   mistakes.count('cut', 'd');

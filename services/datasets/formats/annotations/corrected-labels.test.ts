@@ -81,7 +81,7 @@ test('64-bit ids that differ only in their last digits identify different images
   assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg dog 2 3 8 5']);
 });
 
-test('the dataset digest depends on the data rules', async (context) => {
+test('annotations that older releases read differently give a different dataset digest in their runs', async (context) => {
   const root = await temporaryFolder(context);
   const names = Array.from({ length: 12 }, (_, i) => `${i}`);
   const files = names.flatMap((name) => [

@@ -90,7 +90,7 @@ test('mask RLE is row-major within its box', async (context) => {
   ]);
 });
 
-test('images without shapes are background, and shapes without an area are skipped', async (context) => {
+test('CVAT polylines, points, skeletons and tags are skipped in object detection', async (context) => {
   const root = await temporaryFolder(context);
   const skeleton = `<skeleton label="man" source="manual" z_order="0">${shape('points', 'points="1,1"')}</skeleton>`;
   const others = [
@@ -110,7 +110,7 @@ test('images without shapes are background, and shapes without an area are skipp
   assertMessages(found.warnings, [/^not used: 1 polyline .*\["polyline", "points", "skeleton", "tag"\]$/]);
 });
 
-test('a project has a folder for each subset, and frames of a video have no extension', async (context) => {
+test('the subset folders of a CVAT project export define the splits', async (context) => {
   const root = await temporaryFolder(context);
   const list = exported(
     ['name="a.jpg" subset="Train" task_id="1"', box],
@@ -164,7 +164,7 @@ test('each of several XML files defines the split that it is named after', async
   );
 });
 
-test('an image has the objects of all files that name it', async (context) => {
+test('an image annotated in several CVAT files gets the objects of all files', async (context) => {
   const root = await temporaryFolder(context);
   const dog = shape('box', 'xtl="2" ytl="3" xbr="4" ybr="5"', 'dog');
   await writeFiles(root, {
@@ -202,7 +202,7 @@ for (const [title, labels] of Object.entries(labeled)) {
   });
 }
 
-test('invalid input is rejected', async (context) => {
+test('a malformed or unsupported CVAT export is rejected with the reason', async (context) => {
   const cases: readonly (readonly [text: string, refused: RegExp])[] = [
     [
       exported(['name="a.jpg"', shape('box', 'xtl="1" ytl="" xbr="5" ybr="6"')]),
@@ -238,7 +238,7 @@ test('an ellipse is rotated clockwise', async (context) => {
   ]);
 });
 
-test('shapes are rescaled only if both width and height are listed, and skipped shapes are counted', async (context) => {
+test('CVAT shapes are rescaled only if the export gives both image width and height', async (context) => {
   const root = await temporaryFolder(context);
   const list = exported(['name="a.jpg"', box + shape('cuboid', '').repeat(2)]);
   for (const [size, edges, warned] of [
@@ -253,7 +253,7 @@ test('shapes are rescaled only if both width and height are listed, and skipped 
   }
 });
 
-test('a subset defines the split without its own folder, and a copy of annotations.xml is ignored', async (context) => {
+test('the CVAT subset attribute defines the split even without subset folders', async (context) => {
   const root = await folderWith(context, {
     'annotations.xml': exported(['name="a.jpg" subset="Train"', box], ['name="b.jpg" subset="Test"', box]),
     'backup.xml': exported(['name="a.jpg"', box.replace('cat', 'dog')]),

@@ -80,7 +80,7 @@ test('polygons, rectangles, circles and masks are objects; lines and points are 
   assert.deepEqual(boxLines(await loadImages(root)), lines);
 });
 
-test('polygons of one group form one object, and __ignore__ and _background_ are not classes', async (context) => {
+test('LabelMe polygons with the same group_id form one object', async (context) => {
   const root = await temporaryFolder(context);
   const shapes = [
     square('cat', 0, 1, { group_id: 1 }),
@@ -93,7 +93,7 @@ test('polygons of one group form one object, and __ignore__ and _background_ are
   assert.equal(maskLines(await loadImages(root, 'masks'))[1], 'cbbbbc?b');
 });
 
-test('an image is found by its name, else by the path in its JSON', async (context) => {
+test('a LabelMe file is matched to its image by file name, or else by imagePath', async (context) => {
   const root = await folderWith(context, {
     'json/a.json': drawn([square('cat', 0, 2)], { imagePath: 'old.jpg', imageData: null }),
     'json/b.json': drawn([square('dog', 0, 2)], { imagePath: '..\\photos\\other.jpg' }),
@@ -109,7 +109,7 @@ test('an image is found by its name, else by the path in its JSON', async (conte
   assert.deepEqual(found.missing, ['the image of json/c.json']);
 });
 
-test('a copy of a JSON does not replace the labels of its image', async (context) => {
+test('a duplicate such as "a (copy).json" does not override the labels in a.json', async (context) => {
   const root = await folderWith(context, {
     'a.json': drawn([square('cat', 0, 2)]),
     'a (copy).json': drawn([square('dog', 0, 4)]),
@@ -135,7 +135,7 @@ test('a mask that is not an image is rejected with the number of its shape', asy
   });
 });
 
-test('each combination of group and label is one object, and skipped line shapes are counted', async (context) => {
+test('LabelMe shapes with the same group_id but different labels are separate objects', async (context) => {
   const root = await temporaryFolder(context);
   const line = square('cat', 0, 1, { shape_type: 'line' });
   const shapes = [
@@ -164,7 +164,7 @@ test('shapes are rescaled only if both imageWidth and imageHeight are given', as
   }
 });
 
-test('a JSON file without shapes is not a label file, and the first of two files for an image is used', async (context) => {
+test('if two LabelMe files describe the same image, the first file is used', async (context) => {
   const root = await folderWith(context, { 'settings.json': '{}', 'a.jpg': image });
   await assert.rejects(loadImages(root), /bounding boxes in one of/);
   await writeFiles(root, { '1.json': drawn([square('cat', 0, 2)]), '2.json': drawn([square('dog', 0, 2)]) });
@@ -183,7 +183,7 @@ test('the bounding box of a mask shape encloses its foreground pixels, not its w
   assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg cat 3 1 4 2']);
 });
 
-test('shapes without group_id stay separate objects, and a fully set mask keeps its bounds', async (context) => {
+test('LabelMe shapes without a group_id stay separate objects', async (context) => {
   const root = await temporaryFolder(context);
   const png = await sharp(Buffer.alloc(4, 255), { raw: { width: 2, height: 2, channels: 1 } })
     .png()

@@ -34,7 +34,7 @@ test('an object may overshoot the border by one pixel plus 1% of the side', () =
   assert.deepEqual([within(0, -1.6, 9, 9), within(0, 0, 102.1, 9)], [false, false]);
 });
 
-test('an object without a box is bounded by its labeled keypoints; keypoints and area are rescaled', () => {
+test('an object without a box gets the bounding box of its labeled keypoints', () => {
   const object = withBounds({
     name: 'a',
     edges: [0, 0, 0, 0],
@@ -50,7 +50,7 @@ test('an object without a box is bounded by its labeled keypoints; keypoints and
   assert.deepEqual([points?.flat(), area], [[12, 4, 1, 0, 0, 0, 30, 1, 1], 9]);
 });
 
-test('an object is scaled independently along each axis, and gains no extra fields', () => {
+test('a box is rescaled independently along each axis', () => {
   const object = { name: 'a', edges: [1, 2, 3, 4] } as const;
   assert.deepEqual(scaled(object, size, { width: 200, height: 50 }), { name: 'a', edges: [2, 2, 6, 4] });
   assert.deepEqual(scaled(object, size, { width: 100, height: 150 }), { name: 'a', edges: [1, 6, 3, 12] });

@@ -29,7 +29,7 @@ test('a label file that matches several images is paired by folder, or stays unp
   assert.deepEqual(lost, ['labels/b/2.txt']);
 });
 
-test('Pascal VOC folder names are ignored, so images may be in subfolders', () => {
+test('images in subfolders of JPEGImages are paired with the same subfolders of Annotations', () => {
   const images = ['JPEGImages/b/1.jpg', 'JPEGImages/c/1.jpg'];
   const { labelled } = pairFiles(images, ['Annotations/b/1.xml', 'Annotations/c/1.xml']);
   assert.deepEqual(labelled, [
@@ -68,7 +68,7 @@ test('an image is paired with the label file whose name matches best', () => {
   ]);
 });
 
-test('label files with a name affix are also matched by folder, in any case', () => {
+test('same-named masks are paired with their images by folder name, ignoring case', () => {
   const { labelled } = pairFiles(['north/1.jpg', 'south/1.jpg'], ['South/1_mask.png', 'North/1_mask.png']);
   assert.deepEqual(labelled, [
     { image: 'north/1.jpg', labels: 'North/1_mask.png' },

@@ -73,7 +73,7 @@ function meantIn(width: number, height: number, ...boxes: readonly Edges[]): num
   return [meant.width, meant.height, mistakes.countOf('scaled'), mistakes.countOf('otherSize')];
 }
 
-test('a listed size is used if its aspect ratio matches within 1% and it contains all objects', () => {
+test("the image size in an annotation file is trusted only if its aspect ratio is within 1% of the image's", () => {
   const [small, large] = [
     [0, 0, 9, 9],
     [0, 0, 300, 9],

@@ -75,7 +75,7 @@ test('an object with several polygons covers all of them', async (context) => {
   assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg cat 1 1 8 3']);
 });
 
-test('masks and visualizations are not samples, and are not paired with label files', async (context) => {
+test('mask and visualization images in a Pascal VOC dataset are not read as samples', async (context) => {
   const root = await temporaryFolder(context);
   const text = annotation(`<name>cat</name>${box(1, 2, 5, 6)}`);
   await writeFiles(root, {
@@ -133,7 +133,7 @@ test('ImageSets files define the splits, and images without an XML file are skip
   assertMessages(warnings, [/^not used: the file JPEGImages\/new\.jpg; .*without labels"\]$/]);
 });
 
-test('invalid input is rejected', async (context) => {
+test('a malformed Pascal VOC object is rejected with the reason', async (context) => {
   const cases: readonly (readonly [text: string, refused: RegExp])[] = [
     [annotation('<name>cat</name>'), /a\.xml: object 1: found "cat" .*bndbox; .*Pascal VOC/],
     [annotation('<name>cat</name><segm><mask>a_mask_0.png</mask></segm>'), /found "cat" .*"Segmentation mask"/],

@@ -58,7 +58,7 @@ for (const [tool, file, text, more] of layouts) {
   });
 }
 
-test('a split folder uses the class names in its parent, and data.yaml may be given as the source', async (context) => {
+test('a YOLO split folder takes its class names from the data.yaml in its parent folder', async (context) => {
   const root = await folderWith(context, { 'data.yaml': yaml, 'train/images/a.jpg': image, 'train/labels/a.txt': box });
   assert.deepEqual(boxLines(await loadImages(`${root}/train`)), [`images/a.jpg ${boxed}`]);
   assert.deepEqual(boxLines(await loadImages(`${root}/data.yaml`)), [`train/images/a.jpg ${boxed}`]);
@@ -82,7 +82,7 @@ test('images with mask-like file names are still paired with their polygon label
   assert.equal(maskLines(await loadImages(root, 'masks'))[0], 'ccbbbbbbbb');
 });
 
-test('object detection uses only the box of a pose', async (context) => {
+test('object detection reads only the boxes from YOLO pose labels', async (context) => {
   const root = await temporaryFolder(context);
   const pose = 'kpt_shape: [2, 3]\nnames: [cat, dog]\n';
   const files = {
@@ -94,7 +94,7 @@ test('object detection uses only the box of a pose', async (context) => {
   assert.deepEqual(boxLines(await loadImages(root)), [`images/a.jpg ${boxed}`]);
 });
 
-test('a label file without an image is reported as missing, and other text files are ignored', async (context) => {
+test('the image of a YOLO label file is reported as missing if it does not exist', async (context) => {
   const root = await temporaryFolder(context);
   const texts = {
     'labels/a.txt': box,
@@ -135,7 +135,7 @@ test('extra whitespace, CRLF, boxes twice the image size and gaps in class indic
   );
 });
 
-test('YOLO is detected from label files without images, but not from captions or only empty files', async (context) => {
+test('image captions and empty text files alone are not detected as YOLO labels', async (context) => {
   for (const [files, message] of [
     [{ 'a.txt': 'A dog.', 'classes.txt': 'dog' }, /bounding boxes in one of/],
     [{ 'a.txt': '' }, /bounding boxes in one of/],

@@ -27,7 +27,7 @@ const messages = (i: number, ...before: readonly string[]): object => ({
 });
 const whole = Array.from({ length: 40 }, (_, i) => i - (i % 4));
 
-it('conversations are grouped by a shared document anywhere before the first answer', () => {
+it('conversations whose prompts contain the same document are grouped for splitting', () => {
   for (const [where, fieldsOf] of Object.entries({
     'before the question': (text, i) => messages(i, `${text}\n\nWhat of ${i}?`),
     afterit: (text, i) => messages(i, `What of ${i}?\n${text}`),
@@ -90,7 +90,7 @@ it('a line of 100 characters counts as a long paragraph, with any line ending', 
   assert.deepEqual(keysOf(`${line}\r\rWhat?`), keysOf(line));
 });
 
-it('groups merge on rarer paragraphs first, and stop before exceeding a fifth of the dataset', () => {
+it('conversations are grouped by their rarest shared paragraphs first, up to a fifth of the dataset', () => {
   const chain = [[1], [1], [1, 2], [2]];
   const groups = conversationGroups(Array.from({ length: 15 }, (_, i) => ({ paragraphs: chain[i] ?? [] })));
   assert.deepEqual(groups.slice(0, 5), [undefined, undefined, 2, 2, undefined]);

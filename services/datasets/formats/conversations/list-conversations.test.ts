@@ -128,7 +128,7 @@ test('conversations without a group, or with grouping disabled, may be in any sp
   assert.deepEqual(await listed(context, files, { group: 'path' }), ['test -', 'train -', 'validation -']);
 });
 
-test('a line that is not a conversation, and an absent split field, are rejected', async (context) => {
+test("a conversation with an unknown role, or without the job's split field, is rejected", async (context) => {
   await assert.rejects(listed(context, { 'a.jsonl': '{"messages": [{"role": "cat", "content": "Miaow"}]}' }), {
     message: /a\.jsonl:1: .*"cat".*; expected system/,
   });

@@ -88,7 +88,7 @@ it('records of other tasks are not detected as conversations', () => {
     assert.equal(isConversation(record), false, JSON.stringify(record));
 });
 
-it('plain conversations are stored byte for byte as under earlier data rules', () => {
+it('plain conversations are parsed to exactly the same JSON as in older releases', () => {
   for (const record of [
     { messages: [said, { ...asked, weight: 0 }, { ...said, weight: 0 }, { ...asked, loss: false }, said] },
     { instruction: 'Who is Ada?', input: 'Ada', output: '', system: ' ', history: [['a', 'b']] },
@@ -219,7 +219,7 @@ it('an invalid conversation is reported with the reason', () => {
     assert.throws(() => parseConversation(fields), { code: 'DataInvalid', message });
 });
 
-it('incomplete formats are rejected, and so is a history that is not pairs of strings', () => {
+it('a chat record with only a prompt or only an answer, or with a malformed history, is rejected', () => {
   for (const name of ['prompt', 'completion', 'instruction', 'output', 'question', 'answer']) {
     assert.equal(isConversation({ [name]: 'a' }), false, name);
     assert.throws(() => parseConversation({ [name]: 'a' }), new RegExp(`with ${name}, which`));

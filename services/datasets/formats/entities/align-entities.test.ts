@@ -37,7 +37,7 @@ test('a nested entity causes a warning, even with the same class', () => {
   assert.match(said, /^2 entities overlap .*: 2 X, such as a:0 "York City", a:0 "New York"$/);
 });
 
-test('the warning about entities that end inside a word quotes up to three, cut to 40 characters', () => {
+test('the warning about entities that end inside a word quotes at most three examples', () => {
   const { said } = placed([
     ['x'.repeat(50), [0, 40]],
     ['y'.repeat(50), [0, 41]],
@@ -59,18 +59,18 @@ test('an entity is misaligned if it is out of range, reversed, or has other text
     assertMessages(placed([['Ann went', name]]).found, [expected]);
 });
 
-test('the file format determines the offset unit if word boundaries do not', () => {
+test("ambiguous entity offsets are counted in the file format's default unit (code points or UTF-16)", () => {
   const either: Text = ['🙂🙂 a b c', [5, 6]];
   assert.deepEqual([placed([either]).found, placed([either], 'units').found], [['b'], ['a']]);
   assert.deepEqual(placed([['🙂🙂 ab', [6, 7, 'b']], either]).found, ['b', 'a'], 'the entity text also decides');
 });
 
-test('an offset unit that would split a word is not chosen', () => {
+test('entity offsets are interpreted in the unit (code points or UTF-16) that splits no word', () => {
   assert.deepEqual(placed([['🙂🙂 a bc', [5, 6]]]).found, ['a']);
   assert.deepEqual(placed([['🙂🙂🙂 a bc', [7, 8]]]).found, ['a']);
 });
 
-test('an entity without its text uses the majority offset unit', () => {
+test('entity offsets are counted in the unit that fits most entities of the dataset', () => {
   const most: Text = ['🙂 Ann', [2, 5]];
   assertMessages(placed([most, most, ['🙂 Ann', [3, 6]]]).found, [/^Ann$/, /^Ann$/, / 3 to 6 .* 5 characters$/]);
 });

@@ -14,7 +14,7 @@ test('CoNLL is detected from the first line that is not -DOCSTART-', () => {
   assert.deepEqual(lists.map(isEarlierConll), [true, true, false, false, false]);
 });
 
-test('sentences end at empty lines and at documents, and are identified by their first lines', () => {
+test('the legacy CoNLL reader ends a sentence at an empty line or at -DOCSTART-', () => {
   const list = '-DOCSTART- O\n\nAda NNP B-PER\nLovelace NNP I-PER\nsaw VB O\n \nRome S-LOC\n-DOCSTART- O\nYes O';
   assert.deepEqual(Array.from(readEarlierConll(list), reported), [
     '3: Ada Lovelace saw (PER Ada Lovelace)',

@@ -111,7 +111,7 @@ function counted(count: (before: string) => number): { text: string; entities: u
   });
 }
 
-test('word boundaries determine the offset unit', async (context) => {
+test('the unit of entity offsets (code points, UTF-16, graphemes) is inferred from word boundaries', async (context) => {
   const segmenter = new Intl.Segmenter('en');
   for (const count of [
     (before: string) => [...before].length,
@@ -125,7 +125,7 @@ test('word boundaries determine the offset unit', async (context) => {
   }
 });
 
-test("an entity's text determines the offset unit, and a mismatch is skipped", async (context) => {
+test('an entity whose text does not occur at its offsets in any unit is skipped', async (context) => {
   const text = '🙂🙂 Ann\nLee went';
   const lists = [[3, 10, 'Ann\\nLee'], [5, 12, 'Ann\nLee'], [4, 11, 'Ann Lee'], [6, 99, 'Ann'], [2, 3, undefined]] as const; // biome-ignore format: a table
   const { names, misplaced, warnings } = await named(
@@ -207,7 +207,7 @@ test('invalid NER input is rejected with its location and the expected form', as
     await assert.rejects(named(context, list, { file: file ?? 'a.jsonl' }), { code: 'DataInvalid', message });
 });
 
-test('earlier data rules keep their original entity parsing', async (context) => {
+test('runs of older releases keep their original entity parser', async (context) => {
   const dataRules = 3;
   const [emoji, plain] = counted((before) => [...before].length);
   const nested = { text: ada, entities: [[0, 12, 'PER'], [0, 3, 'LOC']] }; // biome-ignore format: a table
@@ -218,7 +218,7 @@ test('earlier data rules keep their original entity parsing', async (context) =>
   assert.deepEqual((await named(context, tagged, { dataRules })).names, [['X a', 'X b', ' c']]);
 });
 
-test('earlier data rules also read CoNLL lines', async (context) => {
+test('runs of older releases can read CoNLL files', async (context) => {
   const list = 'Ada B-PER\nLovelace I-PER\nsaw O\nRome B-LOC\n\n北 B-LOC\n京 I-LOC\n';
   assert.deepEqual((await named(context, list, { file: 'a.conll', dataRules: 3 })).names, [both, ['LOC 北 京']]);
 });
@@ -233,7 +233,7 @@ test('texts that were rejected or ignored in Prodigy are skipped', async (contex
   assertMessages(warnings, [/^not used: 2 unlabeled rows /]);
 });
 
-test('an E- tag ends an entity, and tags without a class get the class NAME', async (context) => {
+test('E- tags and class-less B/I tags are converted to entities', async (context) => {
   const tagged = ['E-X I-X I-X', 'B I B', 'X - X'].map((tags) => [{ tokens: ['a', 'b', 'c'], tags: tags.split(' ') }]);
   const found = await Promise.all(tagged.map(async (list) => (await named(context, list)).names[0]));
   assert.deepEqual(found, [
@@ -253,7 +253,7 @@ test('Python list literals may contain quotes within words, and a trailing comma
   assert.deepEqual((await named(context, list, { file: 'a.csv' })).names, [["PER O'Hara", 'SIZE 5"']]);
 });
 
-test('a row without its word or its tag, and an entity without a text or a class, are rejected', async (context) => {
+test('NER records that lack a word, tag, text or class are rejected', async (context) => {
   for (const [file, list, message] of [
     ['a.csv', 'Sentence,Word,Tag\n1,Ada,O\n1,,O\n', /a\.csv:3: found no word;/],
     ['a.csv', 'Sentence,Word,Tag\n1,Ada,\n', /a\.csv:2: found the word "Ada" without a tag/],
@@ -272,7 +272,7 @@ test('a row without its word or its tag, and an entity without a text or a class
     await assert.rejects(named(context, list, { file }), { code: 'DataInvalid', message });
 });
 
-test('the format is detected by content, not by name, and selects its label writer', async (context) => {
+test('the NER file format is detected from the content, not from the file name', async (context) => {
   for (const [list, form] of [
     [[{ text: ada, label: labels }], 'doccano'],
     [[{ data: { text: ada }, annotations: [{ result }] }], 'labelstudio'],
@@ -284,7 +284,7 @@ test('the format is detected by content, not by name, and selects its label writ
   }
 });
 
-test('tagged words are detected from two lines or a header', () => {
+test('a CoNLL-style file is detected from two tagged lines or from a Word,Tag header', () => {
   for (const text of ['-DOCSTART-\n# id 1\nAda B-PER\n \nsaw O', 'Ada B-PER\nsaw O\nRome B-LOC\ncut of', 'Word,Tag'])
     assert.equal(beginsWithTags(text), true, text);
   for (const text of ['Ada B-PER', 'Ada B-PER\nsaw O\nIt rained.', 'text,tag'])

@@ -21,21 +21,21 @@ test('the header distinguishes NER tables, CoNLL-style lines and other tables', 
     assert.equal(entityTableLayout(`${header}\na\n\nb`), expected, header);
 });
 
-test('a sentence id may repeat in each row, the tag column may come first, and a class may have a space', () => {
+test('a NER table with one word per row is grouped into sentences by its sentence id', () => {
   assert.deepEqual(read('Tag;Word;sentence_id', 'O;in;1', 'old O;Rome;1', 'O;Yes;2'), [
     { line: 2, words: ['in', 'Rome'], tags: ['O', 'old O'] },
     { line: 4, words: ['Yes'], tags: ['O'] },
   ]);
 });
 
-test('a text that looks like a list stays a string, and a rejected row is skipped', () => {
+test('a text cell that looks like a list, such as [1], is read as a string', () => {
   assert.deepEqual(
     read('Text;Entities;Answer', "[1];[{'start': 1, 'end': 2, 'label': 'X', 'sure': True}];accept", 'a;[];reject'),
     [{ line: 2, text: '[1]', names: [{ classes: ['X'], start: 1, end: 2 }], counting: 'plainCharacters' }, null],
   );
 });
 
-test('whitespace around tags is ignored, and a numeric text is read as a word', () => {
+test('whitespace around the tags in a NER table is ignored', () => {
   assert.deepEqual(read('text;tags', '7;O', 'in Rome; O B-LOC '), [
     { line: 2, words: ['7'], tags: ['O'] },
     { line: 3, words: ['in', 'Rome'], tags: ['O', 'B-LOC'] },

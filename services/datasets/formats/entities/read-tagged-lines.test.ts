@@ -26,12 +26,12 @@ for (const [what, text, ...sentences] of [
   test(`CoNLL lines are read with ${what}`, () => assert.deepEqual([isTagged(text), read(text)], [true, sentences]));
 }
 
-test('the first hundred lines determine the delimiter, and later lines may use spaces for a tab', () => {
+test('a tab-separated CoNLL file may use spaces as the delimiter after its first hundred lines', () => {
   const sentences = read(`${'a\tO\n'.repeat(99)}\nNew York\tB-LOC\nsleeps O`);
   assert.equal(sentences[1], '101: New York/B-LOC,sleeps/O');
 });
 
-test('a line with no word, or with a multi-word tag, is rejected, quoting its first 40 characters', () => {
+test('a malformed CoNLL line is rejected, quoting its first 40 characters', () => {
   for (const line of ['\tO', `Rome\told ${'town '.repeat(10)}`]) {
     const message = new RegExp(`^a.txt:2: found "${line.slice(0, 40)}"; `);
     assert.throws(() => read(`saw\tO\n${line}`), { code: 'DataInvalid', message });

@@ -9,7 +9,7 @@ test('words become a text with entity offsets in UTF-16 code units', () => {
   assert.deepEqual(read('O B-PER'), [{ line: 3, text: 'Ada Lee', names, counting: 'units' }]);
 });
 
-test('prefixes mark entity boundaries, and the first letter of a bare class is not a prefix', () => {
+test('BIO, BIOES and BILOU tag prefixes determine the entity boundaries', () => {
   for (const [count, ...lists] of [
     [1, 'B-X I-X', 'I-X M-X', 'M-X E-X', 'B-X L-X', 'STREET STREET'],
     [2, 'I-X B-X', 'I-X S-X', 'I-X U-X', 'E-X I-X', 'L-X I-X', 'S-X I-X', 'U-X I-X', 'B-X I-Y'],

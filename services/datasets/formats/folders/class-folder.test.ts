@@ -20,7 +20,7 @@ async function listed(root: string, named = field): Promise<readonly ListedSampl
   return (await listSamplesAt(root, named, { of: imageModality })).samples;
 }
 
-test('a sample’s id is its path below the root, its label the first folder', async (context) => {
+test('an image is labeled by its top-level folder and identified by its relative path', async (context) => {
   const root = await folderWith(context, {
     'b/2.png': '',
     'b/10.jpeg': '',
@@ -161,7 +161,7 @@ test('split folders are not mistaken for classes', async (context) => {
   }
 });
 
-test('a split-named folder among classes is a split if it has class folders, else a class with a warning', async (context) => {
+test('a test/ folder next to the class folders is a split if it contains class folders itself', async (context) => {
   const root = await folderWith(context, {
     'cat/1.png': '',
     'dog/1.png': '',
@@ -191,7 +191,7 @@ test('a split-named folder among classes is a split if it has class folders, els
   assert.match(mixed.warnings, /^the folder test .*as a class/);
 });
 
-test('split folders are rejected if a single split is expected', async (context) => {
+test('a source that must be a single split is rejected if it contains train and val folders', async (context) => {
   const root = await folderWith(context, {
     'train/a/1.png': '',
     'train/b/1.png': '',
@@ -231,7 +231,7 @@ test('a folder without read permission is rejected', async (context) => {
   }
 });
 
-test('the error lists up to five empty classes with their contents, and stray files are reported', async (context) => {
+test('the error about class folders without images lists at most five of them', async (context) => {
   const root = await folderWith(context, { 'a/1.png': '', 'notes.doc': '', 'z.png': '' });
   const { warnings } = await listSamplesAt(root, field, { of: imageModality });
   assert.match(warnings.join(), /\["notes\.doc", "z\.png"\]$/);
@@ -240,7 +240,7 @@ test('the error lists up to five empty classes with their contents, and stray fi
   await assert.rejects(listed(root), /found no image in "b" \(1 \.tga\), "c", "d", "e", "f"; expected/);
 });
 
-test('the summary names the split folders, and a warning names the unused files', async (context) => {
+test('the dataset summary names the folder that each split was read from', async (context) => {
   const root = await folderWith(context, { 'test/a/1.png': '', 'train/all/a/1.png': '', 'train/all/b/1.png': '' });
   const warned = async () => (await listSamplesAt(root, field, { of: imageModality })).warnings;
   const ledger = new InputLedger();

@@ -20,7 +20,7 @@ test('names that merely contain commas cause no warning', () => {
   assert.deepEqual(classNameWarnings(column, ['tench, Tinca tinca', 'goldfish, Carassius auratus', 'C#', 'C']), []);
 });
 
-test('a warning lists three names and counts the rest', () => {
+test('the warning about garbled class names lists three names and counts the rest', () => {
   const named = (...names: string[]) =>
     classNameWarnings(
       column,
@@ -32,7 +32,7 @@ test('a warning lists three names and counts the rest', () => {
   assert.match(named(...'abcde'), /^"a", "b", "c" and 2 more: /);
 });
 
-test('names differing by a final period or full-width letters are similar, and non-Latin-1 is not mojibake', () => {
+test('class names that differ only by a final period or full-width letters cause a warning', () => {
   assert.match(classNameWarnings(column, ['cat', 'cat.', 'ｃａｔ']).join(), /^"cat" and "cat\.", "cat" and "ｃａｔ": /);
   assert.deepEqual(classNameWarnings(column, ['1', '1.', 'ŁÃ©']), []);
 });

@@ -26,14 +26,14 @@ async function guessed(context: TestContext, name: Naming) {
   return guessJob(root);
 }
 
-test('each folder of frames is one clip, whose digest trainers can verify', async (context) => {
+test('each folder of frames is read as one video clip', async (context) => {
   const { manifest, root, counts, warnings } = await indexFiles(context, 'videoClassification', dataset(inFolders));
   assert.deepEqual([manifest.classes, counts, warnings], [['clap', 'wave'], [16, 2, 2], []]);
   assert.match(manifest.sets.train.ids.at(0) ?? '', /^clap\/take\d\/$/);
   await requireFileContent(sampleFile(manifest, root, { set: 'train', index: 0 }));
 });
 
-test('other sequences in the folders are reported with a pattern that ignores them', async (context) => {
+test('extra frame sequences such as optical flow are reported with a data.ignore pattern', async (context) => {
   const files = { ...dataset(inFolders), ...dataset((...at) => inFolders(...at).replace('img', 'flow_x')) };
   const { reading, manifest } = await indexFiles(context, 'videoClassification', files);
   assert.deepEqual(
@@ -50,7 +50,7 @@ test('video files take precedence over frames next to them', async (context) => 
   assert.ok([...manifest.sets.train.ids].every((id) => id.endsWith('.mp4')));
 });
 
-test('class folders of photos are not read as two clips', async (context) => {
+test('class folders of photos are not mistaken for folders of video frames', async (context) => {
   const photos = dataset((kind, video, frame) => `${kind}/${video}${frame}.jpg`);
   await assert.rejects(indexFiles(context, 'videoClassification', photos), {
     code: 'DataInvalid',

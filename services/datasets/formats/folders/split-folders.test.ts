@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { splitNamed } from '../shared/split-names.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 
-test('split folders are detected by name and content, and a class may be named test', () => {
+test('split folders are detected from their names and their class subfolders', () => {
   const among = (...ids: readonly string[]) => {
     const folders = [...new Set(ids.map((id) => id.split('/')[0] as string))];
     const sets = findSplitFolders(folders, {
@@ -54,7 +54,7 @@ test('unusable split folders are rejected with the job setting to use', () => {
   assert.throws(refuse('test', 'val'), /such as "file:\/d\/test";/);
 });
 
-test('a folder next to the classes is a split if all its subfolders are classes', () => {
+test('a folder such as test_images is a split if all its subfolders are known classes', () => {
   const beside = (...ids: readonly string[]) =>
     [...siblingSplits(['cat', 'test_images', 'val'], ['val/cat/1', ...ids])].join(' ');
   assert.equal(beside('test_images/cat/1'), 'test_images,test val,validation');
@@ -62,7 +62,7 @@ test('a folder next to the classes is a split if all its subfolders are classes'
     assert.equal(beside(id), 'val,validation');
 });
 
-test('a class named like a split causes a warning, except train', () => {
+test('a class folder named like a validation or test split causes a warning', () => {
   const sets = ['testset', 'test-data', 'val image', 'val_imgs', 'TestPictures', 'validation_photos'];
   const warned = [...sets, 'train', 'test_tube'].filter((name) => splitNameWarnings([name]).length > 0);
   assert.deepEqual(warned, sets);

@@ -26,7 +26,7 @@ for (const [what, header, rowOf, classes] of [
   });
 }
 
-test('task inference mentions a possible label table, which is used if the job names a column', async (context) => {
+test('a table next to class folders provides the labels only if the job names its label column', async (context) => {
   const files = {
     ...inFolders,
     'notes.csv': csv(
@@ -71,7 +71,7 @@ for (const [what, first, name, text, classes] of [
   });
 }
 
-test('the class list is uploaded, and applies to a table source only if the model has its class names', async (context) => {
+test('a CSV source takes its class names from classes.txt only if the model has those classes', async (context) => {
   const folder = await folderWith(context, { ...coded(0), 'classes.txt': 'cat\ndog\n' });
   const found = await findData(await DataPath.at(folder, 'DATA'), { of: imageModality });
   assert.ok([...(await found.files())].includes(path.join(folder, 'classes.txt')));
@@ -84,7 +84,7 @@ test('the class list is uploaded, and applies to a table source only if the mode
   assert.equal(await labelsFor('.', ['0', '1']), '0,1');
 });
 
-test('tables with equal columns are read together, also with one column per label', async (context) => {
+test('multi-label tables with identical columns are merged into one dataset', async (context) => {
   const tableOf = (part: readonly number[]) =>
     csv(
       'id,sunny,wet',

@@ -23,7 +23,7 @@ function kinetics(folderOf: (split: string, label: string) => string) {
   return Object.assign({}, ...splits) as Record<string, string>;
 }
 
-test('Kinetics is joined by id and times, and its clips are used whole', async (context) => {
+test('Kinetics table rows are matched to trimmed clips by YouTube id and time range', async (context) => {
   const replaced = mediaFiles(['replacement/-train_0_000000_000010.mp4']);
   const files = { ...kinetics((split) => split), ...replaced };
   const { manifest, counts } = await indexFiles(context, 'videoClassification', files);
@@ -49,7 +49,7 @@ test('Kinetics labels come from class folders, or from the tables if a split has
   assert.deepEqual([manifest.classes, counts], [actions, [12, 6, 4]]);
 });
 
-test('Something-Something has its templates as classes, and its test labels in a separate file', async (context) => {
+test('Something-Something is read with its caption templates as the classes', async (context) => {
   const templates = ['Holding [something]', 'Lifting [something], then letting it drop'];
   const names = templates.map((one) => one.replace(/[[\]]/g, ''));
   const records = (from: number, count: number) =>
@@ -150,7 +150,7 @@ function epicKitchens() {
   };
 }
 
-test('EPIC-KITCHENS needs the name of the label column, which also selects the class list', async (context) => {
+test('EPIC-KITCHENS requires the job to choose between the verb and noun label columns', async (context) => {
   const files = epicKitchens();
   await assert.rejects(guessFiles(context, files), {
     code: 'DataInvalid',
@@ -194,7 +194,7 @@ for (const [what, name, lineOf] of [
   ['a list with frame counts', 'txt', (i: number) => `${i + 100} 4 ${i % 2}`],
   ['a list of their paths', 'txt', (i: number) => `frames/${i + 100} ${i % 2}`],
 ] as const) {
-  test(`folders of frames are joined with ${what}`, async (context) => {
+  test(`folders of frames get their labels from ${what}`, async (context) => {
     const lines = range(24).map(lineOf);
     const files = {
       ...mediaFiles(range(96).map((i) => `frames/${100 + (i >> 2)}/0000${(i % 4) + 1}.jpg`)),
@@ -209,7 +209,7 @@ for (const [what, name, lineOf] of [
   });
 }
 
-test('an unlabeled test list next to headerless tables is reported and not used', async (context) => {
+test('a test table without labels is skipped with a warning if the tables have no header', async (context) => {
   const rows = (from: number, count: number) => range(count).map((i) => `${from + i};${i % 2 ? 'Wave' : 'Clap'}`);
   const guessed = await guessFiles(context, {
     ...mediaFiles(range(180).map((i) => `frames/${100 + Math.floor(i / 4)}/0000${(i % 4) + 1}.jpg`)),
@@ -223,7 +223,7 @@ test('an unlabeled test list next to headerless tables is reported and not used'
   assert.match(guessed.warnings.join('\n'), /v1-test\.csv; a test set needs labels/);
 });
 
-test('a table in its own folder is read although the class folders have the same labels', async (context) => {
+test('a label table in a separate folder is read even if class folders give the same labels', async (context) => {
   const kind = (i: number) => (i % 2 ? 'air drumming' : 'archery');
   const guessed = await guessFiles(context, {
     ...mediaFiles(range(40).map((i) => `train/${kind(i).replace(' ', '_')}/clip${i}.mp4`)),

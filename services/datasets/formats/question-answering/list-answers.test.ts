@@ -32,7 +32,7 @@ async function listed(context: TestContext, files: Readonly<Record<string, strin
 const asked = (...answers: readonly unknown[]): string =>
   `${JSON.stringify({ question: 'Who?', context: 'Ada and Bob', answers })}\n`;
 
-test('a table has one question per row, and questions with the same context form a group', async (context) => {
+test('questions in a table that share a context are grouped for splitting', async (context) => {
   const rows = ['Who?,Ada saw Ada,Ada,8', 'Why?,Ada saw Ada,,', 'Where?,In Rome,Rome,'];
   const { lines, samples } = await listed(context, {
     'a.csv': ['Question,Context,Answer,answer_start', ...rows].join('\n'),
@@ -54,7 +54,7 @@ test('a question keeps the answers that occur in its context, and is skipped if 
   );
 });
 
-test('files of a folder are splits if there are several and each is named after one', async (context) => {
+test('several question files named after splits define the splits', async (context) => {
   for (const [names, sets] of [
     [
       ['dev-v2', 'squad_train', 'test'],
@@ -82,7 +82,7 @@ test('a folder without questions, and a non-UTF-8 file, are rejected', async (co
     await assert.rejects(listed(context, files), { code: 'DataInvalid', message });
 });
 
-test('the format is detected by a question or SQuAD data, and only inference may lack answers', async (context) => {
+test('questions without an answer field are accepted only for inference', async (context) => {
   assert.deepEqual(
     [{ question: 'Who?', context: 'Ada' }, { data: [] }, { data: {} }, { question: 'Who?', label: 'a' }].map((first) =>
       format.begins?.(first),

@@ -48,7 +48,7 @@ test('offsets count code points as in Python, and follow normalized line endings
   assert.equal(asked?.context, windows, 'inference offsets refer to the original context');
 });
 
-test('an answer offset may be in any unit, but earlier data rules accept only their original units', () => {
+test('answer_start may count code points, UTF-16 code units or graphemes', () => {
   const family = 'One.\r\n👩‍👩‍👧 Two. Three.';
   for (const [start, isOld] of [
     [17, true],
@@ -66,7 +66,7 @@ test('an answer offset may be in any unit, but earlier data rules accept only th
   }
 });
 
-test('an answer is valid only at its offset', () => {
+test('an answer is dropped if the context does not contain it at answer_start', () => {
   const cases: readonly (readonly [object, string[], RegExp | null])[] = [
     [{ text: ['London'], answer_start: [3] }, [], /"London" at offset 3, .*" 🙂 li"$/],
     [{ text: ['London', 'lived'], answer_start: [3, 6] }, ['lived'], /offset 3/],

@@ -35,7 +35,7 @@ for (const [extension, write] of Object.entries(recordFiles)) {
     assert.deepEqual(ner.manifest.classes, ['PER']);
   });
 
-  test(`a regression job reads the indices of a ${extension} file as numbers`, async (context) => {
+  test(`a regression job reads the labels of a ${extension} file as numbers, ignoring the card's class names`, async (context) => {
     const { manifest } = await indexFiles(context, 'textRegression', { [file]: write(texts), 'README.md': card });
     assert.deepEqual(new Set(manifest.sets.train.labels), new Set([0, 1, 2]));
   });
@@ -57,7 +57,7 @@ test('the dataset card is among the files to upload', async (context) => {
   assert.ok([...(await found.files())].includes(path.join(root, 'README.md')));
 });
 
-test('each dataset configuration has its own class names, and other files get only the shared names', async (context) => {
+test('each configuration in a dataset card applies its own class names to its files', async (context) => {
   const root = await temporaryFolder(context);
   const shared = { name: 'mood', dtype: classLabel('no', 'yes') };
   const config = (name: string) => ({
@@ -73,7 +73,7 @@ test('each dataset configuration has its own class names, and other files get on
   assert.deepEqual(await named('train.csv'), { label: 0, mood: 'yes' });
 });
 
-test('nested class names apply only to their own field, and values that are not indices are unchanged', async (context) => {
+test('class names of a nested feature in a dataset card apply only to that feature', async (context) => {
   const root = await temporaryFolder(context);
   const fields = [
     { name: 'id', dtype: 'int64' },

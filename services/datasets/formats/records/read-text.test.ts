@@ -5,7 +5,7 @@ import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/t
 import { listSamplesAt } from '../../list-samples.ts';
 import { textOf } from './read-text.ts';
 
-test('line endings are normalized, and a non-UTF-8 file is rejected unless the job sets its encoding', async (context) => {
+test('a non-UTF-8 file is rejected unless the job sets its encoding', async (context) => {
   const folder = await temporaryFolder(context);
   const file = `${folder}/a.txt`;
   await writeFiles(folder, { 'a.txt': Buffer.from('Käfer\r\nb\rc\n', 'latin1') });
@@ -14,7 +14,7 @@ test('line endings are normalized, and a non-UTF-8 file is rejected unless the j
   await assert.rejects(textOf(file), { code: 'DataInvalid', message });
 });
 
-test('files named after splits define the splits, and other files in the folder are reported', async (context) => {
+test('JSONL files named after splits define the splits', async (context) => {
   const folder = await temporaryFolder(context);
   const setsWith = async (name: string) => {
     await writeFiles(folder, { [name]: JSON.stringify({ prompt: name, completion: 'Yes' }) });

@@ -30,7 +30,7 @@ for (const [what, text, ...expected] of [
   test(`a table is read with ${what}`, async () => assert.deepEqual(await read(text), expected));
 }
 
-test('earlier data rules keep formula-escaping apostrophes and repeated headers, and reject a title row', async () => {
+test('formula-escaping apostrophes and repeated CSV headers are removed, except in runs of older releases', async () => {
   const text = "text,label\n'=1,a\ntext,label";
   assert.deepEqual(await read(text), ['text/label', '2: =1/a']);
   assert.deepEqual(await read(text, { dataRules: 3 }), ['text/label', "2: '=1/a", '3: text/label']);

@@ -16,7 +16,7 @@ const speech = [
   'Bob cried.,angry',
 ];
 
-test('rows between an opening and a closing quote of reported speech stay separate rows', () => {
+test('quotation marks of dialogue that spans several CSV rows do not merge those rows', () => {
   const tabs = speech.map((line) => line.replace(/,(?=\w+$)/, '\t')).join('\n');
   const expected = [
     [1, 'text', 'label'],
@@ -41,7 +41,7 @@ test('a quoted multi-line text stays one value even if its lines have as many co
   assert.deepEqual(rowsOf(text, ',')[2], [3, letter, 'ham']);
 });
 
-test('stray quotes are detected in a later column, unless the label column has over 1,000 values', () => {
+test('stray CSV quotes are detected only if the label column has at most 1,000 distinct values', () => {
   const lastOf = (values: number) => {
     const others = Array.from({ length: values }, (_, i) => `${i},Hello`);
     return rowsOf(['label,text', ...others, '1,"Go', '2,away"'].join('\n'), ',').slice(values + 1);
@@ -53,7 +53,7 @@ test('stray quotes are detected in a later column, unless the label column has o
   assert.deepEqual(lastOf(1001), [[1003, '1', 'Go\n2,away']]);
 });
 
-test('stray-quote detection needs two columns in TSV, and a known non-empty class in CSV', () => {
+test('stray quotes are not detected in a single-column TSV file or in CSV rows with an empty label', () => {
   assert.deepEqual(rowsOf('text\tlabel\n"Go \t x\naway"\ty', '\t').slice(1), [
     [2, '"Go', 'x'],
     [3, 'away"', 'y'],
@@ -62,7 +62,7 @@ test('stray-quote detection needs two columns in TSV, and a known non-empty clas
   assert.deepEqual(rowsOf('text,note\nHi,\n"Go,\naway",', ',').slice(2), [[3, 'Go,\naway', '']]);
 });
 
-test('a quoted text stays one value if a line is not a valid row, or its classes occur nowhere else', () => {
+test('a quoted multi-line value stays one value if its lines do not look like table rows', () => {
   assert.deepEqual(rowsOf('text\tlabel\n"Go\tx\nfar\naway"\ty', '\t').slice(1), [[2, 'Go\tx\nfar\naway', 'y']]);
   assert.deepEqual(rowsOf('text,label\nHi,a\n"Go,b\naway",b', ',').slice(2), [[3, 'Go,b\naway', 'b']]);
   const numbered = Array.from({ length: 1003 }, (_, i) => `${i},Hello`);

@@ -37,7 +37,7 @@ test('numbers and booleans are values, and null is empty', () => {
   );
 });
 
-test('Label Studio tasks are detected, except under earlier data rules', () => {
+test('Label Studio tasks are detected in JSON, except in runs of older releases', () => {
   const text = '{"data": {"text": "Hi"}, "annotations": []}';
   const { header, labelForm } = objectRows(text, { file: 'a' });
   assert.deepEqual([header, labelForm], [['text', 'label'], 'labelstudio']);
@@ -63,7 +63,7 @@ test('the label of a Label Studio task comes only from a choices, rating or numb
     assert.equal(taskColumns(row), row);
 });
 
-test('an array or object is described by its first three entries', () => {
+test('error messages describe a JSON array or object by its first three entries', () => {
   for (const [value, expected] of [
     [{ a: 1, b: 1, c: 1, d: 1 }, 'an object with a, b, c'],
     [[], 'an empty list'],
@@ -74,7 +74,7 @@ test('an array or object is described by its first three entries', () => {
     assert.equal(structureText(value), expected);
 });
 
-test('a multi-line object may contain an array, and a truncated one is reported at its first line', () => {
+test('a truncated multi-line JSON object is reported at its first line', () => {
   assert.deepEqual([...objectsOf('{\n"a": [1]\n}', 'a')], [{ object: { a: [1] }, line: 1 }]);
   assert.throws(() => [...objectsOf('[\n{"a":\n1', 'a')], { message: /^a:2: .*truncated/ });
 });

@@ -16,7 +16,7 @@ import {
 const columns = { path: 0, label: 1, hasInlineSamples: false, warnings: [] };
 const gap = (line: number) => ({ id: `r${line}`, column: 'label', line });
 
-test('an empty row is ignored, except as a text in an unlabeled table', () => {
+test('a blank row is ignored, except in a table of unlabeled texts', () => {
   const row = { values: ['\u00A0', ' ', ''], line: 2 };
   const kinds = [{}, { label: undefined }, { hasInlineSamples: true }, { label: undefined, hasInlineSamples: true }];
   assert.deepEqual(
@@ -35,7 +35,7 @@ test('a row is complete only if it has both a sample and a label', () => {
   assert.deepEqual([...completeRows([...rows, unanswered], columns)], [rows[0]]);
 });
 
-test('skipped samples are counted by kind, and a missing value is reported with its details', () => {
+test('the message about skipped samples counts missing files and missing values separately', () => {
   assert.match(
     missingText({ length: 7, missing: ['a'], lacking: [gap(2), gap(3)] }),
     /^3 of 10 .*1 is missing \(a\), .*2 lack .*\(r2 .*"label" in line 2, r3 .*"label" in line 3\)$/,
@@ -47,14 +47,14 @@ test('skipped samples are counted by kind, and a missing value is reported with 
   });
 });
 
-test('the suggested limit has two digits, and is never below the actual fraction', () => {
+test('the suggested data.maxBadSamples is the actual fraction, rounded up to two digits', () => {
   assert.deepEqual(
     [0.07, 1 / 3, 0.999].map(maxBadSamplesSetting),
     ['0.07', '0.34', '1'].map((limit) => `data.maxBadSamples=${limit}`),
   );
 });
 
-test('the limit on misaligned labels uses the total number of texts, questions, conversations or segments', () => {
+test('too many misaligned labels cause an error that suggests a sufficient data.maxBadSamples', () => {
   const samples = { length: 8, misplaced: ['a', 'b'].map((id) => ({ id, reason: 'is off' })) };
   for (const [labels, found, limit] of [
     ['entities', '2 of 10 texts have an entity .*: a is off, b is off', 0.2],
@@ -68,7 +68,7 @@ test('the limit on misaligned labels uses the total number of texts, questions, 
   }
 });
 
-test('the warning uses the singular for one skipped sample, and lists all of three', () => {
+test('the warning about missing files uses the singular or plural as appropriate', () => {
   const warned = (...missing: string[]) => missingWarnings({ length: 7, missing, lacking: [] }).join();
   assert.match(warned('a'), /1 is missing \(a\); skipping it$/);
   assert.match(warned('a', 'b', 'c'), /3 are missing \(a, b, c\); skipping them$/);
@@ -91,7 +91,7 @@ test('missing samples are skipped up to the allowed fraction', () => {
   assert.deepEqual(missingWarnings({ length: 0, missing: [], lacking: [] }), []);
 });
 
-test('misaligned answers are skipped up to the same fraction', () => {
+test('misaligned answers are skipped up to the bad sample limit', () => {
   const misplaced = [{ id: '7', reason: 'has "Ada" elsewhere' }];
   assert.match(
     misplacedWarnings({ length: 10, misplaced }, { missingMax: 0.1 })[0] ?? '',

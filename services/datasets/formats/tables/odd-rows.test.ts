@@ -61,7 +61,7 @@ test('a row that contradicts an earlier one is a bad sample', async (context) =>
   });
 });
 
-test('a file listed in two splits stays in the held-out split, and many such files are rejected', async (context) => {
+test('a file listed for both training and testing is kept in the test set only', async (context) => {
   const listOf = (split: string, shared: number) =>
     csv(
       'id,path,label',

@@ -21,7 +21,7 @@ async function listed(
   return { folder, samples: [...list.samples] };
 }
 
-test('relative paths resolve against the CSV file, absolute paths are kept, and the path is the id', async (context) => {
+test('relative sample paths are resolved against the folder of the CSV file', async (context) => {
   const { folder, samples } = await listed(context, 'path,label\nimages/1.png,cat\n/data/2.png,dog\n');
   assert.deepEqual(samples, [
     { id: 'images/1.png', file: path.join(folder, 'images/1.png'), label: 'cat' },
@@ -262,7 +262,7 @@ for (const [what, text, message] of [
   });
 }
 
-test('files and time ranges that share an id are identified by their paths, with the id as their likely group', async (context) => {
+test('samples with a duplicate id are identified by their paths and grouped by that id', async (context) => {
   const named = async (text: string, of: SampleFiles) =>
     (await listed(context, text, undefined, of)).samples.map(({ id, likelyGroup }) => `${id} of ${likelyGroup}`);
   assert.deepEqual(await named('id,path,label\n7,in/a.png,cat\n7,b.png,dog\n', imageModality), [
@@ -286,7 +286,7 @@ test('a table with shared ids still reports its missing files and unlabeled rows
   );
 });
 
-test('an entirely unlabeled table is rejected, and errors list at most twenty columns', async (context) => {
+test('a table without any labeled row is rejected', async (context) => {
   await assert.rejects(listed(context, '{"path": "a.png", "label": []}'), /set\.csv .*no row with a label$/);
   const names = Array.from({ length: 23 }, (_, i) => `c${i}`).join(',');
   await assert.rejects(
@@ -295,7 +295,7 @@ test('an entirely unlabeled table is rejected, and errors list at most twenty co
   );
 });
 
-test('an end column without a start is rejected, and an invalid JSON element is reported with its line', async (context) => {
+test('a table with an end column but no start column is rejected', async (context) => {
   await assert.rejects(
     listed(context, 'path,label,end\na.mp4,run,1\n', undefined, clipModality),
     /found a column "end" without "start"/,
@@ -306,7 +306,7 @@ test('an end column without a start is rejected, and an invalid JSON element is 
   );
 });
 
-test('earlier data rules read a JSON array as empty, and accept only documented column names', async (context) => {
+test('runs of older releases keep their original handling of JSON arrays and column names', async (context) => {
   const folder = await folderWith(context, {
     'a.jsonl': '{"path": "a.png", "label": 1}\n{"path": "b.png", "label": ["cat"]}',
     'a.csv': 'file,class\na.png,cat',
@@ -329,12 +329,12 @@ async function readBeside(
   return readSampleTable(path.join(folder, 'set.csv'), field, { of: imageModality, ...options });
 }
 
-test('a table with no usable row is still read, and a row without a path is identified by its line', async (context) => {
+test('a table with no usable row still reports its missing files and empty cells', async (context) => {
   const { samples } = await readBeside(context, { 'set.csv': 'path,label\ngone.png,cat\n,dog\n' }, { mayMiss: true });
   assert.deepEqual([samples.missing, samples.lacking], [['gone.png'], [{ id: 'set.csv:3', column: 'path', line: 3 }]]);
 });
 
-test('a Windows path resolves to its file, and the sample keeps the id from the table', async (context) => {
+test('a Windows-style path in a table is resolved to its file', async (context) => {
   const { samples } = await readBeside(context, { 'set.csv': 'id,path,label\n7,in\\a.png,cat\n', 'in/A.png': '' });
   assert.deepEqual(
     Array.from(samples, ({ id, file }) => [id, file.split(path.sep).slice(-2)]),
@@ -351,7 +351,7 @@ test('multi-label tasks are suggested only for an array of labels', async (conte
     await assert.rejects(listed(context, JSON.stringify({ path: 'a.png', label: 'a', ...fields })), { message });
 });
 
-test("a video's duration is read from its path on disk, and not at all for a remote table", async (context) => {
+test('video durations are read for a local table, but not for a remote table', async (context) => {
   const list = 'path,label,time_start,time_end\na.mp4,run,1,2\n';
   const asked: string[] = [];
   const of = { ...clipModality, secondsOf: async (file: unknown) => asked.push(path.basename(String(file))) };
@@ -360,7 +360,7 @@ test("a video's duration is read from its path on disk, and not at all for a rem
   assert.deepEqual(asked, ['A.MP4']);
 });
 
-test("only the job's source gets group inference and the encoding hint", async (context) => {
+test('a group column is inferred only for the table in spec.data.source', async (context) => {
   const files = {
     'set.csv': ['path,label,patient', ...Array.from({ length: 12 }, (_, i) => `${i}.png,${i % 2},${i >> 2}`)].join(
       '\n',
@@ -386,13 +386,13 @@ test('a note above a table is not a header, even if it contains the word "label"
   );
 });
 
-test('earlier data rules read the rows between two quotation marks as one text', async (context) => {
+test('runs of older releases merge the rows between two stray quotation marks into one text', async (context) => {
   const files = { 'set.csv': 'text\tlabel\n"Go\tham\naway"\tspam' };
   assert.deepEqual((await readBeside(context, files, { of: textModality })).samples.labels, ['ham', 'spam']);
   assert.deepEqual((await readBeside(context, files, { of: textModality, dataRules: 3 })).samples.labels, ['spam']);
 });
 
-test('the error for a headerless line mentions several labels only if all are numbers, and trims the line', async (context) => {
+test('the error for a space-separated video list explains which list format was found', async (context) => {
   for (const [line, message] of [
     [' a.mp4 1 3 ', /found "a\.mp4 1 3", a path with 2 labels;/],
     [' run/a 60 0 ', /found "run\/a 60 0", .*folder of frames; .* a\.mp4 run/],

@@ -50,7 +50,7 @@ const errors = [
   ...['#Н/Д', '#ЗНАЧ!', 'Err:502', '####', '<NA>', 'NaT', '\\N'],
 ];
 
-test('an unambiguous error or missing value is rejected as a class, with its line', async (context) => {
+test('a spreadsheet error such as #REF! in the label column is rejected with its line number', async (context) => {
   for (const error of errors) {
     await assert.rejects(
       index(context, listed(['cat', error, 'dog'])),
@@ -65,7 +65,7 @@ test('an unambiguous error or missing value is rejected as a class, with its lin
 /** Drops the warnings about classes that the tiny splits lack. */
 const ofLabels = (warnings: readonly string[]): string[] => warnings.filter((one) => !/^no \w+ sample has/.test(one));
 
-test('an ambiguous missing value stays a class, with a warning', async (context) => {
+test('a label such as None or NaN is kept as a class, with a warning', async (context) => {
   for (const gap of ['nan', 'NaN', 'None', 'null', 'NULL', 'NA', 'N/A']) {
     const { manifest, warnings } = await index(context, listed(['cat', 'dog', gap]));
     assert.ok(manifest.classes.includes(gap));
@@ -94,7 +94,7 @@ test('the classes 1 and 1.0 cause a warning, but single letters that differ by c
   assert.deepEqual(ofLabels((await index(context, listed(['a', 'A', 'b', '1', '01']))).warnings), []);
 });
 
-test('the dataset digest is the same in every number notation, but not under data rules 2', async (context) => {
+test('regression labels with thousands separators give the same dataset as plain numbers', async (context) => {
   const labels = 'numbers';
   const typed = ['90', '450', '720', '990', '1080', '2460'];
   const plain = await index(context, listed(typed), { labels });

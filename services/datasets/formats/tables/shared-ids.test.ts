@@ -4,7 +4,7 @@ import { CountList, TextList } from '@thaw/common/data/columns.ts';
 import { SampleList } from '../../sample-list.ts';
 import { describeTextGroups, withUniqueIds } from './shared-ids.ts';
 
-test('inline texts that share an id are identified by line, and keep their groups and class names', () => {
+test('texts with a duplicate id are identified by their line numbers instead', () => {
   const written = [0, 5].map((offset) => ({
     id: '7',
     file: '/cache/texts',

@@ -94,7 +94,7 @@ for (const [what, columns, how] of others) {
   });
 }
 
-test('the column whose groups contain the others is chosen, and a crossing column causes a warning', async () => {
+test('of two nested grouping columns, such as session and athlete, the coarser is used for splitting', async () => {
   const inOrder = await listWith({ session: film, athlete: (i) => `A${Math.floor(i / 14)}` });
   assert.deepEqual([inOrder.samples.groupColumn, inOrder.warnings], ['athlete', []]);
   const crossing = await listWith({ match: (i) => `M${Math.floor(i / 14)}`, player: (i) => `P${mixed(i, 23)}` });
@@ -102,7 +102,7 @@ test('the column whose groups contain the others is chosen, and a crossing colum
   assert.match(crossing.warnings.join(), /^samples with the same "player" .*several splits; data\.split\.group/);
 });
 
-test('a column that may be an attribute causes a warning, but no grouping', async () => {
+test('a column that might identify a subject causes a leakage warning, but is not used for grouping', async () => {
   const { samples, warnings } = await listWith({ Reiterin: (i) => `R${mixed(i, 7)}` });
   assert.equal(samples.groupColumn, undefined);
   assert.match(warnings.join(), /^samples with the same "Reiterin" .*several splits/);
@@ -113,7 +113,7 @@ test('a column of video file names defines groups, even with few videos in any o
   assert.equal(samples.groupColumn, 'Vorlage');
 });
 
-test('an unsorted location column defines groups unless splits or a better column exist; times never do', async () => {
+test('a column with recurring values is used for grouping only if no splits or better columns exist', async () => {
   const Ort = (i: number): string => `O${mixed(i, 23)}`;
   const split = (i: number): string => (i < 120 ? 'train' : 'test');
   for (const [columns, expected] of [
@@ -128,7 +128,7 @@ test('an unsorted location column defines groups unless splits or a better colum
   assert.equal(times.samples.groupColumn, undefined);
 });
 
-test('group columns are chosen by rank, then by granularity, unless a known column contains the finer one', async () => {
+test('among several candidate group columns, the choice follows a fixed priority', async () => {
   const every = (count: number) => (i: number) => `T${Math.floor(i / count)}`;
   const player = (i: number): string => `P${mixed(i, 23)}`;
   for (const [columns, expected] of [
@@ -171,7 +171,7 @@ test('inline texts are grouped only by known column names', () => {
   );
 });
 
-test('the time ranges of one file count as one sample of their source', () => {
+test('time ranges of one file count as a single sample when inferring a group column', () => {
   const timeRange = { start: 2, end: 3, isCertain: true };
   assert.deepEqual(
     [2, 4].map((ofFile) => isGroup('session', { timeRange }, ofFile)),

@@ -42,7 +42,7 @@ for (const header of [
   });
 }
 
-test('a column with file names wins over a column of ids, and a label name wins over a label id', async (context) => {
+test('columns of file names and class names are preferred over columns of numeric ids', async (context) => {
   const list = await read(context, 'video,file,class_id,class\n17,a.mp4,3,run\n18,b.mp4,4,jump\n');
   assert.deepEqual(listed(list), [
     ['a.mp4', 'run'],
@@ -64,7 +64,7 @@ test('two label columns are rejected, unless the job chooses one', async (contex
   });
 });
 
-test('column names from another table are used if they exist', async (context) => {
+test('optional column names fall back to the default names if the table lacks them', async (context) => {
   const options = { columns: { path: 'clip', label: 'kind' }, mayLackNamed: true };
   const own = 'kind,class,clip\nrun,1,a.mp4\n';
   assert.deepEqual(listed(await read(context, own, options)), [['a.mp4', 'run']]);

@@ -15,7 +15,7 @@ const texts = (length: number, more: (i: number) => object = () => ({})) =>
   rows(length, (i) => ({ text: `This is text ${i} of ${length}`, label: i % 2, ...more(i) }));
 const task = 'textClassification';
 
-test('a folder has one table per split, and a copy in another file type is reported', async (context) => {
+test('if a split exists as both JSONL and CSV, one file is read and the other is reported', async (context) => {
   const files = {
     'train.jsonl': jsonl(texts(20)),
     'dev.jsonl': jsonl(texts(6)),
@@ -28,7 +28,7 @@ test('a folder has one table per split, and a copy in another file type is repor
   assertMessages(warnings, [/^not used: the file train\.csv;/]);
 });
 
-test('a sharded hub dataset gets class names from its metadata, and its unlabeled test set is not used', async (context) => {
+test('a sharded Hugging Face dataset gets its class names from the Parquet metadata', async (context) => {
   const write = (records: readonly Fields[]) =>
     parquet(records, { label: { _type: 'ClassLabel', names: ['neg', 'pos'] } });
   const { counts, manifest, warnings } = await indexFiles(context, task, {
@@ -48,7 +48,7 @@ test('a sharded hub dataset gets class names from its metadata, and its unlabele
   assertMessages(warnings, [/test-00000.*needs labels/]);
 });
 
-test('the configurations of a hub dataset are not mixed, and a broken Parquet file is named', async (context) => {
+test('a Hugging Face dataset with several configurations or a corrupt Parquet file is rejected', async (context) => {
   const table = parquet(texts(20));
   await assert.rejects(
     indexFiles(context, task, { 'de/train.parquet': table, 'en/train.parquet': table }),
@@ -80,7 +80,7 @@ test('embedded images keep their bytes and labels across row groups', async (con
   }
 });
 
-test("files are found in the subfolder of the table's split", async (context) => {
+test('the images of train.csv and test.csv are found in train_images/ and test_images/', async (context) => {
   const split = (name: string) => [
     ...rows(20, (i) => [`${name}_images/${i}.png`, `${name} ${i}`]),
     [`${name}.csv`, csv(rows(20, (i) => ({ image: i, label: i % 2 })))],
@@ -196,7 +196,7 @@ test('a text that differs only in line endings is reported as a duplicate', asyn
   assertMessages(warnings, [/copy\.txt = train train\/0\/0\.txt.*line endings/]);
 });
 
-test('the tables in a folder are selected by file name, and questionable merges cause a warning', async (context) => {
+test('the tables in a folder are assigned to splits by their file names', async (context) => {
   const [large, small] = [csv(texts(40)), csv(texts(20))];
   const marked = csv(texts(40, (i) => ({ split: i < 10 ? 'val' : 'train' })));
   const cases: readonly (readonly [DatasetFiles, readonly number[], RegExp?])[] = [
@@ -214,7 +214,7 @@ test('the tables in a folder are selected by file name, and questionable merges 
   }
 });
 
-test("a missing file is not replaced by another split's, and a listed file can be ignored", async (context) => {
+test('a missing training image is not replaced by a test image with the same name', async (context) => {
   const images = Object.fromEntries(rows(30, (i) => [`${i < 29 ? 'train' : 'test'}/${i}.png`, `${i}`]));
   const files = { ...images, 'train.csv': csv(rows(30, (i) => ({ path: `${i}.png`, label: i % 2 }))) };
   const { missing, counts } = await indexFiles(context, 'imageClassification', files, {
@@ -224,7 +224,7 @@ test("a missing file is not replaced by another split's, and a listed file can b
   assert.deepEqual([missing, counts.reduce((sum, count) => sum + count)], [['train.csv:29.png'], 19]);
 });
 
-test('a split column with another name is reported with the setting that enables it', async (context) => {
+test('a likely split column such as partition or fold causes a warning that shows how to use it', async (context) => {
   for (const name of ['set', 'partition', 'usage', 'phase', 'fold']) {
     const { warnings } = await indexFiles(context, task, {
       'a.csv': csv(texts(40, (i) => ({ [name]: splitNames[i % 3] }))),
@@ -233,7 +233,7 @@ test('a split column with another name is reported with the setting that enables
   }
 });
 
-test('-1 is refused in indicator columns and in multi-hot vectors', async (context) => {
+test('the value -1 is rejected in indicator columns and in multi-hot vectors', async (context) => {
   const flag = (i: number) => (i === 1 ? -1 : i % 2);
   const columns = csv(rows(20, (i) => ({ text: `Text ${i}`, mass: flag(i), cyst: 1, node: 1 })));
   const strict = { maxBadSamples: 0 };

@@ -66,7 +66,7 @@ test('an ignored text column causes a warning, but columns of names and numbers 
   assert.deepEqual(otherTexts({ header, rows: list }, new Set()), ['note']);
 });
 
-test('earlier data rules read a single text', async (context) => {
+test('runs of older releases read only one text from a table of text pairs', async (context) => {
   const { written, arePairs } = await read(context, 'question,sentence,label', { dataRules: 3 });
   assert.deepEqual([written, arePairs], [seconds, false]);
 });
@@ -102,7 +102,7 @@ test('a job that names only the second text column uses the default first column
   assert.deepEqual((await read(context, 'text,more,label', { columns: { textPair: 'more' } })).written, both);
 });
 
-test('a column counts as text if most values have three words, and most of those are distinct', () => {
+test('a column counts as free text if most values are distinct and have at least three words', () => {
   const holdsTexts = (values: readonly string[], name = 'note'): boolean =>
     otherTexts({ header: [name], rows: values.map((value, line) => ({ values: [value], line })) }, new Set()).length >
     0;

@@ -10,7 +10,7 @@ import { indexDataset } from '../../index-dataset.ts';
 
 const videos = Array.from({ length: 12 }, (_, i) => `${i}.mp4`);
 
-test('time ranges of a video share a split, and the manifest identifies each by its start and end', async (context) => {
+test('all time ranges of a video are assigned to the same split', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = videos.flatMap((name) => [`${name},run,0,1.5`, `${name},jump,1.5,4`]);
   await writeFiles(folder, Object.fromEntries(videos.map((name) => [name, `video ${name}`])));

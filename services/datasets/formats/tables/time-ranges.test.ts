@@ -30,7 +30,7 @@ test('a file that ends before the middle of its time range is treated as already
   assert.equal(await timeRanges(1, ['a', '10', '20'], ['a', '20', '30']), true);
 });
 
-test('eight evenly spaced files are probed for their duration, and invalid times are ignored', async () => {
+test('eight evenly spaced videos are probed to decide whether the files are already trimmed', async () => {
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: ['2', '1', String(line)], line }));
   const asked: string[] = [];
   const columns = { path: 2, timeRange: { start: 0, end: 1, isCertain: false } } as never;

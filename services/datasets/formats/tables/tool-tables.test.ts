@@ -20,7 +20,7 @@ const labelsOf = ({ samples }: SampleListing): (readonly [id: string, label: str
   Array.from(samples, ({ id, label }) => [id, label]);
 const lines = (...objects: readonly object[]): string => objects.map((one) => `${JSON.stringify(one)}\n`).join('');
 
-test('a single-element array is a class, and unlabeled texts are skipped with a warning', async (context) => {
+test('a label array with one element is read as a single class', async (context) => {
   const list = lines({ text: 'Hi', label: ['ham'] }, { text: 'Win', label: ['spam'] }, { text: 'New', label: [] });
   const found = await read(context, 'a.jsonl', list);
   assert.deepEqual(labelsOf(found), [
@@ -30,7 +30,7 @@ test('a single-element array is a class, and unlabeled texts are skipped with a 
   assert.match(found.warnings.join(), /1 unlabeled row .*a\.jsonl:3/);
 });
 
-test('several labels of a text are rejected and listed', async (context) => {
+test('a text with several labels is rejected in single-label classification', async (context) => {
   const message = /a\.jsonl:1: column "label" contains a list of 2 values \("ham", "new"\); expected one value/;
   await assert.rejects(read(context, 'a.jsonl', lines({ text: 'Hi', label: ['ham', 'new'] })), { message });
 });
@@ -55,7 +55,7 @@ const task = (text: string, ...answers: readonly (readonly [name: string, type: 
   return { id: 7, data: { text }, annotations: [{ was_cancelled: true, result: [] }, { result }], meta: {} };
 };
 
-test('Label Studio choices are read as labels, and a task with several results is rejected', async (context) => {
+test('Label Studio choices are read as class labels', async (context) => {
   const tasks = [task('Hi', ['kind', 'choices', ['ham']]), task('Win', ['kind', 'choices', ['spam']]), task('Skipped')];
   const found = await read(context, 'a.json', JSON.stringify(tasks));
   assert.deepEqual(labelsOf(found), [
@@ -68,7 +68,7 @@ test('Label Studio choices are read as labels, and a task with several results i
   await assert.rejects(read(context, 'a.jsonl', two), { message });
 });
 
-test('a shared id becomes the group, and texts are identified by line', async (context) => {
+test('texts with a duplicate id are grouped by that id and identified by line number', async (context) => {
   const { samples } = await read(context, 'a.csv', 'id,text,label\n100,Hi,ham\n100,Hello,ham\n101,Win,spam\n');
   assert.deepEqual(
     Array.from(samples, ({ id, likelyGroup }) => [id, likelyGroup]),
@@ -86,7 +86,7 @@ test('a shared id becomes the group, and texts are identified by line', async (c
   ]);
 });
 
-test('texts on one JSON line keep their position ids when an unlabeled text is skipped', async (context) => {
+test('skipping an unlabeled text does not change the ids of later texts in a JSON array', async (context) => {
   const tasks = [{ label: 'ham' }, { label: [] }, { label: 'ham' }, { label: 'spam' }];
   const found = await read(context, 'a.json', JSON.stringify(tasks.map((one) => ({ id: 7, text: 'Hi', ...one }))));
   assert.deepEqual(labelsOf(found), [
@@ -96,7 +96,7 @@ test('texts on one JSON line keep their position ids when an unlabeled text is s
   ]);
 });
 
-test('frame folder lists and multi-label lists are recognized and rejected', async (context) => {
+test('space-separated lists of frame folders or of multiple labels are rejected with a specific error', async (context) => {
   const folder = await folderWith(context, {
     'frames.txt': 'run/v0 60 0\nrun/v1 60 1\n',
     'labels.txt': 'v0.mp4 1 3\n',
@@ -123,7 +123,7 @@ for (const [what, list, encoding] of [
     'latin1',
   ],
 ] as const) {
-  test(`earlier data rules give a different dataset digest for ${what}`, async (context) => {
+  test(`runs of older releases get a different dataset digest for ${what}`, async (context) => {
     const folder = await folderWith(context, { 'list.tsv': list });
     const spec = { source: 'file:list.tsv', encoding, split, of: modalityOf('textClassification') };
     const digestBy = async (dataRules?: EarlierRules): Promise<string> => {

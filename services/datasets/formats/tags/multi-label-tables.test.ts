@@ -112,7 +112,7 @@ describe('a multi-label table is rejected with the error location for', () => {
   }
 });
 
-it('spaces separate numeric labels, and for words a warning explains the separator setting', async (context) => {
+it('spaces separate multiple labels only if the labels are numbers', async (context) => {
   assert.deepEqual((await read(context, 'path,label\na.png,3 12\nb.png,3\n')).labels, {
     'a.png': '12 3',
     'b.png': '3',
@@ -128,7 +128,7 @@ it('labels may have escaped quotation marks, or be JSON choices', async (context
   assert.deepEqual((await read(context, choices)).labels, { 'a.png': '7 run' });
 });
 
-it('merged rows are counted, and the summary lists up to five label columns', async (context) => {
+it('rows that list the same file are merged into one multi-label sample, with a notice', async (context) => {
   const again = await read(context, 'path,label\na.png,run\na.png,jump\na.png,fly\n');
   assert.deepEqual(again.labels, { 'a.png': 'fly jump run' });
   assert.match(again.said, /^merged .* 2 rows [^;]*$/);

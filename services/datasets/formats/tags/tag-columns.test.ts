@@ -51,7 +51,7 @@ test('indicator values are recognized in several spreadsheet languages', () => {
   ]);
 });
 
-test('other columns keep their values and arrays, and an empty row stays empty', () => {
+test('0/1 indicator columns are combined into one label column, leaving other columns unchanged', () => {
   const rows = [
     { values: ['1', 'a.png', '1', ''], line: 1, structures: new Map([[3, [4, 5]]]) },
     { values: ['', '', '', ''], line: 2 },
@@ -80,7 +80,7 @@ test('a plural column name such as genres is the label column, unless there is a
     assert.equal(other, undefined);
 });
 
-test('the separator is detected in plain cells, and a space only between numbers', () => {
+test('the separator between multiple labels is detected from the label cells', () => {
   const separatorOf = (...cells: readonly string[]) =>
     findSeparator({ rows: cells.map((cell) => ({ values: [cell], line: 2 })), position: 0, column: 'here' });
   assert.deepEqual(
@@ -91,7 +91,7 @@ test('the separator is detected in plain cells, and a space only between numbers
   assert.throws(() => separatorOf('a|b', 'c|d', 'e;f'), /here: found "\|" as in "a\|b" and ";" as in "e;f"; expected/);
 });
 
-test('a cell is a bracketed list, separated labels, or one label', () => {
+test('a label cell is parsed as a bracketed list, as delimited labels or as a single label', () => {
   assert.deepEqual(readTags(' [3, 12, 3] ', '|'), ['3', '12']);
   assert.deepEqual(readTags('null or void', null), ['null or void']);
   assert.deepEqual([tagsInList([true, 7, ' a']), tagsInList(['a', {}])], [['true', '7', 'a'], null]);
@@ -99,7 +99,7 @@ test('a cell is a bracketed list, separated labels, or one label', () => {
 
 const columns = { path: 0, label: 1, hasInlineSamples: false, warnings: [] };
 
-test('unlabeled rows are counted, and a single-label table gets a hint about spaces', () => {
+test('unlabeled rows in a multi-label table are counted in a notice', () => {
   const warningsOf = (...lines: readonly string[]) =>
     taggedRows(listOf('path,label', ...lines), columns, { file }).notices;
   assert.deepEqual(warningsOf('a.png,run|jump', 'b.png,run'), []);
@@ -107,7 +107,7 @@ test('unlabeled rows are counted, and a single-label table gets a hint about spa
   assert.match(warningsOf('a.png,run', 'b.png,run fast').join(), /than one label; .*separator/);
 });
 
-test('rows without a file are not merged, and an empty row gets no labels', () => {
+test('rows without a file path are not merged with each other', () => {
   const list = listOf('path,label', 'a.png,run', ',sit', ',', 'b.png,', ',fly', 'a.png,jump|run');
   const cells = ['a.png ["run","jump"]', ' ["sit"]', ' ', 'b.png []', ' ["fly"]'];
   assert.deepEqual(cellsOf(taggedRows(list, columns, { file })), cells);

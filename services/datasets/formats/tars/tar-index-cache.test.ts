@@ -12,7 +12,7 @@ function opened(files: TarFiles) {
   return { shown: '0.tar', bytes: bytes.length, steps: { long: 512, short: 512 }, read };
 }
 
-test('a tar index is cached losslessly until the stamp changes', async (context) => {
+test('the cached index of a tar is reused until the tar changes', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const labelIn = async (stamp: string | null, label: string) => {
     const tar = opened({ 'a.jpg': '', 'a.cls': label });

@@ -81,7 +81,7 @@ test('one megabyte of consecutive zeros ends a tar', async () => {
   ]);
 });
 
-test('sparse files and half a header are rejected', async () => {
+test('a tar with a sparse file or a truncated header is rejected', async () => {
   for (const [entries, message] of [
     [[tarEntry('a', '', 'S')], /^a\.tar: a is a sparse .*--sparse$/],
     [[tarEntry('pax', '24 GNU.sparse.name=real\n', 'x'), first()], /^a\.tar: real is a sparse/],
@@ -91,7 +91,7 @@ test('sparse files and half a header are rejected', async () => {
     await assert.rejects(membersOf(entries), { code: 'DataInvalid', message });
 });
 
-test('a header with a bad checksum or size is invalid, and pax records end at a missing length', () => {
+test('the tar reader does not accept corrupt headers or malformed pax records', () => {
   assert.equal(readHeader(first().subarray(0, 512).fill('b', 0, 1)), null);
   assert.equal(readHeader(changed(first(), 124, '00000000009').subarray(0, 512)), null);
   assert.equal(readPaxRecords(Buffer.from('0 a=1\n')).size, 0);

@@ -109,7 +109,7 @@ test('incomplete samples are reported', async (context) => {
   assert.match(warnings.join('\n'), /^not used: .*0\.tar\/c\.cls, .*0\.tar\/d\.heif2;/);
 });
 
-test('unreadable tars are rejected with the location', async (context) => {
+test('a truncated, compressed or otherwise invalid tar is rejected with the error location', async (context) => {
   const sample = { 'a.jpg': 'x'.repeat(2000), 'a.cls': 'cat' };
   const cases: [content: string | Buffer, message: RegExp][] = [
     [tarFile(sample).subarray(0, 1500), /0\.tar is truncated: .*1500 bytes.*a\.jpg, .*byte 2512/],
@@ -133,7 +133,7 @@ test('tars next to extracted samples are ignored', async (context) => {
   assert.deepEqual((await listed(root)).lines, ['cat/1.jpg cat', 'dog/1.jpg dog']);
 });
 
-test('links in a tar are skipped with a warning, and hidden files without one', async (context) => {
+test('links inside a tar are skipped with a warning', async (context) => {
   const root = await temporaryFolder(context);
   const rest = tarFile({ '._a.jpg': '', 'a.jpg': '', 'a.cls': 'cat' });
   await writeFiles(root, { '0.tar': Buffer.concat([tarEntry('b.jpg', '', '1'), tarEntry('c.jpg', '', '2'), rest]) });
@@ -142,7 +142,7 @@ test('links in a tar are skipped with a warning, and hidden files without one', 
   assert.match(warnings.join(), /^not used: 2 archive members .*0\.tar\/b\.jpg; .*--dereference/);
 });
 
-test('a job selects one image of a sample by extension, and unlabeled tasks need no labels', async (context) => {
+test("a job can select one of a sample's images by its suffix, such as .right.jpg", async (context) => {
   const root = await written(context, { '0.tar': { 'x/a.left.jpg': '', 'x/a.right.jpg': '', 'x/a.json': '{' } });
   const { lines, lacking } = await listed(root, { columns: { path: '.Right.jpg' }, labels: 'none' });
   assert.deepEqual([lines, lacking], [['0.tar/x/a.right.jpg '], []]);
@@ -178,7 +178,7 @@ test('a class list renames neither regression targets nor word labels', async (c
   assert.deepEqual((await listed(root)).lines, ['0.tar/a.jpg 1', '1.tar/a.jpg cat']);
 });
 
-test('the most common JSON field provides the labels, and non-objects have none', async (context) => {
+test('labels in a tar come from the field named label, even if other JSON fields are more frequent', async (context) => {
   const fields = { a: '{"class": "cat"}', b: '{"class": "x", "label": true}', c: '{"class": "dog"}', d: 'null' };
   const files = Object.entries(fields).flatMap(([name, json]) => [
     [`${name}.jpg`, ''],
@@ -188,12 +188,12 @@ test('the most common JSON field provides the labels, and non-objects have none'
   assert.deepEqual([lines, lacking], [['0.tar/b.jpg true'], ['0.tar/a.jpg', '0.tar/c.jpg', '0.tar/d.jpg']]);
 });
 
-test('lower-priority label files are not read, and a file without an extension is not a sample', async (context) => {
+test("a sample's .txt and .json files are not parsed if it has a .cls label", async (context) => {
   const tar = { 'a.cls': 'cat', 'a.txt': Buffer.from('Käfer', 'latin1'), 'a.json': '{', 'a.jpg': '', jpg: '' };
   assert.deepEqual((await listed(await written(context, { '0.tar': tar }))).lines, ['0.tar/a.jpg cat']);
 });
 
-test('a tar without samples or labels does not determine the label source', async (context) => {
+test('tars without labels do not affect how the labels of other tars are detected', async (context) => {
   const root = await written(context, {
     '0.tar': { 'notes.txt': 'Pets' },
     '1.tar': { 'a.jpg': '' },
@@ -211,7 +211,7 @@ test('a README, license or class list next to tars of texts is not mistaken for 
   assert.deepEqual((await listed(root, { of: textModality })).lines, ['0.tar/a.txt ham']);
 });
 
-test('a tar index is cached only once its ctime is over two seconds old, whatever its mtime', async (context) => {
+test("a tar's index is not cached until two seconds after the file's ctime", async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.cls': 'cat' } });
   const [tar, cacheDirectory] = [path.join(root, '0.tar'), path.join(root, 'cache')];
   await utimes(tar, 1, 1);
@@ -225,13 +225,13 @@ test('a tar index is cached only once its ctime is over two seconds old, whateve
   assert.deepEqual([await isCachedAfter(2000), await isCachedAfter(2001)], [false, true]);
 });
 
-test('a dot in a folder does not end the name of a sample', async (context) => {
+test('a dot in a folder name inside a tar is not mistaken for the start of a file extension', async (context) => {
   const tar = { 'x/v1.0/a.jpg': '', 'x/v1.0/a.cls': 'cat', 'x/v1.0/b.jpg': '', 'x/v1.0/b.cls': 'dog' };
   const { lines } = await listed(await written(context, { '0.tar': tar }));
   assert.deepEqual(lines, ['0.tar/x/v1.0/a.jpg cat', '0.tar/x/v1.0/b.jpg dog']);
 });
 
-test('folder labels require every sample to be in a folder, and all tars must use one label source', async (context) => {
+test('tars that store their labels inconsistently are rejected', async (context) => {
   for (const [tars, message] of [
     [{ '0.tar': { 'cat/a.jpg': '', 'b.jpg': '' } }, /no labels, .*0\.tar\/cat\/a\.jpg/],
     [

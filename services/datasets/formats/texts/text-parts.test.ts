@@ -16,7 +16,7 @@ async function divided(text: string, marks: RegExp | null = documentSeparators()
   return { parts, said: warnings.join() };
 }
 
-test('consecutive end-of-text tokens yield no empty part, and the last text gets a token', async () => {
+test('splitting a file at end-of-text tokens yields no empty documents', async () => {
   const single = await divided(`${mark}One.`);
   assert.deepEqual(single.parts, [`One.${mark}`]);
   assert.match(single.said, /^a\.txt .*end-of-text.* 1 part;/);
@@ -61,12 +61,12 @@ for (const [what, text, lengths] of [
   });
 }
 
-test('the target part length doubles once a text is long enough for 128 parts of the doubled length', async () => {
+test('the size of the parts that a text is split into doubles for very long texts', async () => {
   assert.match((await divided(ending(128 * 4096 - 1))).said, /paragraph.* 1 part .*2\.0 kB/);
   assert.match((await divided(ending(128 * 4096))).said, /about 4\.1 kB/);
 });
 
-test('files are split at end-of-text tokens only if there are fewer than 128 and all are readable', async () => {
+test('text files are split at end-of-text tokens only if the dataset has fewer than 128 files, all readable', async () => {
   await writeFiles(folder, { marked: `${mark}One.`, plain: 'Two.', latin: Buffer.from('Käfer', 'latin1') });
   const warningsOf = async (...names: readonly string[]) => {
     const files = names.map((name, i) => ({ id: String(i), file: `${folder}/${name}`, label: '' }));

@@ -118,7 +118,7 @@ test('end-of-text tokens split one file into the same texts as separate files', 
   }
 });
 
-test('earlier data rules read end-of-text tokens literally', async (context) => {
+test('runs of older releases do not split text files at end-of-text tokens', async (context) => {
   const files = { 'all.txt': 'A line of words.<|endoftext|>\n\n'.repeat(400) };
   const spec = { source: 'file:all.txt', labels: 'none', dataRules: 3 } as const;
   const data = await indexed(context, files, spec);
@@ -126,7 +126,7 @@ test('earlier data rules read end-of-text tokens literally', async (context) => 
   assert.match(data.warnings.join(), /paragraph.*2\.0 kB/);
 });
 
-test('a few files are split at end-of-text tokens, and a file without any stays whole', async (context) => {
+test('in a small folder of texts, only the files that contain end-of-text tokens are split', async (context) => {
   const long = 'A paragraph of some words.\n\n'.repeat(1000);
   const files = {
     'set/a.txt': 'One.<|endoftext|>Two.<|endoftext|>',
@@ -145,7 +145,7 @@ test('a few files are split at end-of-text tokens, and a file without any stays 
   assert.deepEqual(Object.keys(before).sort(), ['a.txt', 'b/c.txt', 'd.txt']);
 });
 
-test('a long text is split at paragraphs, and only its last part has the end-of-text token', async (context) => {
+test('a long document is split into parts, with the end-of-text token only after the last part', async (context) => {
   const long = 'A paragraph of some words.\n\n'.repeat(1000);
   const data = await indexed(
     context,

@@ -11,7 +11,7 @@ const [across, upright] = [
   augmentationOf({ flip: { axis: 'vertical' } }),
 ];
 
-test('an augmented view reuses the first view that has the same flips', () => {
+test('augmented copies of an image with identical flips map to the first such copy', () => {
   for (const augment of [[across], [across, upright], [across, upright, across]]) {
     const alike = duplicateViews({ ...job, data: { augment, views: 8 } });
     const mirrored = (id: string, view: number): string => {
@@ -31,7 +31,7 @@ test('an augmented view reuses the first view that has the same flips', () => {
   }
 });
 
-test("flips give two distinct views for one axis and four for both; other augmentations give the job's count", () => {
+test('flip-only augmentation yields two distinct images for one axis and four for both axes', () => {
   const views = (augment: Parameters<typeof distinctViews>[0]['data']['augment'], most = 8): number =>
     distinctViews({ ...job, data: { augment, views: most } });
   assert.deepEqual([views([across]), views([across, upright]), views([across], 1)], [2, 4, 1]);

@@ -53,7 +53,7 @@ test('shear shifts each row in proportion to its distance from the center', () =
   assert.equal(at(found, 3, y, 0), expected);
 });
 
-test('color operations blend with black, grayscale, the mean and a blurred image', () => {
+test('RandAugment brightness, color, contrast and sharpness follow their blending formulas', () => {
   const [red, green, blue] = [at(noise, 4, 4, 0), at(noise, 4, 4, 1), at(noise, 4, 4, 2)];
   const grey = 0.299 * red + 0.587 * green + 0.114 * blue;
   assert.equal(at(apply('brightness', 1, { sign: -1 }), 4, 4, 0), byte(red * 0.1));
@@ -121,7 +121,7 @@ test('only geometric operations transform the annotations', () => {
   assert.deepEqual(warp('rotate'), rotation(-30 * 0.51));
 });
 
-test("operation indices are stable, because existing jobs' views depend on them", () => {
+test('the order of RandAugment operations is fixed, so that existing jobs stay reproducible', () => {
   const moving = ['shearX', 'shearY', 'translateX', 'translateY', 'rotate'];
   const toning = ['brightness', 'color', 'contrast', 'sharpness', 'posterize', 'solarize', 'autoContrast', 'equalize'];
   assert.deepEqual(Object.keys(operations), ['identity', ...moving, ...toning]);
@@ -148,7 +148,7 @@ test('equalize maps the cumulative histogram with a half-step offset, as Pillow 
   assert.deepEqual([even[0], even[3], even[6], even.at(-1)], [0, 0, 1, 255]);
 });
 
-test('equalize excludes the brightest level from its step size, regardless of its pixel count', () => {
+test('histogram equalization computes its step size without the brightest gray level', () => {
   const pixels = Uint8Array.from({ length: 3 * 1110 }, (_, i) => 10 * Math.min(3, 1 + Math.floor(i / (3 * 255))));
   assert.deepEqual([...new Set(apply('equalize', 0, { pixels }))], [0, 128, 255]);
 });

@@ -102,7 +102,7 @@ for (const [what, bytes, colour, tolerance] of kinds) {
   });
 }
 
-test('the grayscale and CMYK fixtures have those color spaces', async () => {
+test('the test images really have the CMYK and 16-bit color spaces that the decoding tests assume', async () => {
   const metadata = async (image: Sharp): Promise<string> =>
     (await sharp(await image.toBuffer()).metadata()).space ?? '';
   assert.equal(await metadata(plain().toColourspace('cmyk').jpeg()), 'cmyk');
@@ -157,7 +157,7 @@ test("resize mode crop applies the model's crop fraction", async () => {
     assertNear(colourAt(pixels, big, x, y), green, 25);
 });
 
-test('a fractional crop is exactly centered, or at one end of the longer side', async () => {
+test('a crop fraction below 1 selects exactly the center, or the requested end of the longer side', async () => {
   // 8 x 4 pixels are 0.7 of 11 x 5, rounded down, so that none of these images is scaled.
   const geometry: ImageGeometry = { width: 8, height: 4, resize: 'crop', cropFraction: 0.7 };
   for (const [width, height, end, left, top] of [
@@ -174,7 +174,7 @@ test('a fractional crop is exactly centered, or at one end of the longer side', 
   }
 });
 
-test('a single channel is expanded to RGB, and an unexpected decoded shape is rejected', async () => {
+test('a single-channel image is expanded to RGB', async () => {
   const geometry: ImageGeometry = { height: 1, width: 2, resize: 'squash' };
   const grey = (width: number) => image(width, 1, (x) => [10 + x]).toColourspace('b-w');
   assert.deepEqual([...(await rawPixels(grey(2), geometry))], [10, 10, 10, 11, 11, 11]);
@@ -307,7 +307,7 @@ for (const [what, decode, reason] of notOfTheBytes) {
   });
 }
 
-test('a decoder error becomes a bad sample with its first line as the reason, unless resources ran out', () => {
+test('an image decoder error marks the sample as bad, unless the system ran out of resources', () => {
   const decoders = 'VipsJpeg: vipspng: pngload webp gifload tiff heif svgload source: icc_ vips_colourspace:'.split(
     ' ',
   );

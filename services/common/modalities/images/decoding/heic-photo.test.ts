@@ -30,7 +30,7 @@ test('reports a truncated HEIC photo', async (context) => {
   });
 });
 
-test('a photo keeps its color profile, and is rejected if it does not match its header', async () => {
+test('a HEIC photo keeps its ICC color profile when converted to PNG', async () => {
   // The codec is irrelevant here, so a PNG replaces the photo.
   const plain = () => sharp({ create: { width: 4, height: 2, channels: 3, background: 'red' } });
   const photo = await plain().png().toBuffer();
@@ -52,7 +52,7 @@ test('a photo keeps its color profile, and is rejected if it does not match its 
   }
 });
 
-test('rejects a limited-range photo', async () => {
+test('a HEIC photo with limited-range color is rejected', async () => {
   const frame = Buffer.from(`YUV4MPEG2 W4 H2 F1:1 C420 XCOLORRANGE=LIMITED\nFRAME\n${'x'.repeat(12)}`);
   await assert.rejects(heicAsPng(frame, { width: 4, height: 2 } as Metadata), /limited-range/);
 });

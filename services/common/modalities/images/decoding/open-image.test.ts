@@ -116,7 +116,7 @@ test('an image whose value range would decode as black is a bad sample and cause
   assert.match((await imageWarnings('train', [{ id: 'a.tif', read: async () => twelve }])).join(), reason);
 });
 
-test('pixel values may exceed the nominal range by 1/16, and must cover at least 1/16 of it', async () => {
+test('a float TIFF is rejected if its values overshoot 0-255 by over 1/16, or span under 1/16 of it', async () => {
   const between = (least: number, most: number) =>
     requireRange(tiff({ values: Float32Array.from(ramp, (share) => least + share * (most - least)) }));
   await between(-15, 270);
@@ -195,7 +195,7 @@ test('reads a BMP', async () => {
   assert.deepEqual([...(await levelsOf(file))], [30, 20, 10]);
 });
 
-test('a pure blue drawing on a transparent background is flattened onto black, unlike dark ink', async () => {
+test('a pure blue drawing with a transparent background is flattened onto black', async () => {
   const drawn = sharp(Uint8Array.of(0, 0, 0, 0, 0, 0, 200, 255), { raw: { width: 2, height: 1, channels: 4 } });
   assert.deepEqual([...(await levelsOf(await drawn.png().toBuffer()))], [0, 0, 0, 0, 0, 200]);
 });

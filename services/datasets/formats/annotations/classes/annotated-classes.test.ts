@@ -25,7 +25,7 @@ test('classes are the annotated ones, sorted by name with background first', () 
   assert.deepEqual(annotatedClasses(list, ['train', 'train', 'test'], { ...asked, labels: 'classes' }), []);
 });
 
-test('a class without training samples is rejected, and so is a dataset without classes', () => {
+test('an annotated dataset is rejected unless it has classes and each occurs in the training set', () => {
   const list = listed(['cat', 'dog'], [[0], [1]]);
   assert.throws(() => annotatedClasses(list, ['train', 'test'], asked), /no image with dog .*training/);
   assert.throws(() => annotatedClasses(listed([], [[], []]), ['train', 'test'], asked), /\/data has no annotations/);

@@ -6,7 +6,7 @@ import { ClassIndices } from './class-indices.ts';
 import { mergeClasses } from './remap-classes.ts';
 import { normalizeClassName } from './reserved-classes.ts';
 
-test('Unicode-equivalent class names share an index, and indices are remapped when class lists merge', () => {
+test('Unicode-equivalent class names share one class index', () => {
   const classes = new ClassIndices();
   assert.deepEqual(
     ['é', 'a', 'e\u0301', 'a'].map((name) => classes.of(name)),

@@ -9,7 +9,7 @@ test('a file without names is not a class list', () => {
   assert.deepEqual([listIn('epochs: 3'), listIn('\n \n', 'classes.txt')], [null, null]);
 });
 
-test('kpt_names is one list or one per class, and an empty flip_idx defines no pairs', () => {
+test('kpt_names in data.yaml may be a single list or one list per class', () => {
   for (const names of ['[head, tail]', '{0: [head, tail], 1: [a, b]}']) {
     const yaml = `names: [fish]\nkpt_shape: [2, 3]\nflip_idx: []\nkpt_oks_sigmas: [0.1, 0.2]\nkpt_names: ${names}`;
     assert.deepEqual(listIn(yaml)?.points, {
@@ -25,7 +25,7 @@ test('kpt_names is one list or one per class, and an empty flip_idx defines no p
   assert.equal(listIn('names: [fish]\nkpt_shape: [2, 0]')?.points, undefined);
 });
 
-test('a list that cannot be read is rejected with its location', () => {
+test('an unparsable class list file is rejected with the error location', () => {
   const code = 'DataInvalid';
   assert.throws(() => listIn('names: [cat'), { code, message: /^data\.yaml .*YAML: [^\n]+$/ });
   assert.throws(() => listIn('\x1f\x8b\b\0'), { code, message: /^data\.yaml: .*gzip.*class names/ });
@@ -45,14 +45,14 @@ test('class indices come from the file, or else from line numbers', () => {
     assert.deepEqual(Array.from(listIn(text, file)?.names ?? []), names, file);
 });
 
-test('lists of classes are identified by the names that tools give them', () => {
+test('class list files are recognized by conventional names such as classes.txt and obj.names', () => {
   const texts = ['classes.txt', 'classnames.txt', 'class_names.txt', 'labels.txt'];
   const lists = [...texts, 'obj.names', '_classes.csv', 'pets.yml', 'pets.yaml', '_darknet.labels'];
   const others = ['my_labels.txt', 'classes.txt.bak', 'classes.csv', 'a.labels'];
   assert.deepEqual([...lists, ...others].filter(isClassList), lists);
 });
 
-test('the most likely class list wins, and the folder takes precedence over its parent', async (context) => {
+test('among several class list files, the one with the highest-priority name is used', async (context) => {
   const folder = await temporaryFolder(context);
   const files = ['data.yaml', 'classes.txt', 'obj.names', '_classes.csv', 'pets.yaml', '_darknet.labels'];
   await writeFiles(folder, Object.fromEntries(files.map((file) => [`set/${file}`, 'names: [cat]'])));
@@ -64,7 +64,7 @@ test('the most likely class list wins, and the folder takes precedence over its 
   assert.equal(await listAmong(['classes.txt']), `${folder}/set/classes.txt`);
 });
 
-test('class names come from the most likely file', async (context) => {
+test('class names are read from classes.txt, _classes.csv or data.yaml', async (context) => {
   const root = await temporaryFolder(context);
   const files = {
     'a/classes.txt': 'deep\n',

@@ -6,12 +6,12 @@ const around = { classes: new Map([['7', 'cat']]), location: 'here', isAsBefore:
 const cat = { name: 'cat', isIgnored: false };
 const read = (fields: object, more = {}) => objectOf({ category_id: 7, ...fields }, { ...around, ...more });
 
-test('fields may be null, and a bbox without four numbers is ignored', () => {
+test('null fields and a bbox without four numbers are ignored in a COCO annotation', () => {
   assert.deepEqual(read({ bbox: null, segmentation: null, iscrowd: null }), cat);
   assert.deepEqual(read({ bbox: [1, 2, 3], segmentation: [[]], iscrowd: true }), { ...cat, isIgnored: true });
 });
 
-test('a rotation applies to the box, unless the object has a segmentation', () => {
+test('a rotation attribute rotates a COCO box, unless the object has a segmentation', () => {
   const edgesOf = (segmentation: object) =>
     read({ bbox: [2, 3, 6, 2], attributes: { rotation: '90' }, segmentation }).edges?.map(Math.round);
   assert.deepEqual(edgesOf([]), [4, 1, 6, 7]);
@@ -19,7 +19,7 @@ test('a rotation applies to the box, unless the object has a segmentation', () =
   assert.deepEqual(edgesOf({ size: [8, 10], counts: [19, 2, 59] }), [2, 3, 8, 5]);
 });
 
-test('keypoints are read for classes that have them, with an area only if it is positive', () => {
+test('COCO keypoints are read only for categories that define keypoints', () => {
   const withPoint = { pointCounts: new Map([['7', 1]]) };
   assert.deepEqual(read({ keypoints: [3, 4, 2], area: 5 }, { pointCounts: new Map() }), cat);
   assert.deepEqual(read({ keypoints: [3, 4, 2], area: -1 }, withPoint), { ...cat, points: [[3, 4, 1]] });
@@ -31,7 +31,7 @@ test('the error for an unknown category lists ten known ones', () => {
   assert.throws(() => read({}, { classes }), /category_id 7; .*: a, b, c, d, e, f, g, h, i, j$/);
 });
 
-test('a COCO box is left, top, width and height, and a polygon needs three points', () => {
+test('the box, polygons and RLE of a COCO annotation are parsed', () => {
   assert.deepEqual(read({ bbox: [1, 2, 3, 4], iscrowd: 1 }), { name: 'cat', isIgnored: true, edges: [1, 2, 4, 6] });
   assert.deepEqual(
     read({

@@ -44,7 +44,7 @@ test('a COCO file with 150,000 missing images is read', async (context) => {
   assert.match(warnings.join(), /not used: 150000 orphaned annotations/);
 });
 
-test('masks have background between objects, and crowd pixels keep their class', async (context) => {
+test('semantic masks built from COCO label crowd regions with their class and the rest as background', async (context) => {
   const root = await temporaryFolder(context);
   const crowd = { image_id: 0, category_id: 3, iscrowd: 1, segmentation: { size: [6, 8], counts: [0, 1, 47] } };
   const files = { 'images/a.jpg': image, 'images/b.jpg': image };
@@ -54,7 +54,7 @@ test('masks have background between objects, and crowd pixels keep their class',
   assert.deepEqual(found.names, ['background', 'dog', 'cat']);
 });
 
-test('objects that a tool marks as crowds are counted, and rejected if there are no others', async (context) => {
+test('COCO crowd annotations cause a warning, or an error if all annotations are crowds', async (context) => {
   const root = await temporaryFolder(context);
   // Datumaro writes every mask like this, and supervision those with a hole or of several parts.
   const mask = { ...dog, iscrowd: 1, segmentation: { size: [6, 8], counts: [8, 2, 4, 2, 32] } };
@@ -100,7 +100,7 @@ test('images are found in the folders that tools use', async (context) => {
   }
 });
 
-test('three folders define the splits, and Roboflow copies of one image form a group', async (context) => {
+test('a Roboflow COCO export keeps its train, valid and test folders as splits', async (context) => {
   const root = await temporaryFolder(context);
   const name = (letter: string): string => `cat_jpg.rf.${letter.repeat(8)}.jpg`;
   for (const [set, letter] of Object.entries({ train: 'a', valid: 'b', test: 'c' })) {
@@ -119,7 +119,7 @@ test('three folders define the splits, and Roboflow copies of one image form a g
   assert.deepEqual(warnings, ['1 class never occurs: cat']);
 });
 
-test('two predefined splits are kept, unless some images are in neither', async (context) => {
+test('predefined train and validation splits are kept only if they cover all images', async (context) => {
   const root = await temporaryFolder(context);
   const setsOf = async (): Promise<unknown> => (await loadImages(root)).taken.map(({ set }) => set);
   for (const set of ['train', 'valid', 'more']) {
@@ -162,7 +162,7 @@ test('label problems are corrected or skipped, and counted', async (context) => 
   );
 });
 
-test('invalid input is rejected with location, finding and remedy', async (context) => {
+test('a malformed COCO file is rejected with the error location and the expected value', async (context) => {
   const cases: readonly (readonly [text: string, refused: RegExp])[] = [
     [list({ annotations: [{ ...dog, category_id: 4 }] }), /annotation 1 of a\.jpg: .*category_id 4; .*: 3, 9/],
     [list({ annotations: [{ ...dog, bbox: ['one', 2, 3, 4] }] }), /annotation 1 of a\.jpg\.bbox\.0: .*expected number/],
@@ -211,7 +211,7 @@ test('a COCO file that lists no images is rejected', async (context) => {
   await assert.rejects(loadImages(root), /list no images/);
 });
 
-test('an image listed twice has both sets of objects, and may have only a URL', async (context) => {
+test('an image listed twice in a COCO file gets the objects of both entries', async (context) => {
   const root = await temporaryFolder(context);
   const twice = [images[0], { id: 7, coco_url: 'http://host/val2017/a.jpg' }];
   const annotations = [dog, { image_id: 7, category_id: 3, bbox: [0, 0, 2, 1] }];
@@ -233,7 +233,7 @@ test('the warning about classes that never occur lists up to five of them', asyn
   assert.deepEqual((await loadImages(root)).warnings, ['7 classes never occur: a, b, c, d, e and 2 more']);
 });
 
-test('other fields are not mistaken for ids, and unusable sizes or keypoints are ignored', async (context) => {
+test('malformed optional fields in a COCO file are ignored', async (context) => {
   const root = await temporaryFolder(context);
   const text = list({
     images: [{ id: 0, file_name: 'a.jpg', coco_url: null, width: 8, height: null }],
@@ -246,7 +246,7 @@ test('other fields are not mistaken for ids, and unusable sizes or keypoints are
   assertMessages(found.warnings, [/\["annotations\.attribution"\]$/]);
 });
 
-test('boxes of an unrotated Label Studio image are rescaled only if the listed aspect ratio matches', async (context) => {
+test('Label Studio boxes are rescaled only if the listed image size has the actual aspect ratio', async (context) => {
   const root = await temporaryFolder(context);
   for (const [width, height, line, warned] of [
     [16, 12, 'a.jpg dog 0.5 1 2 2', /are rescaled/],
@@ -262,7 +262,7 @@ test('boxes of an unrotated Label Studio image are rescaled only if the listed a
   }
 });
 
-test('a COCO file with a standard name takes precedence; otherwise every complete COCO file is read', async (context) => {
+test('a COCO file with a standard name takes precedence over other COCO files', async (context) => {
   const root = await folderWith(context, {
     'draft.json': list({ annotations: [{ ...dog, category_id: 3 }] }),
     'draft.json.bak': list(),
@@ -275,7 +275,7 @@ test('a COCO file with a standard name takes precedence; otherwise every complet
   assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg dog 1 2 4 4']);
 });
 
-test('images with the same name are distinguished by the folder named after their annotation file', async (context) => {
+test('same-named images are resolved by the split in the name of their COCO file', async (context) => {
   const root = await folderWith(context, {
     'annotations/instances_train.json': list(),
     'Labels/instances_val.json': list(),
@@ -288,7 +288,7 @@ test('images with the same name are distinguished by the folder named after thei
   ]);
 });
 
-test('a class may be its own supercategory, and ids may be strings', async (context) => {
+test('a COCO category may have a string id and be its own supercategory', async (context) => {
   const root = await temporaryFolder(context);
   const text = list({
     images: [{ id: 'first', file_name: 'a.jpg' }],
@@ -299,13 +299,13 @@ test('a class may be its own supercategory, and ids may be strings', async (cont
   assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg person 1 2 4 4']);
 });
 
-test('two exports in one dataset each resolve images in their own folder', async (context) => {
+test('two COCO exports in one dataset each use the images in their own folder', async (context) => {
   const root = await folderWith(context, { 'one/result.json': list(), 'one/images/a.jpg': image });
   await writeFiles(root, { 'two/result.json': list(), 'two/images/a.jpg': image });
   assert.deepEqual(boxLines(await loadImages(root)), ['one/images/a.jpg dog 1 2 4 4', 'two/images/a.jpg dog 1 2 4 4']);
 });
 
-test('annotation files may share an image if their splits are not used', async (context) => {
+test('two COCO files that define no splits may annotate the same image', async (context) => {
   const root = await temporaryFolder(context);
   const cats = list({ annotations: [{ ...dog, category_id: 3 }] });
   await writeFiles(root, { 'instances_more.json': cats, 'instances_train.json': list(), 'a.jpg': image });

@@ -58,14 +58,14 @@ test('a missing key, value or file is rejected with its location', async (contex
   await assert.rejects(openJson(gone), { code: 'SourceNotFound', message: `${gone} cannot be read (ENOENT)` });
 });
 
-test('a number ends at whitespace, also in UTF-16 without a BOM', async (context) => {
+test('the JSON scanner reads a number from a UTF-16 file without a BOM', async (context) => {
   const root = await folderWith(context, { 'a.json': Buffer.from('{"id": 12 }', 'utf16le') });
   const json = await openJson(`${root}/a.json`);
   const [start, end] = json.fields().get('id') ?? [0, 0];
   assert.equal(json.slice(start, end), '12');
 });
 
-test('an archive is rejected, and so is a file that is too large to be read at once', async (context) => {
+test('the JSON scanner rejects a gzip file or a file of 2 GiB', async (context) => {
   const root = await temporaryFolder(context);
   const [file, code] = [`${root}/a.json`, 'DataInvalid'];
   await writeFiles(root, { 'a.json': Buffer.from('\x1f\x8b\b\0', 'latin1') });

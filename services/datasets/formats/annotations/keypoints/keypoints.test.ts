@@ -42,7 +42,7 @@ const coco = (...annotations: readonly object[]) => ({
   }),
 });
 
-test('COCO: occluded keypoints count, unlabeled ones do not, and objects without any are reported', async (context) => {
+test('COCO: occluded keypoints count as labeled, and keypoints with visibility 0 do not', async (context) => {
   const root = await folderWith(
     context,
     coco({ keypoints: [1, 2, 2, 3, 4, 1, 5, 5, 0], area: 11 }, {}, { category_id: 2 }),
@@ -156,7 +156,7 @@ test('a COCO person skeleton is recognized by keypoint names or flip pairs, and 
   assert.deepEqual([names[0], usual[0], links], ['1', 0.05, []]);
 });
 
-test('keypoint names that differ between files are rejected, and so are more than 256 keypoints', () => {
+test('annotation files with different keypoint names are rejected', () => {
   assert.throws(
     () => resolveSkeleton([named('a', 'b'), named('a', 'c')]),
     /a,c: found "c" as keypoint 2; expected "b" as in a,b/,
@@ -187,7 +187,7 @@ test('an invalid skeleton is rejected with the reason', () => {
     });
 });
 
-test('differing keypoint counts are rejected, and a file without names gets a hint about kpt_names', () => {
+test('annotation files with different numbers of keypoints are rejected', () => {
   assert.throws(
     () => resolveSkeleton([named('a'), named('a', 'b')]),
     /a,b: found 2 keypoints; expected 1 as in a: [^;]*$/,
@@ -224,7 +224,7 @@ test('COCO: the keypoints file is preferred if the task needs keypoints', async 
   assert.deepEqual([boxLines(points).length, boxLines(boxes).length], [1, 2]);
 });
 
-test('a skeleton may have 256 keypoints and names of 100 characters, and keeps all given fields', () => {
+test('a skeleton may have up to 256 keypoints, with names of up to 100 characters', () => {
   assert.equal(resolveSkeleton([{ location: 'a', count: 256 }]).names.at(-1), '256');
   const own = { names: ['a', 'b'.repeat(100)], mirrored: [1, 0], sigmas: [0.1, 0.2], links: [[1, 0]] } as const;
   assert.deepEqual(resolveSkeleton([{ location: 'a', count: 2, ...own }]), own);

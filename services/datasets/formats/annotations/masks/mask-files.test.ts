@@ -80,7 +80,7 @@ test('a segmentation job is rejected with example file names if its masks match 
   await assert.rejects(indexFiles(context, task, files), { code: 'DataInvalid', message: /b\/10\.png and a\/x0\.png/ });
 });
 
-test('boxes with masks next to them are also offered for segmentation', async (context) => {
+test('semantic segmentation is suggested as an alternative for a dataset with both boxes and masks', async (context) => {
   const box = '<bndbox><xmin>1</xmin><ymin>1</ymin><xmax>5</xmax><ymax>5</ymax></bndbox>';
   const files = await drawFiles(6, (i) => ({
     [`JPEGImages/${i}.jpg`]: noise(`${i}`),
@@ -96,7 +96,7 @@ test('TIFF masks keep their class indices', async (context) => {
   assert.equal(maskLines(await loadImages(await folderWith(context, files), 'masks'))[0], 'bbbb11112222');
 });
 
-test('masks of one type are merged, and their conflicts are unlabeled', async (context) => {
+test('several masks of one image are merged, and conflicting pixels become unlabeled', async (context) => {
   const files = await drawFiles(4, (i) => ({
     [`scan (${i}).png`]: noise(`${i}`),
     [`scan (${i})_mask.png`]: stripes([0, 0, 1, 1]),
@@ -107,7 +107,7 @@ test('masks of one type are merged, and their conflicts are unlabeled', async (c
   assertMessages(found.warnings, [/pixel values/]);
 });
 
-test('if there are several mask types, one type is read and the others are reported', async (context) => {
+test('with both semantic and instance masks, the semantic masks are used and the others reported', async (context) => {
   const files = await drawFiles(20, (i) => ({
     [`images/${i}.png`]: noise(`${i}`),
     [`instance/${i}.png`]: stripes([0, 1, 2, 3]),
@@ -147,7 +147,7 @@ test('a mask with unexpected pixel values counts as a bad sample', async (contex
   assert.deepEqual([manifest.classes, missing], [['background', 'object'], ['images/0.png']]);
 });
 
-test('summaries are cached by content, and a damaged entry is computed again', async (context) => {
+test('the pixel values found in a mask are cached, and recomputed if the cache entry is corrupt', async (context) => {
   const options = { root: '/data', cacheDirectory: await temporaryFolder(context) };
   const mask = { location: 'a.png', bytes: () => stripes([0, 7]) };
   const values = async () => (await summarizeMasks([mask], options)).get(mask)?.values;

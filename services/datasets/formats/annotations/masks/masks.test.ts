@@ -174,7 +174,7 @@ test('each connected component gets a bounding box', async (context) => {
   assert.deepEqual(boxLines(await loadImages(root)), ['images/a.jpg cat 0 0 2 4', 'images/a.jpg dog 4 0 8 4']);
 });
 
-test('invalid input is rejected', async (context) => {
+test('unusable masks, such as JPEG or background-only masks, are rejected with the reason', async (context) => {
   const turned = await sharp(await gray(0, 1, 1, 0, 0, 0, 0, 0))
     .rotate(90)
     .png()
@@ -208,7 +208,7 @@ test('invalid input is rejected', async (context) => {
   }
 });
 
-test('class indices follow the order of a color map, or of a LabelMe list without its first name', async (context) => {
+test('mask pixel values are mapped to classes by the order in labelmap.txt or classes.txt', async (context) => {
   const indexed = await sharp(await colors(black, green, green, black, black, red, red, edge))
     .png({ palette: true })
     .toBuffer();
@@ -222,7 +222,7 @@ test('class indices follow the order of a color map, or of a LabelMe list withou
   }
 });
 
-test('masks are identified by a word in their names or in those of their folders', async (context) => {
+test('mask files are recognized by words such as mask, gt or seg in their file or folder names', async (context) => {
   const root = await temporaryFolder(context);
   const folders = ['Mask', 'annotations', 'annots', 'labels', 'GroundTruth', 'trimaps'].map((folder) => `${folder}/#`);
   const names = ['mask_#', 'label-#', 'seg #', 'gt_#', '#_masks', '#.label', '#-seg', '#_segmentation', '#_gt', '#_L'];

@@ -10,7 +10,7 @@ for (const [type, values, unlabeled] of [
   ['labelIds', [0, 7, 9, 33], 1],
   ['labelTrainIds', [255, 0, 255, 18], 255],
 ] as const) {
-  test(`Cityscapes has its training classes in ${type}, and no labels in its test set`, async (context) => {
+  test(`Cityscapes ${type} masks are mapped to the standard training classes`, async (context) => {
     const files = await drawFiles(16, (i) => {
       const split = i < 8 ? 'train' : i < 14 ? 'val' : 'test';
       const name = `${split}/ulm/ulm_${100000 + i}_000019`;

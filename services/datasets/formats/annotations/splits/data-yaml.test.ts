@@ -97,7 +97,7 @@ test('a data.yaml may be in another folder than its images, next to other datase
   });
 });
 
-test('data rules 3 ignore the splits in data.yaml', async (context) => {
+test('runs of older releases ignore the splits in data.yaml', async (context) => {
   const root = await temporaryFolder(context);
   const yaml = 'train: images/first\nval: images/second\nnames: [cat]\n';
   await writeFiles(root, { ...labeled('images/first/a.jpg', 'images/second/b.jpg'), 'data.yaml': yaml });
@@ -128,7 +128,7 @@ test('the dataset root is the deepest folder that contains all splits', async (c
   }
 });
 
-test('splits may be named valid and test, and an unreadable file defines none', async (context) => {
+test('the keys valid and test in data.yaml define the validation and test splits', async (context) => {
   const root = await temporaryFolder(context);
   const placesIn = async (yaml: string) => {
     await writeFiles(root, { 'data.yaml': yaml, 'a/1.jpg': '', 'b.txt': '' });
@@ -149,7 +149,7 @@ test('a data.yaml in the parent folder provides class names but not splits', asy
   assert.deepEqual([names, taken.map(({ set }) => set)], [['cat'], [undefined, undefined]]);
 });
 
-test('a path listed twice gets its first split, and paths resolve against data.yaml or the dataset folder', async (context) => {
+test('relative split paths in data.yaml resolve against its own folder or the dataset folder', async (context) => {
   const root = await folderWith(context, { 'a/1.jpg': '', 'cfg/a/1.jpg': '', 'pets/a/1.jpg': '' });
   for (const [yaml, within, folder] of [
     ['train: a\nval: a', undefined, 'cfg/a'],

@@ -12,7 +12,7 @@ const files = {
   'ImageSets/Layout/test.txt': 'd\n',
 };
 
-test("the task's split files define the splits and the background images", async (context) => {
+test('detection and segmentation each use their own Pascal VOC ImageSets files', async (context) => {
   const root = await folderWith(context, files);
   const known = async (wanted: 'boxes' | 'masks'): Promise<unknown> => {
     const images = ['street 1', 'a', 'b', 'c', 'd'].map((name) => `JPEGImages/${name}.jpg`);
@@ -74,7 +74,7 @@ const image = await photograph({ width: 10, height: 8 });
 const xml =
   '<annotation><object><name>cat</name><bndbox><xmin>1</xmin><ymin>2</ymin><xmax>5</xmax><ymax>6</ymax></bndbox></object></annotation>';
 
-test('images missing from the Pascal VOC split files are skipped, except under data rules 3', async (context) => {
+test('images that no Pascal VOC split file lists are skipped with a warning', async (context) => {
   const root = await temporaryFolder(context);
   const names = ['a', 'b', 'c'];
   const of = 'VOCdevkit/VOC2012';
@@ -103,7 +103,7 @@ test('images missing from the Pascal VOC split files are skipped, except under d
   assert.equal(boxLines(before).length, 3);
 });
 
-test('data rules 3 match images by name only, and current rules read UTF-16 split files', async (context) => {
+test('split files match images by path; runs of older releases match by file name only', async (context) => {
   const root = await temporaryFolder(context);
   const texts = { 'train.txt': 'v1/a.jpg\nb\n', 'val.txt': Buffer.from('\uFEFFc\r\n', 'utf16le') };
   await writeFiles(root, texts);
@@ -119,7 +119,7 @@ test('data rules 3 match images by name only, and current rules read UTF-16 spli
   assert.deepEqual(await known(false), ['train', 'none', 'test', 'validation']);
 });
 
-test('an unlisted image is skipped if there is a training set and another split', async (context) => {
+test('unlisted images are skipped only if split files exist for training and for another split', async (context) => {
   const root = await folderWith(context, { 'train.txt': ' a \n', 'valid.txt': 'b\n', 'test.txt': 'c\n' });
   const images = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
   const inNone = async (...files: readonly string[]) => {
@@ -142,7 +142,7 @@ test('the source folder may be one split and contain another split as a subfolde
   assert.deepEqual(images.map(setOf), ['train', 'test', 'train', 'train']);
 });
 
-test('an image that no split file lists is skipped, and data.yaml decides which split files count', async (context) => {
+test('the split files named in data.yaml take precedence over other split files', async (context) => {
   const root = await temporaryFolder(context);
   const texts = { 'ImageSets/train.txt': 'a', 'ImageSets/val.txt': 'b', 'ImageSets/mine.txt': 'c' };
   await writeFiles(root, texts);
@@ -156,7 +156,7 @@ test('an image that no split file lists is skipped, and data.yaml decides which 
   assert.deepEqual(images.filter((await readImageSets(source, { images, splitPaths })).isInNone), ['b.jpg', 'd.jpg']);
 });
 
-test('data rules 3 ignore split files in subfolders', async (context) => {
+test('runs of older releases ignore split files in subfolders', async (context) => {
   const root = await folderWith(context, { 'in/train.txt': 'a' });
   const source = { root, files: ['in/train.txt'], wanted: 'boxes', isAsBefore: true } as const;
   assert.equal((await readImageSets(source, { images: ['in/a.jpg'] })).setOf('in/a.jpg'), undefined);

@@ -13,12 +13,12 @@ const cases: readonly (readonly [sets: readonly (SplitName | undefined)[], warne
 ];
 
 for (const [sets, warned] of cases) {
-  test(`images in ${sets.map((set) => set ?? 'none').join(', ')} cause ${warned.source === '^$' ? 'no' : 'a'} warning`, () => {
+  test(`images assigned to the splits ${sets.map((set) => set ?? 'none').join(', ')} cause ${warned.source === '^$' ? 'no' : 'a'} warning`, () => {
     assert.match(predefinedSplitWarnings(sets.map((set) => ({ set }))).join(), warned);
   });
 }
 
-test('splits are kept if there is a training set and another split, and no image outside them', () => {
+test('predefined splits are used only if they cover all images and include training and another split', () => {
   const kept = cases.map(([sets]) => sets).filter((sets) => haveSplits(sets.map((set) => ({ set }))));
   assert.deepEqual(kept, [['train', 'test']]);
 });

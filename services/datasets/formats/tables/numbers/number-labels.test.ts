@@ -119,7 +119,7 @@ test('the extremes of a long-tailed, symmetric or uniform distribution are not o
   for (const labels of [tail, angles, ages]) assert.deepEqual(readNumbers(column(labels, ','), 'x').warnings, []);
 });
 
-test('a label parsed on its own must be finite and must not use a decimal comma', () => {
+test('a single regression label is rejected if it is not finite or has a decimal comma', () => {
   assert.deepEqual(['1.250', ' -3e2 '].map(parsePlainNumber), [1.25, -300]);
   for (const label of [' ', '1,5', 'Infinity'])
     assert.throws(() => parsePlainNumber(label), {
@@ -132,7 +132,7 @@ test('labels are rejected if both "." and "," could be decimal or thousands sepa
   assert.throws(() => readNumbers(column(['1.250', '2,375'], ','), 'x'), /:2: .*"1\.250", .* 1\.25 or 1250;/);
 });
 
-test('the other labels and the CSV delimiter decide whether 1,250 or 1.250 has a thousands separator', () => {
+test('whether 1,250 or 1.250 has a thousands separator is inferred from the other labels and the delimiter', () => {
   for (const [labels, separator, last, isReported] of [
     ['1,250 2,375', ';', 2.375, false],
     ['1,250 2,375', ',', 2375, false],
@@ -152,7 +152,7 @@ test('the other labels and the CSV delimiter decide whether 1,250 or 1.250 has a
   }
 });
 
-test('an outlier is ten times as far from the median as the next value', () => {
+test('a regression label is an outlier if it is ten times as far from the median as the other labels', () => {
   const near = Array.from({ length: 11 }, (_, i) => 100 + i);
   const far = (...others: readonly number[]) => findOutliers(Float64Array.from([...near, ...others]));
   // The median is 105 or 106, and the others are within 6 of it.
@@ -171,7 +171,7 @@ test('outliers are found on both sides, and reported once each', () => {
   assert.deepEqual(far(166), [166]);
 });
 
-test('9999 is a missing-value code if over twice the next value, and -1 if no other label is negative', () => {
+test("missing-value codes such as 9999 and -1 are outliers if they lie outside the other labels' range", () => {
   const far = (...others: readonly number[]) =>
     findOutliers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 400 * i), ...others));
   assert.deepEqual([far(9999), far(-1), far(9999, -99)], [[9999], [-1], [9999, -99]]);

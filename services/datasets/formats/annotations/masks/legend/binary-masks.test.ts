@@ -96,7 +96,7 @@ for (const [what, mask, names] of numbered) {
   });
 }
 
-test('a solid gray region is a class, and white in the same mask is a class too', async (context) => {
+test('a mask with a solid gray region is read as multi-class, not as binary', async (context) => {
   const root = await folderWith(context, {
     'images/a.jpg': image,
     'masks/a.png': drawn({ ...grays, w: [128] }, { rows: area }),
@@ -108,7 +108,7 @@ test('a solid gray region is a class, and white in the same mask is a class too'
   );
 });
 
-test('among binary masks, an anti-aliased mask is thresholded and a class-index mask is rejected', async (context) => {
+test('in a dataset of binary masks, a single anti-aliased mask is thresholded', async (context) => {
   const root = await temporaryFolder(context);
   const hard = drawn({ '.': [0], o: [255] }, { rows: object });
   const names = Array.from({ length: 30 }, (_, i) => String(i).padStart(2, '0'));
@@ -123,7 +123,7 @@ test('among binary masks, an anti-aliased mask is thresholded and a class-index 
   await assert.rejects(loadImages(root, 'masks'), /04\.png: .*value 2 at 2, 1; .*0 and 255/);
 });
 
-test('data rules 3 read anti-aliased gray levels as classes', async (context) => {
+test('runs of older releases read anti-aliased gray levels as classes', async (context) => {
   const root = await folderWith(context, { 'images/a.jpg': image, 'masks/a.png': drawn(grays) });
   assert.deepEqual((await loadImages(root, 'masks', 3)).names, ['background', '64', '100']);
 });
@@ -137,7 +137,7 @@ async function readAfter(examined: readonly PngValues[], mask: PngValues): Promi
   return [...values];
 }
 
-test('gray levels above 63 indicate anti-aliasing, and are thresholded at half the range', async () => {
+test('anti-aliased gray values in a binary mask are thresholded at half the value range', async () => {
   for (const [white, values, expected] of [
     [255, [0, 63, 255], [0, 63, 255]],
     [255, [0, 64, 255], [0, 0, 255]],
@@ -157,7 +157,7 @@ test('a 1-bit mask is read as 0 and 255 if the other masks are 8-bit binary mask
   assert.deepEqual(await readAfter([oneBit, maskValues([0, 1, 2, 255])], oneBit), [0, 1]);
 });
 
-test('a gray area is a class, unless it is nearly black or white in a mask with JPEG artifacts', async () => {
+test('nearly black or white areas in a mask with JPEG artifacts do not become classes', async () => {
   for (const [level, lightest, expected] of [
     [31, 239, 0],
     [32, 239, 32],
@@ -180,7 +180,7 @@ test('the interpretation of gray in a mask depends on the other masks of the dat
   assert.deepEqual(await readAfter([hard], maskValues([0, 64])), [0, 0]);
 });
 
-test('alpha is the mask if all pixels are black, thresholded at half its maximum', async () => {
+test('an all-black mask image with transparency is read from its alpha channel', async () => {
   for (const [values, opacity, expected] of [
     [
       [0, 0, 0, 0],

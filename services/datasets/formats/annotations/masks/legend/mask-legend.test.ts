@@ -114,13 +114,13 @@ test('one atypical mask does not change how the other masks are read', async (co
   }
 });
 
-test('white is a class if it hardly ever occurs next to class indices', async (context) => {
+test('mask value 255 is a class, not unlabeled, if it rarely occurs together with class indices', async (context) => {
   const whiteNextTo = async (levels: number[]) =>
     (await legendOf(context, {}, [...Array(10).fill([0, 255]), ...Array(10).fill(levels)])).classOf(255, gray);
   assert.deepEqual([await whiteNextTo([0, 1]), await whiteNextTo([0, 1, 255])], ['255', null]);
 });
 
-test('the summary states the meaning of 255 and how to change it', async (context) => {
+test('the dataset summary states whether mask value 255 is a class or unlabeled', async (context) => {
   assert.match((await legendOf(context, {}, [[0, 1, 255]])).text, /255 marks unlabeled.*labelmap\.txt.*"NAME:255/);
   assert.match((await legendOf(context, {}, [[0, 128, 255]])).text, /255 is the class "255".*"__ignore__:255/);
   assert.doesNotMatch((await legendOf(context, {}, [[0, 1, 2]])).text, /255/);

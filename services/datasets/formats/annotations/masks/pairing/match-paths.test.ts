@@ -34,7 +34,7 @@ for (const [image, mask] of layouts) {
   });
 }
 
-test('a number after "mask" in a file name numbers the masks of one image', () => {
+test('a_mask.png and a_mask_1.png are both paired with a.png', () => {
   const { imagesOf } = matchPaths(['a.png', 'a_1.png'], ['a_mask.png', 'a_mask_1.png', 'a_1_mask.png']);
   assert.deepEqual(Object.fromEntries(imagesOf), {
     'a_mask.png': ['a.png'],
@@ -48,7 +48,7 @@ test('a mask whose image is missing is not paired with another image', () => {
   assert.deepEqual([...matchPaths(['train/a.jpg', 'train/c.jpg'], masks).imagesOf.keys()], ['train/a_mask.png']);
 });
 
-test('a mask that matches several files is paired with the one in an image folder, or is ambiguous', () => {
+test('a mask that matches several files is paired with the file in an image folder such as rgb/', () => {
   assert.deepEqual(matchPaths(['depth/1.png', 'rgb/1.png'], ['gt/1.png']).imagesOf.get('gt/1.png'), ['rgb/1.png']);
   const { imagesOf, ambiguous } = matchPaths(['A/1.png', 'B/1.png'], ['gt/1.png']);
   assert.deepEqual([imagesOf.size, [...ambiguous]], [0, ['gt/1.png']]);
