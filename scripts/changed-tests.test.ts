@@ -10,7 +10,7 @@ const output = (entryPoint: string | undefined, inputs: readonly string[], chunk
   imports: chunks.map((path) => ({ path, kind: 'import-statement' as const })),
 });
 
-test('a change affects the tests that import it, even through a chunk; slow and end-to-end tests are skipped', () => {
+test('a changed file selects the fast tests that import it directly or indirectly', () => {
   const tests = ['a.test.ts', 'b.test.ts', 'b.slow.test.ts', 'run.test.ts'].map((name) => ({ in: name }));
   const outputs = {
     'a.mjs': output('a.test.ts', ['a.test.ts', 'a.ts'], ['chunk.mjs']),

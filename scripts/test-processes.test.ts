@@ -21,7 +21,7 @@ test('the tests of a package share one process, and each file under test/ gets i
   );
 });
 
-test('no suite is ready to run while another file of its process is still loading', async (context) => {
+test('test files that share a process start running only after all of them have loaded', async (context) => {
   const folder = await temporaryFolder(context);
   const [text = ''] = testProcesses([{ in: 'services/a/quick.mjs' }, { in: 'services/a/slow.mjs' }]).values();
   await writeFiles(folder, {

@@ -7,12 +7,12 @@ import { fillTables } from './doc-tables.ts';
 const block = (marker: string, row = '| old |') => `<!-- ${marker} -->\n\n${row}\n\n<!-- end -->`;
 const fill = (page: string, ...tables: [string, string][]) => fillTables('docs/benchmarks.md', page, new Map(tables));
 
-test('a table without a result file is rejected', () => {
+test('a benchmark table in the docs is rejected if no result file generates it', () => {
   assert.throws(() => fill('Text\n\n| typed |'), /\| typed \|/);
   assert.throws(() => fill(block('generated: benchmark sft')), /benchmark sft/);
 });
 
-test('a result file replaces the table between its markers', () => {
+test('a generated table in the docs is replaced with the content of its benchmark result file', () => {
   const page = block('generated: benchmark sft');
   assert.equal(fill(page, ['benchmark sft', '| new |\n']), block('generated: benchmark sft', '| new |'));
 });

@@ -61,7 +61,7 @@ test('after a short range response, the download requests the remaining bytes', 
   assert.deepEqual(await continued(context, 'wei', parts), ['weights', 'bytes=3- of "a"', 'bytes=5- of "a"']);
 });
 
-test('a 304 response to a resumed download restarts it instead of reusing the outdated cached file', async (context) => {
+test('a resumed download restarts from the beginning if the server responds with 304', async (context) => {
   assert.deepEqual(await continued(context, 'wei', [[304], whole], { known: '"old"' }), [
     'weights',
     'bytes=3- of "a"',

@@ -53,7 +53,7 @@ const layouts: Readonly<Record<string, (i: number) => string>> = {
 const keysOf = (layout: (i: number) => string, length: number) => Array.from({ length }, (_, i) => layout(i)).sort();
 
 for (const [name, layout] of Object.entries(layouts)) {
-  it(`a bucket with ${name} is listed exactly once, in concurrent ranges`, async (context) => {
+  it(`concurrent listing of a bucket with ${name} returns each key exactly once`, async (context) => {
     const keys = keysOf(layout, 200 * pageKeys);
     const { paths, requests, rounds } = await listed(context, keys);
     assert.deepEqual(paths, keys);

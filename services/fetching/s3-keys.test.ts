@@ -54,7 +54,7 @@ it('AWS credentials come from the default profile, or from the profile in AWS_PR
   assert.equal(await keyOf(), 'AKIAWORK');
 });
 
-it('a credential_process supplies credentials, and its command and output are hidden if it fails', async (context) => {
+it('AWS credentials come from a credential_process, whose output never appears in errors', async (context) => {
   const said = JSON.stringify({ Version: 1, AccessKeyId: 'AKIAPROCESS', SecretAccessKey: secretAccessKey });
   const program = path.join(await temporaryFolder(context), 'say.json');
   await writeFile(program, said);
@@ -89,7 +89,7 @@ const expiring = (AccessKeyId: string): string =>
     Expiration: new Date(Date.now() + 3_600_000).toISOString(),
   });
 
-it('container credentials are found, and so are instance credentials at a configured endpoint', async (context) => {
+it('AWS credentials come from a configured container or instance metadata endpoint', async (context) => {
   const { url, asked } = await metadata(context, {
     '/container': expiring('ASIACONTAINER'),
     '/latest/api/token': 'token',
@@ -171,7 +171,7 @@ for (const [service, fault] of [
   ['STS', 'is silent'],
   ['the Pod Identity agent', 'hangs up'],
 ] as const) {
-  it(`a resumed run waits while ${service} ${fault}`, { timeout: 45_000 }, async (context) => {
+  it(`a read from a private bucket is retried while ${service} ${fault}`, { timeout: 45_000 }, async (context) => {
     let isUp = false;
     const host = await serveHttp(context, ({ socket }, response) => {
       if (isUp) response.end(service === 'STS' ? stsCredentials() : expiring('ASIANEW'));

@@ -136,7 +136,7 @@ const question = { bucket: 'models', region: 'us-east-1', anonymousBecause: null
 const refusalTo = (status: number, code: string, region?: string) =>
   refusalIn(new Response(xml(code), { status, headers: region ? { 'x-amz-bucket-region': region } : {} }), question);
 
-test('a wrong region is reported only if it caused the error', async () => {
+test('an S3 error suggests setting AWS_REGION only if a wrong region caused it', async () => {
   for (const [status, code, region, isMoved] of [
     [301, '', 'eu-west-1', true],
     [307, '', 'eu-west-1', true],

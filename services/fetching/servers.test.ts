@@ -11,7 +11,7 @@ import { isUploading, markUploadComplete, markUploadStarted } from './upload-mar
 const answer = (status: number, headers: Readonly<Record<string, string>> = {}) =>
   new Response(null, { status, headers });
 
-test("a transient error is retryable after the server's delay", () => {
+test('a transient HTTP error is retryable after the delay given in the response headers', () => {
   assert.deepEqual([408, 429, 500, 503, 400, 404, 499].map(isBusy), [true, true, true, true, false, false, false]);
   assert.deepEqual(refusalOf(answer(404, { 'retry-after': '5' }), 'gone'), { reason: 'gone', isRetryable: false });
   const seconds = (headers: Readonly<Record<string, string>>) => refusalOf(answer(429, headers), 'busy').afterSeconds;
@@ -38,7 +38,7 @@ test('a response counts as compressed if fetch would decompress it', () => {
   for (const name of ['deflate', 'zstd', 'compress', 'GZIP']) assert.equal(packing(name), name);
 });
 
-test('a source counts as uploading until its upload is marked complete', async (context) => {
+test('an uploaded dataset counts as incomplete until its upload is marked as finished', async (context) => {
   const cache = await temporaryFolder(context);
   await markUploadStarted(cache, 'photos');
   await markUploadStarted(cache, 'photos');
@@ -87,7 +87,7 @@ test('Hub error messages depend on the status, the error headers and whether a t
   assert.match(await reason(418), /418/);
 });
 
-test('a mirror needs a plain URL, and offline mode makes no requests', async () => {
+test('a Hub mirror URL must be HTTP(S) without credentials, query or fragment', async () => {
   const name = { repository: 'owner/model', revision: 'main' };
   const { endpoint, isOffline } = await openHub(name, { endpoint: 'https://mirror.example/hub//' });
   assert.deepEqual([endpoint, isOffline], ['https://mirror.example/hub', false]);
@@ -125,7 +125,7 @@ test('a presigned URL is limited to one method and a duration', async () => {
   assert.equal((await open.server.readable(object, 60)).href, object.href);
 });
 
-test("a file's URL joins the root's folder and its name", () => {
+test('the URL of a dataset file is the dataset folder plus the percent-encoded file name', () => {
   const bucket = bucketRoot('s3://photos/a/b//', 'spec.data.source', { endpoint: 'http://minio:9000' });
   const { url, shown } = bucket.fileAt('c d/#1?.png');
   assert.deepEqual(
@@ -146,7 +146,7 @@ test("a file's URL joins the root's folder and its name", () => {
   assert.throws(() => webRoot('https://u:p@host.example/l.csv', 'x'), { code: 'JobInvalid' });
 });
 
-test('a table URL that is invalid or has credentials or a fragment is rejected without quoting secrets', () => {
+test('an invalid URL of a dataset CSV file is rejected without revealing its secrets', () => {
   for (const [list, found] of [
     ['https://?key=secret', 'https://?…'],
     ['https://me@host.example/l.csv', 'https://…@host.example/l.csv'],

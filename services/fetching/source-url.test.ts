@@ -37,7 +37,7 @@ for (const [source, message] of [
   });
 }
 
-test('a URL yields a file name, an optional digest, and a display form without its query', () => {
+test('a model URL is parsed into its file name and optional SHA-256 checksum', () => {
   const digest = 'a'.repeat(64);
   const { url, name, sha256, shown } = parseSourceUrl(`https://host/a%20b/net.h5?key=secret#sha256=${digest}`);
   assert.deepEqual([url.href, name, sha256], ['https://host/a%20b/net.h5?key=secret', 'net.h5', digest]);

@@ -5,7 +5,7 @@ import { withAdapterWeights } from './adapted-model.ts';
 
 const weightsOf = (name: string) => new Map([[name, { shape: [1], data: new Float32Array(1) }]]);
 
-test('a source with trained adapters has both sets of weights, and a digest that depends on both', () => {
+test('loading trained adapters into a base model combines their weights and their digests', () => {
   const joined = (ofSource: string, ofAdapters: string) =>
     withAdapterWeights(
       {

@@ -19,7 +19,7 @@ test('a layer’s MACs cover the forward pass, input gradients and weight gradie
   );
 });
 
-test('attention counts two matmuls over all position pairs, and a tied LM head counts the embedding', () => {
+test('multiply-accumulate counts are correct for attention, embedding and tied LM head layers', () => {
   const { graph } = tinyCausalLm(6);
   const of = (wanted: string) =>
     graph.layers.flatMap((layer) => (layer.kind === wanted ? forwardMacs(graph, layer) : []));

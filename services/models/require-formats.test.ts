@@ -54,7 +54,7 @@ it('safetensors is added if Thaw can read none of the requested formats', () => 
     assert.deepEqual(withReadable([format]), [format, 'safetensors']);
 });
 
-it('the default formats include tfjs unless it does not support a layer or the head', () => {
+it('tfjs is a default export format only if it supports every layer of the model', () => {
   const graphOf = (config: object) =>
     chain('x', [['Conv2D', { filters: 6, kernel_size: 1, ...config }]], [2, 2, 3]).graph;
   assert.deepEqual(defaultFormats(graphOf({ groups: 1 })), ['tfjs', 'safetensors']);

@@ -14,7 +14,7 @@ import { byteTokenizer, writeTinyTexts } from '../../test/support/fixtures/tiny-
 import { openModelSource } from './sources/open-model-source.ts';
 import { writeModel } from './write-model.ts';
 
-test('an export sets eos_token, unless a chat template might then render it', async (context) => {
+test('an exported tokenizer config gets an eos_token unless that could change the chat template output', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const [tokenizer = '', config = ''] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
@@ -35,7 +35,7 @@ test('an export sets eos_token, unless a chat template might then render it', as
   assert.deepEqual(await written('chat'), { model_max_length: 48 });
 });
 
-test('a chat export lists its stop tokens for transformers, and preserves per-digit tokenization', async (context) => {
+test('an exported chat model lists its stop tokens in generation_config.json', async (context) => {
   const folder = await temporaryFolder(context);
   const settings = { tokenizer_class: 'GPT2Tokenizer', eos_token: '<|endoftext|>' };
   await writeFiles(folder, {
@@ -70,7 +70,7 @@ test('a chat export lists its stop tokens for transformers, and preserves per-di
   assert.deepEqual(written, [whole, JSON.stringify(settings)], 'one that lacks nothing is copied');
 });
 
-test('each format has its own file, and layer-based formats record classes, preprocessing and cut', async (context) => {
+test('each export format is written to its own file, with metadata in the tfjs and Keras formats', async (context) => {
   const out = await temporaryFolder(context);
   await mkdir(resultFiles(out).modelFolder);
   const head = [{ kind: 'dense', units: 2, activation: 'softmax', useBias: true }] as const;

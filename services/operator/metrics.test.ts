@@ -41,7 +41,7 @@ it('a recurring job is counted in thaw_operator_jobs only between its runs', asy
   assert.match(await registry.getSingleMetricAsString('thaw_operator_jobs'), /^thaw_operator_jobs\S+ 1$/m);
 });
 
-it('a completed job exports its test metrics, and a job without a status counts as Pending', async () => {
+it('the operator exports the test metrics of a completed job to Prometheus', async () => {
   const { status } = reconcile(someFacts({}));
   const result = { weightsDigest: 'w', uri: 'u', metrics: { testAccuracy: '0.7500' } };
   const jobs = new Map(Object.entries({ complete: aJob({}, { ...status, result }), new: aJob() }));
@@ -53,7 +53,7 @@ it('a completed job exports its test metrics, and a job without a status counts 
   assert.match(text, /^thaw_operator_requests_total 7$/m);
 });
 
-it('jobs are counted by state, and queued, suspended or paused jobs have no coordinator_up metric', async () => {
+it('queued, suspended and paused jobs have no coordinator_up metric', async () => {
   const { status } = reconcile(someFacts({}));
   const inState = (state: string) => aJob({}, { ...status, state });
   const stopped = [...['Queued', 'Suspended', 'Suspending', 'Paused'].map(inState), aJob({ suspend: true }, status)];
@@ -71,7 +71,7 @@ it('jobs are counted by state, and queued, suspended or paused jobs have no coor
   assert.match(await registry.metrics(), /^thaw_operator_job_info\S+state="Training",reason="Training"\} 1$/m);
 });
 
-it('sweep metrics are exported with job metrics, and a failed job is labeled with its failure reason', async () => {
+it('the info metric of a failed job is labeled with its failure reason', async () => {
   const conditions = [
     { type: 'Running', status: 'False', reason: 'Forbidden' },
     { type: 'Failed', status: 'True', reason: 'NonFinite' },

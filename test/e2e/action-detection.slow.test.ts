@@ -62,7 +62,7 @@ before(async () => {
   await writeFile(path.join(folder, 'job.yaml'), job());
 });
 
-it('detects when lights are on, with bitwise identical weights for 1 and 3 trainers', async () => {
+it('action detection learns a synthetic task, with bitwise identical weights for 1 and 3 trainers', async () => {
   const one = await trainedBy([1, 3], folder);
   const { momentMap } = one.test as unknown as Readonly<Record<string, number>>;
   assert.ok((momentMap as number) > 0.6, `mAP ${momentMap}`);

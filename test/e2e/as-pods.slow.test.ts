@@ -63,7 +63,7 @@ describe('processes started like pods', { skip: await skipWithoutEngine() }, () 
       THAW_LISTEN: address,
     });
 
-  it('coordinators take over from each other, and report the final state until they are terminated', async () => {
+  it('a new coordinator takes over after SIGTERM and keeps reporting the final state of the job', async () => {
     const first = coordinator('job-1');
     const { env, release } = await slowSteps(folder, { from: 3 });
     const trainer = start('trainer', { ...env, THAW_COORDINATOR: address, THAW_TRAINER_NAME: 'pod' });

@@ -17,7 +17,7 @@ const schedule = { preset: 'auto', epochs: 1, stages: undefined };
 
 const folder = await temporaryFolder({ after });
 
-describe('a job that ranks the blocks to unfreeze', { skip: await skipWithoutEngine() }, () => {
+describe('a job that chooses automatically which blocks to unfreeze', { skip: await skipWithoutEngine() }, () => {
   let cache = '';
   before(async () => {
     await writeTinyJob(folder, { images: { perClass: 24 }, changes: { spec: { train: { schedule } } } });
@@ -33,7 +33,7 @@ describe('a job that ranks the blocks to unfreeze', { skip: await skipWithoutEng
     return { report, kinds, page: await readFile(files.page, 'utf8') };
   }
 
-  it('has the same ranking and weights with 1 and 3 trainers, and ranks only once', async () => {
+  it('gets the same block ranking and weights with 1 and 3 trainers', async () => {
     const one = await run('one', [], { THAW_CACHE: cache });
     const { ranking } = one.report;
     assert.equal(ranking?.blocks.length, 3);

@@ -48,7 +48,7 @@ const cases = [
   { role: 'coordinator', trainers: 1 },
 ] as const;
 
-it('ends with the same weights and metrics after kill -9 during an upload', {
+it('a run killed during a checkpoint upload ends with the same weights and metrics as an undisturbed run', {
   skip: await skipWithoutEngine(),
 }, async (context) => {
   const cwd = await temporaryFolder(context);

@@ -72,7 +72,7 @@ describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine(
     assert.match(String(failed?.tensor), /^head\//);
   });
 
-  it('an output folder that contains another job, a finished run or an active run is rejected', async () => {
+  it('an output folder that is already used by another job or run is rejected', async () => {
     const folder = finishedFolder;
     const run = (...args: string[]) => runThaw(['run', ...args], { cwd: folder });
 

@@ -14,7 +14,7 @@ import { thawOutput } from '../support/thaw-process.ts';
 const unsupported = !readFileSync('/proc/cpuinfo', 'utf8').includes('_bf16') && 'the CPU has no bfloat16';
 const skip = (await skipWithoutEngine()) || unsupported;
 
-test('bfloat16 training has a loss close to float32, and weights independent of cache and trainer count', {
+test('bfloat16 training is deterministic and reaches a loss close to that of float32', {
   skip,
 }, async (context) => {
   const folder = await temporaryFolder(context);

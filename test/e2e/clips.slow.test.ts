@@ -46,7 +46,7 @@ before(async () => {
   await writeFile(path.join(folder, 'job.yaml'), job);
 });
 
-it('classifies early and late segments, with bitwise identical weights for 1 and 3 trainers', async () => {
+it('video classification learns a synthetic task, with bitwise identical weights for 1 and 3 trainers', async () => {
   const one = await trainedBy([1, 3], folder);
   assert.deepEqual(
     one.badSamples.listed.map(({ id, reason }) => [id, reason]).sort(),
@@ -59,7 +59,7 @@ it('classifies early and late segments, with bitwise identical weights for 1 and
   assert.ok((accuracy as number) >= 0.75, `accuracy ${accuracy}`);
 });
 
-it('classifies the segments with a video model, training first its head and then its last block', async () => {
+it('a V-JEPA 2 model is fine-tuned to classify video segments', async () => {
   await writeClipModel(path.join(folder, 'vjepa'), 'V-JEPA 2');
   const job = aTinyJob({
     spec: {
@@ -79,7 +79,7 @@ it('classifies the segments with a video model, training first its head and then
   assert.ok((accuracy as number) >= 0.75, `accuracy ${accuracy}`);
 });
 
-it('coarse 16-bit features are cached for any head, and can be derived identically from a finer cache', async () => {
+it('downsampled video features give the same weights whether computed or derived from a full-size cache', async () => {
   await writeClipModel(path.join(folder, 'vjepa'), 'V-JEPA 2');
   const job = aTinyJob({
     spec: {

@@ -27,7 +27,7 @@ async function compare(args: readonly string[], options: ThawOptions): Promise<C
   return JSON.parse(stdout) as Comparison;
 }
 
-it('model compare recommends the better image model, resumes after Ctrl-C, and caches features for training', async (context) => {
+it('thaw model compare recommends the better image model, even when resumed after Ctrl-C', async (context) => {
   const options = await aWorkspace(context);
   const { cwd } = options;
   await writeImages(path.join(cwd, 'photos'), { perClass: 100 });
@@ -64,7 +64,7 @@ it('model compare recommends the better image model, resumes after Ctrl-C, and c
   assert.equal(featureCache?.computed, 30, 'only the test set is computed');
 });
 
-it('compares an image model with a video model, grouping by video and skipping a corrupt one', async (context) => {
+it('thaw model compare evaluates an image model and a video model on the same video dataset', async (context) => {
   const options = await aWorkspace(context);
   const { cwd } = options;
   await writeTinyModel(path.join(cwd, 'model'));

@@ -62,7 +62,7 @@ const cases: readonly Case[] = [
 ];
 
 for (const { task, seed, data, input, defaults, isInBucket } of cases) {
-  it(`${task}, seed ${seed}: the check finds the samples that training skips`, async (context) => {
+  it(`the data check reports the same bad samples that training skips (${task}, seed ${seed})`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeTinyJob(folder);
     const files = await generated(await temporaryFolder(context), seed);

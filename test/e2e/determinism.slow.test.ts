@@ -42,7 +42,7 @@ const regularized = {
 
 const folder = await temporaryFolder({ after });
 
-describe('bitwise identical weights', { skip: await skipWithoutEngine() }, () => {
+describe('the trained weights', { skip: await skipWithoutEngine() }, () => {
   let plain: Report;
 
   before(async () => {
@@ -50,25 +50,25 @@ describe('bitwise identical weights', { skip: await skipWithoutEngine() }, () =>
     await writeTinyJob(path.join(folder, 'regularized'), { changes: regularized });
   });
 
-  it('with 1, 2 and 4 trainers', async () => {
+  it('are bitwise identical with 1, 2 and 4 trainers', async () => {
     plain = await trainedBy([1, 2, 4], folder);
     assert.ok((plain.test.calibrated?.temperature ?? 1) !== 1, 'a temperature was fitted');
   });
 
-  it('with 16-bit gradient sums, for 1 and 2 trainers', async () => {
+  it('are bitwise identical for 1 and 2 trainers with 16-bit gradient sums', async () => {
     const args = ['--set', 'train.gradientPrecision=int16'];
     const { weightsDigest, test } = await trainedBy([1, 2], folder, { out: 'int16', args });
     assert.notEqual(weightsDigest, plain.weightsDigest);
     assert.ok(Math.abs(test.loss - plain.test.loss) < 0.1, `${test.loss} and ${plain.test.loss}`);
   });
 
-  it('but not with a different seed', async () => {
+  it('differ with a different seed', async () => {
     const args = ['--set', 'train.seed=8'];
     const { weightsDigest } = await trainedBy([1], folder, { out: 'seed', args });
     assert.notEqual(weightsDigest, plain.weightsDigest);
   });
 
-  it('with all regularization options', async () => {
+  it('are bitwise identical for 1 and 2 trainers with all regularization options', async () => {
     const { loss } = await trainedBy([1, 2], path.join(folder, 'regularized'));
     assert.equal(loss.kind, 'focal');
   });

@@ -76,7 +76,7 @@ describe('bitwise identical weights for any number of trainers', { skip: await s
     [1, 'all features', undefined],
     [3, 'a few features', '6000'],
   ] as const) {
-    it(`with ${trainers} trainers and memory for ${memory}`, async () => {
+    it(`with ${trainers} trainers and a memory cache that holds ${memory}`, async () => {
       const out = path.join(folder, `out-${trainers}`);
       const thaw = await startThaw(['run', 'job.yaml', '--trainers', `${trainers}`, '--out', out, '--json'], {
         cwd: folder,

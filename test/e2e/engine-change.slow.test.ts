@@ -18,7 +18,7 @@ const updates = {
   cosine: 'if (/trainer/.test(process.argv[1])) { const { cos } = Math; Math.cos = (x) => cos(x) * (1 + 2 ** -52); }',
 };
 
-it('a stopped run resumes after a Node.js update, and needs --allow-engine-change if numerics differ', {
+it('resuming after a Node.js update needs --allow-engine-change only if the numerics changed', {
   skip: await skipWithoutEngine(),
 }, async (context) => {
   const cwd = await temporaryFolder(context);

@@ -21,7 +21,7 @@ describe('model families', { skip: await skipWithoutTensorflow() }, () => {
     assert.ok(existsSync(resultFiles(path.join(folder, 'out-1')).classifierWeights), said);
   });
 
-  it('ConvNeXt trains with adapters, and another job starts from the trained model', async (context) => {
+  it('a ConvNeXt trained with adapters can be the source model of another job', async (context) => {
     const folder = await temporaryFolder(context);
     await writeFamilyJob(folder, 'ConvNeXtV2', adapterStages);
     await trainedBy([1], folder, { out: 'adapted' });

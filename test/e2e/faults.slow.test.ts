@@ -35,7 +35,7 @@ describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
   }
 
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    it(`by ${signal} lists the saved files`, async (context) => {
+    it(`by ${signal} saves a checkpoint and prints how to resume`, async (context) => {
       const { thaw, out } = await aRunUnderWay(folder, `out-${signal}`);
       thaw.kill(signal);
       const { status, stderr, stdout } = await endedSoon(thaw, context);
@@ -77,7 +77,7 @@ describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
     { when: 'the trainers start', reached: runs('trainer') },
   ];
   for (const [i, { when, reached }] of phases.entries()) {
-    it(`by Ctrl-C before training, as soon as ${when}, cleans up completely`, async (context) => {
+    it(`by Ctrl-C when ${when} leaves no processes or temporary files behind`, async (context) => {
       const begun = path.join(folder, `begun-${i}`);
       const out = path.join(folder, `out-early-${i}`);
       const env = { PATH: await pathWithBroker(folder, `: > '${begun}'\nsleep 2`) };

@@ -104,7 +104,7 @@ describe('bitwise identical weights for any feature cache state', { skip: await 
   });
 });
 
-describe('the frozen prefix of a three-stage job', { skip: await skipWithoutEngine() }, () => {
+describe('the frozen part of the backbone in a three-stage job', { skip: await skipWithoutEngine() }, () => {
   const stages = [
     { name: 'head', trainable: ['head/**'], epochs: 2 },
     { name: 'last-block', trainable: ['head/**', 'last(1)'], epochs: 2, learningRate: 0.002 },
@@ -139,7 +139,7 @@ describe('a job that was killed while it filled its cache', { skip: skipWithoutN
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it('reuses the complete entries, computes the rest, and matches an uninterrupted run bitwise', async () => {
+  it('reuses the cached features when rerun, and ends with bitwise identical weights', async () => {
     await writeTinyJob(folder, { changes: slowlyComputed, images: { perClass } });
     const cache = await ownCache(path.join(folder, 'cache'));
     const env = { THAW_CACHE: cache, THAW_STAGE_BYTES: '0' };
@@ -162,7 +162,7 @@ describe('a job that was killed while it filled its cache', { skip: skipWithoutN
 });
 
 describe('features that another job needs', { skip: skipWithoutNatsServer() }, () => {
-  it('are cached in the first pass if alsoFor lists the trainable layers of that job', async (context) => {
+  it('are precomputed if cache.alsoFor lists the trainable layers of that job', async (context) => {
     const folder = await temporaryFolder(context);
     const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')), THAW_STAGE_BYTES: '0' };
     const lastBlock = ['head/**', 'last(1)'];

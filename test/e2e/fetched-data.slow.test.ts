@@ -26,7 +26,7 @@ describe('trainers without a local copy of the dataset', { skip: await skipWitho
       await writeFile(path.join(folder, 'images', 'square', `${name}.png`), 'bad');
   });
 
-  it('produce the same weights and bad samples, even across a coordinator restart', async () => {
+  it('produce the same weights as a local run, even across a coordinator restart', async () => {
     const local = runThaw(['run', 'job.yaml', '--out', 'local'], { cwd: folder });
     const run = ['run', 'job.yaml', '--trainers', '2', '--out', 'remote', '--json'];
     const { env, release } = await holdAfterStep(folder, 1);

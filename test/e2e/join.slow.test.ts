@@ -15,12 +15,12 @@ import { writeChaosJob } from './chaos/chaos-job.ts';
 
 const folder = await temporaryFolder({ after });
 
-describe('a run that other trainers join', { skip: await skipWithoutEngine() }, () => {
+describe('a run that extra trainers enter with `thaw join`', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
     await writeChaosJob(folder, { epochs: 8 });
   });
 
-  it('has bitwise identical weights; a joined trainer leaves on request or when the run ends', async () => {
+  it('ends with weights bitwise identical to those of a single-trainer run', async () => {
     const baseline = runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline'], { cwd: folder });
     const { env, release } = await slowSteps(folder);
     const run = await startThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'joined', '--json'], {

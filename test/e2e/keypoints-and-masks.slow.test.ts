@@ -32,7 +32,7 @@ describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, ()
     await writeShapes(folder);
   });
 
-  it('learns keypoints on flipped images, with bitwise identical weights after a trainer is killed', async () => {
+  it('keypoint detection trains deterministically with flip augmentation, even if a trainer is killed', async () => {
     await writeJob('keypointDetection');
     await trainedTwice(folder, 'keypointDetection.yaml', 'points');
     const { keypointMap50 } = JSON.parse(await thaw('evaluate', 'points', 'shapes', '--json'));
@@ -44,7 +44,7 @@ describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, ()
     assert.equal((await readdir(path.join(folder, 'drawn'))).length, 1);
   });
 
-  it('refuses to evaluate on different keypoints', async () => {
+  it("thaw evaluate rejects a dataset whose keypoint names differ from the model's", async () => {
     const json = await readFile(path.join(folder, 'shapes', '_annotations.coco.json'), 'utf8');
     await writeShapes(path.join(folder, 'other'));
     await writeFile(path.join(folder, 'other', 'shapes', '_annotations.coco.json'), json.replaceAll('"top"', '"tip"'));
@@ -52,7 +52,7 @@ describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, ()
     assert.match(stderr, /\[DataInvalid\].*found "tip" as keypoint 3; expected "top" as in the model/);
   });
 
-  it('learns instance masks deterministically despite a killed trainer, and writes RLE and a mask', async () => {
+  it('instance segmentation trains deterministically and predicts masks as RLE and as images', async () => {
     await writeJob('instanceSegmentation');
     await trainedTwice(folder, 'instanceSegmentation.yaml', 'instances');
     const { maskMap50 } = JSON.parse(await thaw('evaluate', 'instances', 'shapes', '--json'));

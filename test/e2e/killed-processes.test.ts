@@ -62,7 +62,7 @@ describe('a run', { skip: await skipWithoutEngine() }, () => {
     );
   });
 
-  it('survives a killed broker, alone and together with the coordinator: each is restarted', async () => {
+  it('survives a killed broker, even if the coordinator is killed at the same time', async () => {
     await kill('nats-server');
     assert.equal(events('coordinatorReplaced').length, 1);
     await kill('nats-server', 'coordinator');

@@ -19,7 +19,7 @@ const dense = { dense: { units: 1000, activation: 'relu' } };
 
 const folder = await temporaryFolder({ after });
 
-describe('a run with a large state', { skip: await skipWithoutEngine() }, () => {
+describe('a run with 12 MB of weights and optimizer state', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
     await writeTinyJob(folder, {
       images: { perClass: 100 },
@@ -39,7 +39,7 @@ describe('a run with a large state', { skip: await skipWithoutEngine() }, () => 
     });
   });
 
-  it('adds trainers during training, with bitwise identical weights', async (test) => {
+  it('ends with bitwise identical weights if trainers are added during training', async (test) => {
     const { env, release } = await slowSteps(folder, { from: 3, milliseconds: 2000 });
     const run = await startThaw(['run', 'job.yaml', '--out', 'scaled', '--json'], { cwd: folder, env });
     const log = stepLog(resultFiles(path.join(folder, 'scaled')).logs);

@@ -55,7 +55,7 @@ describe('a video job in a bucket', { skip: await skipWithoutEngine() }, () => {
   });
   after(() => rm(setup.folder, { recursive: true, force: true }));
 
-  it('splits feature extraction among trainers that join and leave, and ends with the same weights', async () => {
+  it('ends with the same weights if trainers join and leave during feature extraction', async () => {
     const options: RunOptions = {
       replicas: 1,
       fields,

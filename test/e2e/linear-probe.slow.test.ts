@@ -20,7 +20,7 @@ const spec = {
 
 describe('a linear probe', { skip: await skipWithoutEngine() }, () => {
   for (const path of ['host', 'device']) {
-    it(`has identical weights with one trainer and with two after one is replaced, on the ${path} path`, async (context) => {
+    it(`has identical weights for 1 and 2 trainers despite a killed trainer (training state on the ${path})`, async (context) => {
       process.env.THAW_TEST_DEVICE_PATH = path === 'device' ? '1' : '';
       const folder = await temporaryFolder(context);
       await writeTinyJob(folder, { changes: { spec } });

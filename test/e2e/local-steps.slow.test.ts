@@ -14,9 +14,9 @@ const job = { epochs: 2, localSteps: 4 };
 /** A slowed round takes at least 8 local steps of 300 ms on each of four trainers, so this delay ends inside one. */
 const midRound = { delayMilliseconds: 600, stepMilliseconds: 300 };
 
-describe('local steps', { skip: await skipWithoutEngine() }, () => {
+describe('local SGD', { skip: await skipWithoutEngine() }, () => {
   for (const path of ['host', 'device']) {
-    it(`give identical weights for 1, 2 and 4 trainers, despite a kill, a join and a resume (${path} path)`, async (context) => {
+    it(`gives identical weights for 1, 2 and 4 trainers despite faults (training state on the ${path})`, async (context) => {
       process.env.THAW_TEST_DEVICE_PATH = path === 'device' ? '1' : '';
       const folder = await temporaryFolder(context);
       await writeChaosJob(folder, job);

@@ -26,7 +26,7 @@ describe('thaw lr-find', () => {
     await writeTinyJob(folder, { changes: { spec: { trainers: { engine: 'wasm' } } } });
   });
 
-  it('shows a loss that falls and then diverges, and suggests a rate before that', async () => {
+  it('suggests a learning rate below the one at which the loss starts to diverge', async () => {
     const stdout = await thawOutput(['lr-find', 'job.yaml', '--to', '1e4', '--json'], {
       cwd: folder,
       env,
@@ -42,7 +42,7 @@ describe('thaw lr-find', () => {
     assert.ok(suggestion !== null && suggestion > 1e-4 && suggestion < (points[least]?.learningRate ?? 0));
   });
 
-  it('reproduces the step count and suggestion in a second run, and prints them', async () => {
+  it('suggests the same learning rate in a second run', async () => {
     const { status, stdout } = await runThaw(['lr-find', 'job.yaml', '--to', '1e4'], { cwd: folder, env });
     assert.equal(status, 0);
     assert.match(stdout, new RegExp(`${found?.points.length} of 100 steps of 32 samples`));

@@ -35,7 +35,7 @@ const changes = {
 
 const folder = await temporaryFolder({ after });
 
-describe('a job that changes every field outside the stage keys', { skip: await skipWithoutEngine() }, () => {
+describe('a job that changes only fields that do not affect training', { skip: await skipWithoutEngine() }, () => {
   let first: Run;
 
   before(async () => {
@@ -71,7 +71,7 @@ describe('a job that changes every field outside the stage keys', { skip: await 
     assert.equal(report.trainers.length, 2);
   });
 
-  it('reuses every cached stage of the unchanged job, even with `weights: last`', async () => {
+  it('reuses every cached stage of the unchanged job', async () => {
     const { report, reused } = await finished('last.yaml', path.join(folder, 'cache'));
     assert.equal(reused, stages.length);
     assert.deepEqual(statesOf(report), statesOf(first.report));

@@ -74,7 +74,7 @@ it('the first model of a repeating job is served', async () => {
   await until(server, () => server.stdout().includes('\n'));
 });
 
-it('compares the served model with a better one, and switches without dropping a request', async () => {
+it('a recurring job switches serving to a better model without dropping a request', async () => {
   const samples = rows.map((row) => ({ id: row.split(',')[0] as string, label: '' }));
   const sets = splitSamples(samples, { train: 0.8, validation: 0.1, test: 0.1, isStable: true });
   await writeCsv('test.csv', rows.filter((_, i) => sets[i] === 'test')); // biome-ignore format: one line
@@ -96,7 +96,7 @@ it('compares the served model with a better one, and switches without dropping a
   assert.deepEqual(await readdir(at('out')), ['discs', run]);
 });
 
-it('a repeat without new data reuses all training, and keeps the served run regardless of its age', async () => {
+it('a recurring job without new data trains nothing and keeps serving the previous model', async () => {
   const { run, report, stdout } = await runNightly(300, 12);
   assert.equal(report.stepsReused, report.steps);
   assert.equal(report.serving?.before?.test?.loss, report.test.loss);
@@ -104,7 +104,7 @@ it('a repeat without new data reuses all training, and keeps the served run rega
   assert.deepEqual([await served(), await readdir(at('out'))], [second, ['discs', second, run]]);
 });
 
-it('keeps serving a model that cannot be compared, unless repeat.serve is always', async () => {
+it('a recurring job does not serve a model that is not comparable with the current one, unless forced', async () => {
   const other = ['--set', 'model.head=[{globalMaxPooling: {}}]'];
   const { report } = await runNightly(300, 1, ...other);
   assert.match(

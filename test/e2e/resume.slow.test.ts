@@ -112,7 +112,7 @@ describe('a resumed run', { skip: await skipWithoutEngine() }, () => {
     assert.match(again.said, /the run of "tiny" .* is finished.*report\.json/);
   });
 
-  it('exports the best epoch with --finish, after Ctrl-C in a stage without a completed epoch', async () => {
+  it('exports the best epoch so far with --finish, without further training', async () => {
     const half = path.join(folder, 'half');
     const thaw = await start('job.yaml', '--out', half, '--set', 'train.schedule.stages[1].epochs=100000');
     await until(thaw, () => eventsOf(thaw.stdout()).find(isInLaterStage));

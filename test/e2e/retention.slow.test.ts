@@ -18,7 +18,7 @@ const images = { perClass: 24 };
 
 const folder = await temporaryFolder({ after });
 
-describe('a job that monitors its previous task', { skip: await skipWithoutEngine() }, () => {
+describe('a job that monitors forgetting of the pretraining task', { skip: await skipWithoutEngine() }, () => {
   /** The source model's accuracy on the previous task, according to `thaw evaluate`. */
   let sourceAccuracy = 0;
   let watched: Report | null = null;
@@ -54,7 +54,7 @@ describe('a job that monitors its previous task', { skip: await skipWithoutEngin
     return { report: await reportIn(folder, name), events: eventsOf(stdout) };
   }
 
-  it("evaluates the pretrained model, then its original classifier on each epoch's backbone", async () => {
+  it('measures accuracy on the pretraining task before training and after every epoch', async () => {
     const { report, events } = await next('watched', { retention: { source: 'file:images' } });
     watched = report;
     const { oldTask, stages } = report;
@@ -82,7 +82,7 @@ describe('a job that monitors its previous task', { skip: await skipWithoutEngin
     assert.deepEqual(retained(report), retained(watched as Report));
   });
 
-  it('ends a stage that exceeds maxDrop, and keeps its best earlier epoch', async () => {
+  it('ends a stage early if accuracy on the pretraining task falls by more than maxDrop', async () => {
     const stages = [{ name: 'all', trainable: ['head/**', 'backbone/**'], epochs: 8, learningRate: 0.02 }];
     const retention = { source: 'file:images', maxDrop: 0.1 };
     const { report } = await next('ruled', { train: { schedule: { stages } }, retention });
@@ -93,7 +93,7 @@ describe('a job that monitors its previous task', { skip: await skipWithoutEngin
     assert.ok(drops.length === 1 || stage?.best.epoch !== drops.length - 1);
   });
 
-  it('with onExceed: rollback, reverts a stage that exceeds maxDrop, and reuses that cached result', async () => {
+  it('reverts a stage that exceeds maxDrop if onExceed is rollback', async () => {
     const stages = [
       { name: 'head', trainable: ['head/**'], epochs: 1 },
       { name: 'all', trainable: ['head/**', 'backbone/**'], epochs: 8, learningRate: 0.02, onEnter: 'restoreBest' },

@@ -21,7 +21,7 @@ async function changeWeight(file: string): Promise<void> {
   await handle.close();
 }
 
-it('a second run skips feature verification, and detects changed weights', {
+it('a second run of a job reuses the cached features without recomputing or re-verifying them', {
   skip: await skipWithoutEngine(),
 }, async (context) => {
   const cwd = await temporaryFolder(context);

@@ -53,7 +53,7 @@ describe('object detection and semantic segmentation', { skip: await skipWithout
     assert.equal(one.test.tables?.[0]?.rows.length, 2);
   });
 
-  it('reports precision and recall that match `thaw predict`, and puts the threshold in the model card', async () => {
+  it('the reported detection precision and recall match the output of `thaw predict`', async () => {
     await assertReportMatchesPredictions(folder, 'objectDetection.yaml', 'boxes-1');
     const card = await readFile(path.join(folder, 'boxes-1', 'README.md'), 'utf8');
     assert.ok(card.includes(`score_min=${(await reportOf('boxes-1')).test.operatingPoint?.threshold})`));
@@ -105,7 +105,7 @@ describe('object detection and semantic segmentation', { skip: await skipWithout
     assert.ok((one.test.meanIou as number) > 0.7, `mean IoU ${one.test.meanIou}`);
   });
 
-  it('rejects a head without spatial dimensions, and mixing that moves pixels without their labels', async () => {
+  it('a segmentation job with a global pooling head or with CutMix is rejected', async () => {
     const job = aTinyJob({ spec: shapeChanges('semanticSegmentation') });
     await writeFile(
       path.join(folder, 'pooled.yaml'),

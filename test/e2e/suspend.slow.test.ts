@@ -20,7 +20,7 @@ describe('an active run', { skip: await skipWithoutEngine() }, () => {
     await writeChaosJob(folder, { epochs: 6 });
   });
 
-  it('has bitwise identical weights after suspend, resume and the departure of its trainers', async () => {
+  it('ends with bitwise identical weights after it is suspended and resumed', async () => {
     const baseline = runThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'baseline', '--json'], { cwd: folder });
     const args = ['run', 'job.yaml', '--trainers', '2', '--out', 'disturbed', '--json'];
     const { env, release } = await slowSteps(folder);

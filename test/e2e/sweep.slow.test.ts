@@ -125,7 +125,7 @@ describe('a sweep', () => {
     ],
     ['no parameters', 'kind: FineTuneSweep\nspec: {job: job.yaml}\n', /spec\.parameters: found nothing/],
   ] as const) {
-    it(`rejects ${what}, with the location`, async () => {
+    it(`rejects a sweep file with ${what}`, async () => {
       await writeFile(path.join(folder, 'rates.yaml'), text);
       const { status, said } = await runThaw(['run', 'rates.yaml', '--out', 'refused'], { cwd: folder });
       assert.equal(status, 1);

@@ -42,7 +42,7 @@ async function readJson<T>(...names: readonly string[]): Promise<T> {
   return JSON.parse(await readFile(path.join(folder, ...names), 'utf8')) as T;
 }
 
-it('learns the colors in an image, with bitwise identical weights for 1 and 3 trainers', async () => {
+it('multi-label image tagging learns colors, with bitwise identical weights for 1 and 3 trainers', async () => {
   const one = await trainedBy([1, 3], folder);
   assert.deepEqual(await readJson('out-1', 'thresholds.json'), await readJson('out-3', 'thresholds.json'));
   const { averagePrecision, microF1 } = one.test as unknown as Readonly<Record<string, number>>;
@@ -74,7 +74,7 @@ it('predicts the labels above their thresholds, and evaluates with the same thre
   assert.deepEqual([count, microF1], [predictions.length, (2 * correct) / (predicted + support)]);
 });
 
-it('tags texts from a CSV file with one column per label, and reads its predictions back as labels', async () => {
+it('multi-label text tagging trains from a CSV file with one column per label', async () => {
   await writeTinyTexts(folder);
   const stream = keyedStream(5, 'probe', 'tags');
   const rows = Array.from({ length: 80 }, () => {

@@ -75,7 +75,7 @@ async function assertEvaluateMatches(out: string, { test }: Report): Promise<voi
   assert.deepEqual(testViews, { clips: 2, crops: 3 });
 }
 
-it('adding test views reuses the trained stages, and gives the same metrics with 1 and 3 trainers', async () => {
+it('enabling multi-view testing changes the test metrics without retraining', async () => {
   const plain = await reportOf('job.yaml', 'plain', '--trainers', '1');
   const one = await reportOf('job.yaml', '1', '--trainers', '1', ...views);
   assert.deepEqual([one.stepsReused, one.weightsDigest], [plain.steps, plain.weightsDigest]);
@@ -87,7 +87,7 @@ it('adding test views reuses the trained stages, and gives the same metrics with
     assert.match(await textOf('1', file), /6 views \(2 clips x 3 crops\)/);
 });
 
-it('evaluates and predicts with the test views', async () => {
+it('thaw evaluate and thaw predict average over the same views as multi-view testing', async () => {
   const report = JSON.parse(await textOf('1', 'report.json')) as Report;
   await assertEvaluateMatches('1', report);
   let loss = 0;
@@ -98,13 +98,13 @@ it('evaluates and predicts with the test views', async () => {
   assert.ok(Math.abs(loss - (report.test.calibrated?.crossEntropyAfter as number)) < 1e-5, `${loss}`);
 });
 
-it('tunes label thresholds on the averaged predictions', async () => {
+it('multi-label thresholds are tuned on the predictions averaged over all test views', async () => {
   await reportOf('tags.yaml', 'plain-tags', '--trainers', '1');
   await assertEvaluateMatches('tags', await reportOf('tags.yaml', 'tags', '--trainers', '1', ...views));
   assert.notEqual(await textOf('tags', 'thresholds.json'), await textOf('plain-tags', 'thresholds.json'));
 });
 
-it('thaw plan accounts for test views, and rejects test crops unless the resize mode is crop', async () => {
+it('thaw plan includes the time and cache size of multi-view testing', async () => {
   const planOf = async (...args: string[]) => JSON.parse(await thaw('plan', 'job.yaml', '--json', ...args));
   const [plain, viewed]: PlanSummary[] = [await planOf(), await planOf(...views)];
   const rows = 6 * (splits.validation + splits.test);

@@ -32,7 +32,7 @@ async function aWorkspace(context: TestContext) {
   };
 }
 
-it('embeds images bitwise identically in any number of processes, and caches features for a run', async (context) => {
+it('thaw embed gives bitwise identical image embeddings with any number of processes', async (context) => {
   const { cwd, thaw, bytesOf, clearFeatures } = await aWorkspace(context);
   await writeImages(path.join(cwd, 'photos'), { perClass: 130 });
   await writeTinyModel(path.join(cwd, 'model'));
@@ -62,7 +62,7 @@ it('embeds images bitwise identically in any number of processes, and caches fea
   });
 });
 
-it('cleans up after Ctrl-C, and embeds a text bitwise identically in any batch', async (context) => {
+it('thaw embed gives a bitwise identical text embedding in any batch', async (context) => {
   const { cwd, options, thaw, bytesOf, clearFeatures } = await aWorkspace(context);
   await writeTinyTexts(cwd);
   const rows = Array.from({ length: 1600 }, (_, i) => `${i} ${'so '.repeat(i % 19)}`);
@@ -84,7 +84,7 @@ it('cleans up after Ctrl-C, and embeds a text bitwise identically in any batch',
   assert.deepEqual((await bytesOf('all.npy')).subarray(-last.length), last);
 });
 
-it('thaw nearest finds a clip from its copy, with a video model and with an image model', async (context) => {
+it('thaw nearest ranks the original video first when queried with its copy', async (context) => {
   const { cwd, thaw, bytesOf } = await aWorkspace(context);
   await writeTinyModel(path.join(cwd, 'model'));
   await writeClipModel(path.join(cwd, 'vjepa'), 'V-JEPA 2');

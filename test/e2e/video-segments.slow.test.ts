@@ -38,7 +38,7 @@ async function writeJob(name: string, model: Fields, spec: Fields = {}): Promise
 const input = { preset: undefined, frames: 2, size: 24, segments: 2 };
 const shapeOf = async (out: string) => inputShapeOf(await readGraph(path.join(folder, out, 'model/graph.json')));
 
-it('trains X-CLIP deterministically, and uses the trained model with the same or another number of segments', async () => {
+it('a trained X-CLIP can be fine-tuned again with a different number of video segments', async () => {
   const output = { formats: ['safetensors', 'onnx', 'savedModel'] };
   const [report] = await trainedTwice(folder, await writeJob('x', { source: 'file:xclip', input }, { output }), 'x');
   assert.equal(report.stages.length, 2);

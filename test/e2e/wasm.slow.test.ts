@@ -21,7 +21,7 @@ describe('a job on the WebAssembly engine', { skip: skipWithoutNatsServer() }, (
   });
 
   for (const trainers of [1, 3]) {
-    it(`warns, and has bitwise identical weights with ${trainers} trainers`, async () => {
+    it(`gives bitwise reproducible weights and a slow-engine warning with ${trainers} trainers`, async () => {
       const out = path.join(folder, `out-${trainers}`);
       const { status, stderr, said } = await runThaw(['run', 'job.yaml', '--trainers', `${trainers}`, '--out', out], {
         cwd: folder,

@@ -10,7 +10,7 @@ import { taskWorkload, transformerWorkloads } from './workloads.ts';
 
 const images = taskWorkload('imageClassification');
 
-it('trains a CNN on Blackwell, with TF32 by default and every part of the update on the GPU', async (context) => {
+it('trains a CNN on a Blackwell GPU with TF32 by default and no CPU fallback', async (context) => {
   const stages = [
     { name: 'head', trainable: ['head/**'], steps: 2 },
     { name: 'last', trainable: ['last(1)'], steps: 2, batchNorm: 'adapt' },
@@ -23,7 +23,7 @@ it('trains a CNN on Blackwell, with TF32 by default and every part of the update
   assert.ok(counters['flops gemm tf32'] && counters['flops conv f32']);
 });
 
-it('takes local steps on two GPUs, with every part of a round on the GPU', async (context) => {
+it('trains with local SGD on two GPUs without a CPU fallback', async (context) => {
   const stages = [{ name: 'all', trainable: ['**'], steps: 5, batchNorm: 'train', l2sp: 0.01 }];
   const train = { localSteps: 2, ema: { decay: 0.9 }, gradientClip: { norm: 1 } };
   const job = await aGpuJob(context, { ...images, stages, train }, { NULL_GPU_COUNT: '2' });
@@ -118,7 +118,7 @@ it('init writes gpus: 1 if there is a usable GPU, unless --gpus overrides it', a
   }
 });
 
-it('the null GPU driver exposes no device unless the cache is marked as disposable', async (context) => {
+it('the mock GPU driver exposes no device unless the cache folder is marked as a test cache', async (context) => {
   const job = await aGpuJob(context, images);
   await rm(path.join(job.env.THAW_CACHE as string, 'null-gpu'));
   assert.match((await runThaw(runArgs, job)).said, /EngineUnavailable.*cuInit/);

@@ -22,7 +22,7 @@ for (const [type, ...inputs] of [
 }
 `;
 
-it('the null GPU driver detects a CPU fallback, a missing kernel and an op with no deterministic kernel', async (context) => {
+it('the mock GPU driver detects ops that fall back to the CPU or lack a deterministic GPU kernel', async (context) => {
   const { env, observed } = await nullGpu(await temporaryFolder(context));
   await promisify(execFile)(process.execPath, [await compiledScript(context, faultyOps)], {
     env: { ...process.env, ...env },

@@ -57,7 +57,7 @@ describe('the real NVIDIA libraries', () => {
       );
     });
 
-    it("a job trains with the null driver mounted at GKE's driver path", async () => {
+    it("a job trains with the mock GPU driver mounted at GKE's driver path", async () => {
       await inImage(train, await nullDriverMounts());
     });
 

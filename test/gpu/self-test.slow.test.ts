@@ -34,7 +34,7 @@ it('the GPU self-test passes when the CPU substitutes for the GPU', async (conte
   assert.equal(stdout, text);
 });
 
-it('the GPU self-test fails on GPUs that compute only zeros, although their digests are equal', async (context) => {
+it('the GPU self-test fails if two GPUs agree only because both compute all zeros', async (context) => {
   const gpu = await nullGpu(await temporaryFolder(context), { NULL_GPU_COUNT: '2' });
   const { status, text, passed, stdout } = await runSelfTest(context, gpu.env, {
     gpuIds: ['0', '1'],

@@ -30,12 +30,12 @@ const images = (perClass: number): Workload['data'] => ({
 const cnn: Workload = { ...taskWorkload('imageClassification'), data: images(20) };
 const allLayers = { trainable: ['**'], steps, batchNorm: 'train' };
 
-it('a single trainer uploads pixels as bytes, and transfers neither weights nor gradients', async (context) => {
+it('a single trainer copies only pixels to the GPU in each step, and no weights or gradients', async (context) => {
   const [calls = []] = await train(context, cnn, allLayers);
   assertMoves(steadySteps(calls, { shards, steps, isCheap: true }), { up: shards * microBatch * imageBytes, down: 0 });
 });
 
-it('each of two trainers uploads and downloads one gradient per step for its two shards', async (context) => {
+it('with two trainers, each copies one gradient to and from its GPU per step', async (context) => {
   const trainers = await train(context, cnn, allLayers, 2);
   assert.equal(trainers.length, 2);
   for (const calls of trainers) {
@@ -44,7 +44,7 @@ it('each of two trainers uploads and downloads one gradient per step for its two
   }
 });
 
-it('a frozen transformer uploads only pixels, and its features stay on the device for the second epoch', async (context) => {
+it('the features of a frozen transformer stay on the GPU for the second epoch', async (context) => {
   const { vit } = transformerWorkloads;
   const [size, hiddenSize] = [32, 32];
   const workload = { ...vit, model: { ...vit.model, write: writeWideVit }, data: images(100) };

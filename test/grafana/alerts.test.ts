@@ -13,7 +13,7 @@ import { servedMetrics } from './served-metrics.ts';
 const run = promisify(execFile);
 const read = (name: string): Promise<string> => readFile(path.join(repositoryRoot, name), 'utf8');
 
-it('alerts fire on the metrics of their fault, and not on those of a healthy job', {
+it('Prometheus alerts fire for their simulated faults and stay silent for a healthy job', {
   skip: skipWithoutPrometheus(),
 }, async () => {
   await run('promtool', ['test', 'rules', path.join(repositoryRoot, 'grafana', 'alerts.test.yaml')]);

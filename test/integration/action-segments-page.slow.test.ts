@@ -53,7 +53,7 @@ describe('the action segment page', { skip: browser ? false : 'no chromium on PA
   const press = (page: Page, key: string): Promise<unknown> =>
     page.evaluate(`document.dispatchEvent(new KeyboardEvent('keydown', { key: '${key}' }))`);
 
-  it('starts playback on a click on a segment or the timeline, and jumps to the next segment on a key press', async () => {
+  it('seeks the video on a timeline click or a next-segment key press', async () => {
     await opened(async (page) => {
       await page.show({ width: 1280, height: 900 });
       const clickAt = (x: string): Promise<unknown> =>
@@ -80,7 +80,7 @@ describe('the action segment page', { skip: browser ? false : 'no chromium on PA
     });
   });
 
-  it('hides low-confidence segments, and zooms until a 2 s segment in a 1 h video is wide enough to tap', async () => {
+  it('zooms in until a 2 s segment of a 1 h video is wide enough to tap', async () => {
     await opened(async (page) => {
       await page.show({ width: 390, height: 800 });
       const shown = await page.evaluate(`(() => {
@@ -98,7 +98,7 @@ describe('the action segment page', { skip: browser ? false : 'no chromium on PA
     });
   });
 
-  it('escapes names, and shows a conversion command for a video that cannot be played', async () => {
+  it('shows an ffmpeg conversion command for a video that the browser cannot play', async () => {
     await opened(async (page) => {
       const texts = `['h1', '.track b[title]', '.listed td.word'].map((name) => document.querySelector(name).textContent)`;
       assert.deepEqual(await page.evaluate(texts), [hostile, hostile, 'serve']);

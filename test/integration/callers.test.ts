@@ -131,7 +131,7 @@ for (const role of roles) {
 }
 
 for (const shown of [null, '', `${token} `, token.slice(1)]) {
-  it(`trainer methods that need the job's token reject the token ${JSON.stringify(shown)}`, async () => {
+  it(`token-protected trainer methods reject the invalid token ${JSON.stringify(shown)}`, async () => {
     for (const [method, rule] of Object.entries(table)) {
       if (!rule.may.includes('trainer')) continue;
       refused = [];
@@ -193,7 +193,7 @@ it('a gRPC method without an access rule is rejected', async () => {
   assert.ok(error?.code === status.PERMISSION_DENIED || error?.code === status.UNIMPLEMENTED);
 });
 
-it("TLS rejects a client without a certificate from the job's CA, and a server that is not a coordinator", async () => {
+it('mutual TLS rejects an untrusted client and a server without a coordinator certificate', async () => {
   const foreign = await makeAuthority(now);
   const impostor = await serve(await certificates('trainer'));
   const cases: readonly { readonly who: string; readonly client: Client; readonly said: RegExp }[] = [

@@ -121,7 +121,7 @@ function bytesOf({ buffer, byteOffset, byteLength }: Int32Array): Buffer {
   return Buffer.from(buffer, byteOffset, byteLength);
 }
 
-test('three members compute exact sums while an unrelated client publishes garbage on their subjects', {
+test('all-reduce among three trainers is exact while another client publishes garbage on their NATS subjects', {
   skip,
 }, async (t) => {
   const cluster = await aCluster(t);
@@ -145,7 +145,7 @@ test('three members compute exact sums while an unrelated client publishes garba
   }
 });
 
-test('members on one machine send no gradient through the broker', { skip }, async (t) => {
+test('trainers that share memory on one machine send no gradients through the broker', { skip }, async (t) => {
   const vectorBytes = layout.length * 4;
   for (const isMemoryShared of [true, false]) {
     const cluster = await aCluster(t, isMemoryShared);
@@ -167,7 +167,7 @@ test('members on one machine send no gradient through the broker', { skip }, asy
   }
 });
 
-test('a multi-part state is broadcast to all members, through shared memory and through the broker', {
+test('a large training state is broadcast intact to all trainers over shared memory or the broker', {
   skip,
 }, async (t) => {
   const sender = 1;
@@ -256,7 +256,7 @@ test('wrong credentials are refused at once, with the reason', { skip }, async (
   await assert.rejects(bad, { code: 'BrokerLost', message: /Authorization Violation/ });
 });
 
-test('16-bit sums match on all members and transports, are close to the exact sums, and halve the bytes', {
+test('16-bit all-reduce halves the traffic and gives every trainer the same approximate sums', {
   skip,
 }, async (t) => {
   const sent: number[] = [];

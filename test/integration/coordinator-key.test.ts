@@ -19,7 +19,7 @@ const monotonic = (): number => performance.now();
 
 const folder = await temporaryFolder({ after });
 
-describe("the job's key in the NATS key-value store", {
+describe("the coordinator's leader lock in the NATS key-value store", {
   skip: natsFile ? false : 'nats-server is missing: run ./thaw doctor',
 }, () => {
   let nats: NatsServer;
@@ -37,7 +37,7 @@ describe("the job's key in the NATS key-value store", {
   const stateOf = (uid: string, coordinatorId = 'a'.repeat(16)) =>
     initialState(aPlan(), { uid, runToken: 'c'.repeat(16), coordinatorId, term: 1 });
 
-  it('is acquired with term 1 if it has no holder, and can then be written repeatedly', async () => {
+  it('is acquired with term 1 if no coordinator holds it', async () => {
     const key = await openJobKey(broker, { uid: 'FIRST', monotonic });
     const taken = await key.take(stateOf('FIRST'));
     assert.equal(taken.term, 1);
@@ -45,7 +45,7 @@ describe("the job's key in the NATS key-value store", {
     await key.save({ ...taken, write: 2 });
   });
 
-  it('is taken over once its holder stalls, and the holder detects it', async () => {
+  it('is taken over from a stalled coordinator, whose next write then fails', async () => {
     const first = await openJobKey(broker, { uid: 'OVER', monotonic });
     const held = await first.take(stateOf('OVER'));
     await first.save({ ...held, write: 7, reason: 'as the first one left it' });
@@ -68,7 +68,7 @@ describe("the job's key in the NATS key-value store", {
   });
 
   for (const order of ['first', 'second'] as const) {
-    it(`is acquired by only one of two concurrent contenders while the other waits (the ${order} starts earlier)`, async () => {
+    it(`is acquired by only one of two competing coordinators (the ${order} starts earlier)`, async () => {
       const uid = `BOTH-${order}`;
       const incumbent = await openJobKey(broker, { uid, monotonic });
       await incumbent.take(stateOf(uid));

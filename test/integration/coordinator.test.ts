@@ -228,7 +228,7 @@ describe('a job', { skip: noNats }, () => {
     assert.deepEqual(leftovers, []);
   });
 
-  it('serves metrics, health and status, and rejects scaling beyond its maximum trainer count', async (context) => {
+  it('serves its metrics, health and status endpoints', async (context) => {
     const run = await startRun(context);
     const base = `http://127.0.0.1:${run.announcement.metricsPort}`;
     const metrics = await (await fetch(`${base}/metrics`)).text();
@@ -273,7 +273,7 @@ describe('a job', { skip: noNats }, () => {
     await first.ended;
   });
 
-  it('lets the launcher report immediately why a trainer that it started was rejected', async (context) => {
+  it('reports the reason to the launcher immediately when a locally started trainer is rejected', async (context) => {
     const run = await startRun(context);
     const first = run.startTrainer(0, goodTrainer());
     await untilReady(run.address);
@@ -322,7 +322,7 @@ describe('a job that was trained before', { skip: noNats }, () => {
     return { report, works, final };
   }
 
-  it('only evaluates the cached stages, and reports the same weights and metrics as the first run', async (context) => {
+  it('skips training and reports the same weights and metrics as the first run', async (context) => {
     const first = await finished(context);
     assert.deepEqual(new Set(first.works), new Set(['train', 'evaluate', 'store', 'finish']));
     const again = await finished(context);
@@ -399,7 +399,7 @@ describe('a job under faults', { skip: noNats }, () => {
     assert.deepEqual([final.failure?.code, final.failure?.tensor], ['NonFinite', 'head/output/bias']);
   });
 
-  it('resends a directive until it is acknowledged', async (context) => {
+  it('resends an instruction to a trainer until the trainer acknowledges it', async (context) => {
     const run = await startRun(context);
     const deaf = run.startTrainer(0, goodTrainer());
     run.startTrainer(1, { answer: async () => null });

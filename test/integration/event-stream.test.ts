@@ -52,7 +52,7 @@ it('the event log rewrites a truncated last line, and duplicates no complete eve
   assert.equal(await readFile(file, 'utf8'), lines.join(''));
 });
 
-it('sequence numbers continue after a final event that was written only to the file', { skip }, async () => {
+it('a resumed job continues its event numbering after an event that reached only the log file', { skip }, async () => {
   const file = path.join(folder, 'ended.jsonl');
   await writeFile(file, [1, 2, 3].map((sequence) => `${eventLine(event(sequence))}\n`).join(''));
   assert.ok(broker);

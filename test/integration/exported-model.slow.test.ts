@@ -109,7 +109,7 @@ for (const source of ['file:out', 'file:out/model/model.h5', 'file:out/model/mod
     assert.deepEqual(values, exported);
   });
 
-  it(`${source} passes its preprocessing and its backbone cut point to the next job`, async () => {
+  it(`a job that starts from ${source} inherits its preprocessing and backbone output layer`, async () => {
     const jobText = aTinyJob({ metadata: { name: 'next' }, spec: { model: { source, input: undefined } } });
     const next = await prepareJob({ jobText, fileName: 'next.yaml', baseDir: folder, cacheDirectory: folder });
     const { preprocessing, cut } = next.job.model;

@@ -54,7 +54,7 @@ async function aServer(context: TestContext) {
   return { server, certificates, peer, owner, toPeerPort, toInboxPort };
 }
 
-test('messages of any size from a peer over TLS reach the trainer on its plaintext listener', {
+test("a trainer's local NATS server delivers messages of any size from a TLS peer", {
   skip,
 }, async (context) => {
   const { toPeerPort, toInboxPort, owner } = await aServer(context);
@@ -92,7 +92,7 @@ test('the peer port rejects plaintext connections, even with a valid password', 
   }
 });
 
-test('each password is valid for one user on one listener', { skip }, async (context) => {
+test("the trainer's and the peers' passwords are each valid only on their own port", { skip }, async (context) => {
   const { toPeerPort, toInboxPort, peer, owner } = await aServer(context);
   for (const credentials of [peer, { ...owner, pass: peer.pass }, { user: '', pass: '' }]) {
     await assert.rejects(toInboxPort(credentials), /Authorization Violation/);
@@ -123,7 +123,7 @@ test('peers may only publish gradients, and the trainer may only subscribe to th
   }
 });
 
-test("the server has one thread and a memory limit, unless the trainer's environment differs", async (context) => {
+test("a trainer's local NATS server defaults to one thread and a 64 MiB memory limit", async (context) => {
   // A server that fails to start reports its last log line.
   const folder = await temporaryFolder(context);
   const script = '#!/bin/sh\necho v2.99.0\necho "$GOMAXPROCS $GOGC $GOMEMLIMIT" >&2\n';

@@ -91,7 +91,7 @@ describe('the manual', () => {
     assert.deepEqual(wrong, []);
   });
 
-  it('has only commands that a test scenario runs or that are listed as not run, with a reason', () => {
+  it('has no command that is neither run by a test nor explicitly exempted', () => {
     const lines = pages.flatMap(typedLines);
     const known = [
       ...[...scenes, ...largeScenes, clusterScene, videoScene].flatMap(({ steps }) =>

@@ -113,7 +113,7 @@ async function aJob(
   return { step, settlesAt, warnings };
 }
 
-test('gradients bypass the broker over mutual TLS, with the traffic of a ring all-reduce between nodes', {
+test('trainers on different nodes exchange gradients directly over mutual TLS, bypassing the broker', {
   skip,
 }, async (context) => {
   const { settlesAt } = await aJob(context, ['a', 'b', 'a', 'c', 'a', 'b'], { isSecured: true });
@@ -124,7 +124,7 @@ for (const nodes of [
   ['a', 'a', 'a'],
   ['a', undefined, undefined],
 ]) {
-  test(`no mesh server starts if trainers are not on distinct known nodes: ${JSON.stringify(nodes)}`, {
+  test(`no peer-to-peer server starts unless trainers are known to be on different nodes: ${JSON.stringify(nodes)}`, {
     skip,
   }, async (context) => {
     const { step } = await aJob(context, nodes);
@@ -133,7 +133,9 @@ for (const nodes of [
 }
 
 for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
-  test(`a mesh server that receives ${signal} during a step is replaced`, { skip }, async (context) => {
+  test(`a trainer's peer-to-peer server is replaced if it receives ${signal} during a step`, {
+    skip,
+  }, async (context) => {
     const { step, settlesAt } = await aJob(context, ['a', 'b', 'c']);
     await settlesAt([4, 0]);
     const [victim = assert.fail()] = servers();
@@ -145,7 +147,7 @@ for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
   });
 }
 
-test('a member without a mesh server receives through the broker, and each sender warns once', {
+test('a trainer whose peer-to-peer server cannot start receives gradients through the broker', {
   skip,
 }, async (context) => {
   const { settlesAt, warnings } = await aJob(context, ['a', 'b', 'c'], { blocked: 2 });

@@ -244,7 +244,7 @@ function text(rate: number): string {
   return rounded < 1e-4 ? rounded.toExponential() : String(rounded);
 }
 
-test('presets train the recorded layers at the recorded learning rates in every step', async () => {
+test("each schedule preset's trainable layers and learning rates match the golden file at every step", async () => {
   const tables: string[] = [];
   for (const preset of presets) {
     const job = await prepared(preset);

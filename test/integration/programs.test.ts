@@ -30,7 +30,7 @@ async function machineFor(t: { after(cleanUp: () => Promise<void>): void }): Pro
   return machine;
 }
 
-it('a changed source is recompiled, and the previous build is kept for runs that use it', async (t) => {
+it('a changed source file is recompiled without deleting the previous build', async (t) => {
   const machine = await machineFor(t);
   assert.equal(runCompiled(machine), 'started\n');
   const [first] = folders(machine);
@@ -41,7 +41,7 @@ it('a changed source is recompiled, and the previous build is kept for runs that
   assert.equal(execFileSync(process.execPath, [before], { encoding: 'utf8' }), 'started\n');
 });
 
-it('a source with only a new modification time compiles into the same folder', async (t) => {
+it('touching a source file without changing it creates no new build folder', async (t) => {
   const machine = await machineFor(t);
   runCompiled(machine);
   await utimes(path.join(machine.root, 'main.ts'), 1, 1);

@@ -84,14 +84,14 @@ it('the device feature cache adds no samples when free memory is low', { skip },
   assert.deepEqual([fromHost(1, 2, 3), fromHost(1, 2, 3)], [[3], [3]]);
 });
 
-it('the device feature cache uses allocator-reserved memory that training does not need', { skip }, () => {
+it('the GPU feature cache uses memory that TensorFlow has reserved but training does not need', { skip }, () => {
   const { device, memory, fromHost } = aCache();
   memory.freeBytes = 0;
   device.caches.trainingBytes = memory.totalBytes - 2 * 2 ** 14;
   assert.deepEqual([fromHost(1, 2, 3), fromHost(1, 2, 3)], [[1, 2, 3], [3]]);
 });
 
-it('samples cached on the device are not read from the host, and an eviction keeps some of them', {
+it('features cached on the GPU are not loaded from host memory again', {
   skip,
 }, async () => {
   const { device, cache, fromHost, prepared, hits } = aCache();

@@ -53,7 +53,7 @@ async function onPage<T>(task: TaskName, route: Route, work: (page: Page) => Pro
   }
 }
 
-test('a file dropped anywhere gets a prediction', { skip, timeout: 120_000 }, async () => {
+test('a file dropped anywhere on the serving page gets a prediction', { skip, timeout: 120_000 }, async () => {
   const drop = `{
     const dataTransfer = new DataTransfer();
     dataTransfer.items.add(new File(['abcd'], 'a.png'));
@@ -103,7 +103,7 @@ test('generated text streams until the user stops it', { skip, timeout: 120_000 
   while (!isLeft) await new Promise((resolve) => setImmediate(resolve));
 });
 
-test('a chat streams replies, sends its history, survives a refusal and starts anew', {
+test('the chat page streams replies and keeps its conversation history after a rejected message', {
   skip,
   timeout: 120_000,
 }, async () => {

@@ -131,7 +131,7 @@ test('a lock takeover that was killed midway does not block the next takeover', 
   await assertExclusive(folder, [start(writer)]);
 });
 
-test('setup waits for a live lock holder and names it, then takes the lock once the holder is killed', {
+test('setup waits for the process that holds the lock and takes over once that process is killed', {
   timeout,
 }, async (t) => {
   const { folder, lock, start } = await aFolder(t);

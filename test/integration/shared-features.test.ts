@@ -64,7 +64,7 @@ const level = aLevel('a');
 packStoreContract("the coordinator's disk", onDisk);
 packStoreContract('a bucket', async (context) => (await inSimulatedBucket(context)).store);
 
-test('the coordinator rejects a feature pack that exceeds its size limit, and then accepts a small pack', async (context) => {
+test('the coordinator rejects a feature file that exceeds the size limit of the shared cache', async (context) => {
   const [store, large] = [await onDisk(context, 5000), aLevel('b', 5e6)];
   assert.match((await store.write(large, aPack(large, 1))) ?? '', /size limit/);
   assert.equal(await store.write(level, aPack(level, 1)), null);
@@ -82,7 +82,7 @@ test('the coordinator rejects invalid feature cache names, such as paths with ".
     await assert.rejects(call, { code: 'BlobNotFound' });
 });
 
-test('the coordinator reads the index of a feature pack from the bucket only once', async (context) => {
+test('the coordinator reads the index of a shared feature file from the bucket only once', async (context) => {
   const [{ bucket, store }, pack] = [await inSimulatedBucket(context), aPack(level, 1)];
   await store.write(level, pack);
   const first = await store.read(level, [indexRange(level, pack.name)]);

@@ -31,7 +31,7 @@ const builtins = {
 for (const engine of ['tensorflow', 'wasm'] as const) {
   describe(`features of a built-in model on ${engine}`, { skip: engine === 'tensorflow' && skip }, () => {
     for (const name of builtins[engine]) {
-      it(`${name}: are independent of batch position, and are pooled to a vector if the backbone is frozen`, async () => {
+      it(`are independent of the sample's position in the batch: ${name}`, async () => {
         const { build, preprocessing } = architectureOf(name) as NonNullable<ReturnType<typeof architectureOf>>;
         const sizeMin = smallestImage(`builtin:${name}`) as number;
         const inputSize = { height: sizeMin, width: sizeMin };

@@ -57,7 +57,7 @@ describe('an inflated image model', { skip }, () => {
   }
 
   for (const name of ['resnet18', 'mobilenetV2'] as const) {
-    it(`${name}: frozen and trainable layers give the same output for a clip with differing frames`, () => {
+    it(`${name}: the output for a moving clip is the same whether the layers are frozen or trainable`, () => {
       const graph = (networks[name] as Architecture['build'])({ height: 32, width: 32 });
       const clips = inflate(graph, soundWeights(graph), frames);
       const shape = [2, frames, 32, 32, 3];

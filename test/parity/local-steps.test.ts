@@ -64,7 +64,7 @@ function train(opened: Opened, rounds: number, members: readonly (readonly numbe
 }
 
 for (const path of ['host', 'device'] as const) {
-  describe(`local steps on the ${path} replica`, { skip }, () => {
+  describe(`local SGD steps with the training state on the ${path}`, { skip }, () => {
     it('give the same state regardless of how shards are divided among trainers', async () => {
       const digests: string[] = [];
       for (const members of [[[0, 1, 2]], [[2], [1, 0]], [[0], [1], [2]]])
@@ -72,7 +72,7 @@ for (const path of ['host', 'device'] as const) {
       assert.equal(new Set(digests).size, 1);
     });
 
-    it('leave the state and the model unchanged if a round is abandoned, and free its tensors', async () => {
+    it('leave the weights and optimizer state unchanged if a round is aborted', async () => {
       const before = liveDeviceTensors();
       await using(path, everything, async (opened) => {
         const { model, state, step, batchAt, layout } = opened;
@@ -107,14 +107,14 @@ for (const path of ['host', 'device'] as const) {
   });
 }
 
-describe('the device replica, compared with the host replica,', { skip }, () => {
+describe('local SGD on the device', { skip }, () => {
   const cases: readonly Case[] = [
     ...optimizers.map((optimizer) => ({ optimizer })),
     ...optimizers.filter((one) => 'epsilon' in one).map((optimizer) => ({ optimizer, normalizesRounds: true })),
     { ...everything, isSplit: true, optimizer: { kind: 'momentum', momentum: 0.9, nesterov: false } },
   ];
   for (const options of cases) {
-    it(`has the same state after two rounds, within rounding, with ${JSON.stringify(options)}`, async (context) => {
+    it(`matches the host within rounding after two rounds with ${JSON.stringify(options)}`, async (context) => {
       const host = await using('host', { shards, ...options }, async (opened) => train(opened, 2));
       const device = await using('device', { shards, ...options }, async (opened) => train(opened, 2));
       const distances = stateDistances(device.state, host.state);

@@ -18,7 +18,7 @@ const skip = await skipWithoutTensorflow();
 const microBatch = 16;
 
 describe('the stages of a pretrained MobileNetV2', { skip }, () => {
-  it('have features that are independent of the batch, and are a vector after global average pooling', async () => {
+  it('compute the same features for a sample regardless of the other samples in its batch', async () => {
     const prepared = await digitsJob();
     const { graph, weights, job, stages } = prepared;
     const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
@@ -71,7 +71,7 @@ function rowsOf<T extends Uint8Array | Float32Array>(block: T): T[] {
 
 for (const kind of ['cpu', 'wasm', 'tensorflow'] as const) {
   describe(`memory on ${kind}`, { skip: kind === 'tensorflow' && skip }, () => {
-    it("is constant across steps, and is released when a stage's program and the model are disposed", async () => {
+    it('stays constant across training steps and is freed when the model is disposed', async () => {
       const engine = await createEngine({ kind, threads: 1, gpus: 0 });
       const before = engine.memory().tensors;
       const graph = smallGraph();

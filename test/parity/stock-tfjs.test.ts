@@ -175,7 +175,7 @@ for (const head of heads) {
   });
 }
 
-test("stock tfjs matches Thaw's outputs for an EfficientNetB0 with published input statistics", async () => {
+test("stock tfjs matches Thaw's outputs for an EfficientNetB0 with ImageNet input normalization", async () => {
   const graph = efficientnetB0({ height: 33, width: 33, published: true });
   const weights = new Map(initialWeights(graph.layers, 1));
   weights.set('backbone/normalization/mean', { shape: [3], data: Float32Array.of(0.485, 0.456, 0.406) });

@@ -14,10 +14,10 @@ import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 const skip = await skipWithoutTensorflow();
 
 for (const path of ['host', 'device'] as const) {
-  describe(`a training step on the ${path} path`, { skip }, () => {
+  describe(`a training step with its state on the ${path}`, { skip }, () => {
     const everything = { batchNorm: 'train', emaDecay: 0.9, l2sp: 0.1, clipNorm: 0.5 } as const;
 
-    it("syncs the model's weights with the training state, and continues from that state after release()", async () => {
+    it('gives the same result if its tensors are released midway through training', async () => {
       const { digest } = await using(path, everything, ({ train }) => train(4));
       await using(path, everything, async ({ train, step, model, state }) => {
         await train(2);
@@ -52,7 +52,7 @@ for (const path of ['host', 'device'] as const) {
         assert.notDeepEqual(encodeState(state), expected);
       }));
 
-    it('has a digest that depends on every part of the state, and is unchanged by release()', () =>
+    it('has a state digest that covers the weights, optimizer slots, EMA and batch norm statistics', () =>
       using(path, { ...everything, isSplit: true }, async ({ train, step, state }) => {
         await train(2);
         const trained = step.digest();
@@ -92,7 +92,7 @@ for (const path of ['host', 'device'] as const) {
         });
       }));
 
-    it('contributes zeros if no sample is readable', () =>
+    it('has zero weight and zero batch statistics if no sample is readable', () =>
       using(path, { batchNorm: 'train', shards: [[0, 0, 0, 0]] }, async ({ exchange, running }) => {
         const { weight, statistics } = await exchange();
         assert.deepEqual([weight, statistics], [0, new BigInt64Array(running.length)]);
@@ -100,7 +100,7 @@ for (const path of ['host', 'device'] as const) {
   });
 }
 
-describe('a training step on the device, compared with the host,', { skip }, () => {
+describe('a training step on the device', { skip }, () => {
   const cases: readonly Case[] = [
     ...optimizers.map((optimizer) => ({ optimizer })),
     { l2: 0.01, l2sp: 0.1, emaDecay: 0.9, clipNorm: 0.05, isSplit: true },
@@ -109,7 +109,7 @@ describe('a training step on the device, compared with the host,', { skip }, () 
     { optimizer: { kind: 'sgd' }, batchNorm: 'train', shards: [[1, 0, 1, 1], [0, 1, 1, 0]] }, // biome-ignore format: a table
   ];
   for (const options of cases) {
-    it(`has the same state within float32 rounding after 20 steps with ${JSON.stringify(options)}`, async (context) => {
+    it(`matches the host within float32 rounding after 20 steps with ${JSON.stringify(options)}`, async (context) => {
       const host = await using('host', options, ({ train }) => train(20));
       const device = await using('device', options, ({ train }) => train(20));
       const distances = stateDistances(device.state, host.state);
@@ -120,7 +120,7 @@ describe('a training step on the device, compared with the host,', { skip }, () 
   }
 
   for (const bits of [32, 16] as const) {
-    it(`sends the same ${bits}-bit gradient sums in pieces, and applies received sums like local ones`, async () => {
+    it(`sends the same ${bits}-bit gradient sums as the host`, async () => {
       const options = { bits, isSplit: bits === 16 };
       const sums = await using('host', options, async ({ exchange }) => (await exchange()).sums.slice());
       const alone = await using('device', options, ({ train }) => train(1));

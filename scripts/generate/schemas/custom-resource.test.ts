@@ -35,7 +35,7 @@ function aJob(change: (spec: Record<string, unknown>) => void = () => {}): Recor
   return { apiVersion: 'thaw.dev/v1alpha1', kind: 'FineTuneJob', metadata: { name: 'skin-lesions' }, spec };
 }
 
-test('the job CRD has a structural, bounded schema with valid defaults', () => {
+test('the job CRD has a valid Kubernetes structural schema', () => {
   assert.deepEqual(structuralProblems(schema), []);
 });
 
@@ -70,7 +70,7 @@ test('Kubernetes fills in no default that depends on the dataset', () => {
     assert.ok(field && field.default === undefined);
 });
 
-test('kubectl explain describes the status, and fields of a newer operator are preserved', () => {
+test('the job CRD documents its status fields and preserves unknown ones', () => {
   const { status } = schema.properties ?? {};
   assert.match(status?.properties?.progress?.properties?.percent?.description ?? '', /Percentage/);
   assert.match(status?.properties?.conditions?.items?.properties?.reason?.description ?? '', /Machine-readable/);

@@ -59,7 +59,7 @@ const cases: [string, unknown, boolean][] = [
 ];
 
 for (const [path, value, supported] of cases) {
-  test(`the job value ${path}: ${JSON.stringify(value)} is ${supported ? 'supported' : 'refused for now'}`, () => {
+  test(`the job value ${path}: ${JSON.stringify(value)} is ${supported ? 'supported' : 'not supported yet'}`, () => {
     assert.equal(isSupported(path.split('.'), value), supported);
   });
 }

@@ -38,7 +38,7 @@ for (const [what, field, expected] of translated) {
   test(`in the Kubernetes schema, ${what}`, () => assert.deepEqual(structural(field), expected));
 }
 
-test('an array without items and a union other than a quantity are rejected with their path', () => {
+test('converting an untyped array or an unsupported union to a CRD schema fails with the field path', () => {
   assert.throws(() => structural({ type: 'array' }, {}, 'spec.odd'), {
     message: /^spec\.odd: found a list without items/,
   });

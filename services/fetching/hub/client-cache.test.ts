@@ -69,7 +69,7 @@ test('HF_HUB_OFFLINE makes no requests and uses local files', async (context) =>
   assert.deepEqual(hub.asked, []);
 });
 
-test('a huggingface_hub snapshot is found by branch or commit, lists only blobs, and must have weights', async (context) => {
+test('a model with weights is found in the huggingface_hub cache by branch or commit', async (context) => {
   const commit = 'c'.repeat(40);
   const cache = await clientCache(context, commit);
   const snapshot = path.join(cache, 'models--owner--net', 'snapshots', commit);
@@ -85,7 +85,7 @@ test('a huggingface_hub snapshot is found by branch or commit, lists only blobs,
   assert.equal(await namesAt('main'), null);
 });
 
-test('files in the huggingface_hub cache get the Git blob and LFS digests that the Hub lists', async (context) => {
+test('files in the huggingface_hub cache get the same Git blob and LFS hashes as on the Hub', async (context) => {
   const commit = 'c'.repeat(40);
   const cache = await clientCache(context, commit);
   await writeFile(path.join(cache, 'models--owner--net', 'refs', 'main'), `${commit}\n`);

@@ -49,7 +49,7 @@ test('a response that is not from a Hub causes an error that mentions HF_ENDPOIN
   });
 });
 
-test("a listing covers the repository root and the requested file's folder, which may be missing", async (context) => {
+test('a Hub file listing covers the repository root and the folder of the requested file', async (context) => {
   const hub = await hubWith(context, {
     [`/tree/${commit}`]: [file('config.json'), { type: 'directory', path: 'onnx', oid: blob }],
     [`/tree/${commit}/onnx`]: [{ ...file('onnx/a.onnx'), lfs: { oid: sha256 } }],
@@ -62,13 +62,13 @@ test("a listing covers the repository root and the requested file's folder, whic
   assert.deepEqual(await filesOf(hub, { ...name, file: 'other/a.onnx' }, commit), [top]);
 });
 
-test('a commit listing falls back to the branch listing after a 404, but not after a 403', async (context) => {
+test('a Hub file listing that fails with 403 for a commit is not retried by branch name', async (context) => {
   const forbidden = await hubWith(context, { [`/tree/${commit}`]: 403, '/tree/v1': [file('config.json')] });
   await assert.rejects(filesOf(forbidden, name, commit), /denied .* owner\/net/);
   await assert.rejects(filesOf(await hubWith(context, {}), name, commit), /owner\/net does not exist/);
 });
 
-test('a subfolder listing falls back to the branch, and a 403 there is an error', async (context) => {
+test('a Hub subfolder that is not found by commit is listed by branch name', async (context) => {
   const namesWith = async (folder: object | number) => {
     const hub = await hubWith(context, { [`/tree/${commit}`]: [], '/tree/v1/onnx': folder });
     return (await filesOf(hub, { ...name, file: 'onnx/a.onnx' }, commit)).map((listed) => listed.name);
@@ -89,7 +89,7 @@ test('a busy or endlessly redirecting Hub is reported as unreachable', async (co
   }
 });
 
-test('a listing with masked digests is reported as a gated model', async (context) => {
+test('a Hub model is reported as gated if its file listing masks the LFS hashes', async (context) => {
   const hub = await hubWith(context, { [`/tree/${commit}`]: [{ ...file('a'), lfs: { oid: '*'.repeat(64) } }] });
   await assert.rejects(filesOf(hub, name, commit), {
     code: 'SourceNotFound',

@@ -23,14 +23,14 @@ async function askedTwice(context: TestContext, words: string, token?: string) {
   return { askers, reason: (await hub.refusal(response)).reason };
 }
 
-test('a rejected login token is dropped from later requests, and a later 503 does not mention it', async (context) => {
+test('a token from `hf auth login` is no longer sent after the Hub rejects it', async (context) => {
   assert.deepEqual(await askedTwice(context, 'Invalid credentials'), {
     askers: ['Bearer login', 'nobody', 'nobody'],
     reason: 'the Hub returned 503 Service Unavailable',
   });
 });
 
-test('HF_TOKEN is never dropped, and a login token is dropped only for invalid credentials', async (context) => {
+test('a Hub token is still sent after an error, unless it is a login token that was rejected as invalid', async (context) => {
   assert.deepEqual((await askedTwice(context, 'Invalid credentials', 'own')).askers, ['Bearer own', 'Bearer own']);
   assert.deepEqual((await askedTwice(context, 'Repository not found')).askers, ['Bearer login', 'Bearer login']);
 });

@@ -46,7 +46,7 @@ describe('a Hub model', () => {
     assert.equal(await snapshot.fetch('preprocessor_config.json'), null);
   });
 
-  it('needs no request once cached by commit, and only a revision lookup by branch', async () => {
+  it('is not downloaded again once it is cached', async () => {
     await bytesOf(await open());
     const asked = hub.asked.length;
     await bytesOf(await open(`hf:owner/net@${hub.commit}`));
@@ -123,7 +123,7 @@ describe('a Hub model', () => {
     assert.deepEqual(await bytesOf(snapshot), weights);
   });
 
-  it('uses the login token if it is gated, and loads anonymously if it is public and the token expired', async () => {
+  it('is downloaded with the token from `hf auth login`, falling back to anonymous access if it expired', async () => {
     const tokenFile = path.join(cacheDirectory, 'token');
     await writeFile(tokenFile, 'mine\n');
     hub.token = 'mine';
@@ -199,7 +199,7 @@ it('a small file with the listed size but the wrong Git blob digest is rejected'
   });
 });
 
-it('only downloads of 1 MiB or more are announced', async () => {
+it('reports a download to the user only for files of 1 MiB or more', async () => {
   hub.files = { small: Buffer.alloc(2 ** 20 - 1), large: Buffer.alloc(2 ** 20) };
   const said: string[] = [];
   const snapshot = await open('hf:owner/net', { fetching: (what) => void said.push(what) });
@@ -215,7 +215,7 @@ it('a rate-limited Hub is not retried if the model has a cached commit', async (
   assert.match((await open('hf:owner/net', { requestOptions: { triesMax: 4 } })).warning ?? '', /cached/);
 });
 
-it('a cached listing is specific to its model and folder', async () => {
+it('does not reuse the cached file listing of another model or folder', async () => {
   hub.files = { 'config.json': config, 'onnx/a.onnx': config };
   const namesOf = async (...asked: Parameters<typeof open>) => (await open(...asked)).files.map(({ name }) => name);
   assert.deepEqual(await namesOf(`hf:owner/net@${hub.commit}`), ['config.json']);

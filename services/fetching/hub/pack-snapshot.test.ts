@@ -8,7 +8,7 @@ import { openSnapshot } from './open-snapshot.ts';
 import { packSnapshot } from './pack-snapshot.ts';
 import { smallHub } from './testing/small-hub.ts';
 
-test('a packed Hub model opens offline from another cache folder', async (context) => {
+test('a Hub model whose cached files are copied to another cache folder opens there offline', async (context) => {
   const config = Buffer.from('{"architecture": "resnet18"}');
   const hub = await smallHub({ 'config.json': config, 'README.md': Buffer.from('read me') });
   const [here, scratch, there] = [
@@ -32,7 +32,7 @@ test('a packed Hub model opens offline from another cache folder', async (contex
   assert.equal(packed.length, 3, 'one file and two notes');
 });
 
-test('namesInstead selects the files, which precede the listings and have digests', async (context) => {
+test('the namesInstead callback selects which files of a Hub model are packed for copying', async (context) => {
   const { endpoint, close } = await smallHub({ 'config.json': Buffer.from('{}'), 'net.onnx': Buffer.from('graph') });
   context.after(close);
   const packed = await packSnapshot('hf:owner/net', {

@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { markUploadComplete, markUploadStarted } from '../upload-markers.ts';
 import { buildOnce, ensureExample } from './ensure-example.ts';
 
-test('an example dataset is unavailable until its upload is complete', async (context) => {
+test('an example dataset cannot be used while it is still being uploaded to the cache', async (context) => {
   const cache = await temporaryFolder(context);
   const make = (work: string): Promise<void> => writeFile(path.join(work, 'list.csv'), 'path,label\n');
   await markUploadStarted(cache, 'cache/examples/letters-v1');
@@ -15,7 +15,7 @@ test('an example dataset is unavailable until its upload is complete', async (co
   assert.equal(await ensureExample('letters-v1', cache, make), path.join(cache, 'examples', 'letters-v1'));
 });
 
-test('two concurrent buildOnce calls both get a complete folder, and a later call builds nothing', async (context) => {
+test('concurrent buildOnce calls for the same folder both return the complete folder', async (context) => {
   const parent = await temporaryFolder(context);
   const folder = path.join(parent, 'pictures');
   let made = 0;

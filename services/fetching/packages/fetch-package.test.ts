@@ -82,7 +82,7 @@ for (const [registry, call] of [
   ['pypi', /^python3 -m pip download /],
   ['npm', /^npm pack --silent lesions@1\.0 --pack-destination /],
 ] as const) {
-  test(`a package from ${registry} is downloaded by its client, and stays unpacked while in use`, async (context) => {
+  test(`a package from ${registry} is downloaded with pip or npm and unpacked into a temporary folder`, async (context) => {
     // Both clients are told their folder last. To unpack is to copy here.
     const download = 'for last; do :; done; printf weights > "$last/archive"';
     const python3 = `if [ "$1" = -c ]; then mkdir "$4" && cp "$3" "$4/model"; else ${download}; fi`;

@@ -48,7 +48,7 @@ for (const [name, withoutTop, withTop, blocks] of cases) {
     assert.equal(classifier.layers.at(-1)?.config.activation, 'softmax');
   });
 
-  test(`${name} has ${blocks} blocks, the first of which can be trained`, () => {
+  test(`${name} is divided into ${blocks} blocks for unfreezing`, () => {
     const found = blocksOf(built(name));
     assert.equal(found.length, blocks, found.map((block) => block.name).join());
     assert.ok(selectTrainable(built(name), found[0]?.layers ?? []).tensors.length > 0);
@@ -63,7 +63,7 @@ test('padding before a stride-2 convolution depends on the input size, as in Ker
   assert.deepEqual(paddingAt(225), [[1, 1], [0, 1]]); // biome-ignore format: one pair an axis
 });
 
-test('EfficientNet has an extra Rescaling layer for its published weights', () => {
+test('EfficientNet has an extra Rescaling layer when built for the official Keras weights', () => {
   const scales = (published: boolean): unknown[] =>
     built('efficientnetB0', { published })
       .layers.filter(({ kind }) => kind === 'Rescaling')
@@ -172,7 +172,7 @@ test('InceptionV3’s factorized kernels and concatenated branches are in Keras 
   ]);
 });
 
-test('EfficientNet weights count as published if all three variances match within 0.001', () => {
+test('the official EfficientNet weights are recognized by their input normalization variances', () => {
   const arePublished = (...variance: number[]) =>
     architectures.efficientnetB0.arePublished(
       new Map([['backbone/normalization/variance', { shape: [3], data: Float32Array.from(variance) }]]),
@@ -181,7 +181,7 @@ test('EfficientNet weights count as published if all three variances match withi
   assert.equal(architectures.efficientnetB0.arePublished(new Map()), false);
 });
 
-test('filter counts round to multiples of 8, but not below the round limit', () => {
+test('filter counts are rounded to multiples of 8, and rounded up if they would shrink too much', () => {
   assert.deepEqual(
     [2, 11, 12, 35, 36].map((wanted) => roundedFilters(wanted)),
     [8, 16, 16, 32, 40],

@@ -77,7 +77,7 @@ test('a built-in model loads weights from a tfjs layers-model', async () => {
   assert.deepEqual([...(await open('mobilenetV2', { source: 'file:tfjs' })).weights], [...weights]);
 });
 
-test('InceptionV3’s layer counters may start at any number', async () => {
+test('InceptionV3 weights load even if their auto-generated layer names start at another number', async () => {
   const weights = countedWeights(graphOf('inceptionV3'));
   const later = (name: string): string =>
     name.replace(/^backbone\/(conv2d|batch_normalization)(?:_(\d+))?\//, (_, base, count = 0) => {
@@ -87,7 +87,7 @@ test('InceptionV3’s layer counters may start at any number', async () => {
   for (const [name, { data }] of weights) assert.deepEqual(opened.weights.get(name)?.data, data, name);
 });
 
-test('EfficientNet gets an extra Rescaling layer if its weights have the published input statistics', async () => {
+test('EfficientNet gets an extra Rescaling layer if its weights have the ImageNet input statistics', async () => {
   const weights = new Map(countedWeights(graphOf('efficientnetB0')));
   const rescalings = async (file: string): Promise<number> => {
     const { graph } = await open('efficientnetB0', { source: await writeWeights(file, weights) });
@@ -99,7 +99,7 @@ test('EfficientNet gets an extra Rescaling layer if its weights have the publish
   assert.equal(await rescalings('published.safetensors'), 2);
 });
 
-test('random weights depend on the seed, cause a warning and are part of the digest', async () => {
+test('a built-in model without pretrained weights is initialized from the seed, with a warning', async () => {
   const [first, again, other] = [
     await open('mobilenetV2', { none: {} }, 1),
     await open('mobilenetV2', { none: {} }, 1),

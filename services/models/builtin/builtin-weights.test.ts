@@ -22,7 +22,7 @@ test('PyTorch batch counters and the DDP name prefix are dropped', async (contex
   );
 });
 
-test('example weights are named after the example', async (context) => {
+test('weights from an example: source are reported under that source name', async (context) => {
   const folder = await folderWith(context, { 'examples/vgg16-imagenet-v1/vgg16.safetensors': fileOf('conv/bias') });
   const { layers, what } = await readStoredWeights('example:vgg16-imagenet', {
     baseDirectory: folder,
@@ -31,7 +31,7 @@ test('example weights are named after the example', async (context) => {
   assert.deepEqual([layers.map(({ name }) => name), what], [['conv'], 'example:vgg16-imagenet']);
 });
 
-test('downloaded weights are named by their URL, and cause a warning unless a digest pins them', async (context) => {
+test('weights downloaded from a URL without a checksum cause a warning', async (context) => {
   const file = fileOf('conv/bias');
   const address = `http://127.0.0.1:${await listeningPort(
     context,
@@ -45,7 +45,7 @@ test('downloaded weights are named by their URL, and cause a warning unless a di
   assert.deepEqual((await read(`#sha256=${createHash('sha256').update(file).digest('hex')}`)).warnings, []);
 });
 
-test('tensors are grouped into layers by name prefix, and only the top-level head is skipped', async (context) => {
+test('safetensors weights are grouped into layers by name prefix, skipping the top-level head', async (context) => {
   const baseDirectory = await folderWith(context, {
     'a.safetensors': fileOf(
       'backbone/a/conv/bias',

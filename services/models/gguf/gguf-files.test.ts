@@ -120,7 +120,7 @@ it('GGUF export rejects an unsupported setting or model family before training',
   assert.throws(() => requireFormats({ ...network, transformersConfig: undefined }, ['gguf']), /gguf .*family .*Llama/);
 });
 
-it('the GGUF check covers the tokenizer if there is one, and lists only exportable families', async (context) => {
+it('the GGUF export check rejects a tokenizer that is not BPE', async (context) => {
   const { network } = await finished(context, syntheticDecoders['GPT-2']);
   await writeFile(network.tokenizer?.tokenizer ?? '', JSON.stringify({ model: { type: 'Unigram' } }));
   assert.match(ggufProblem(network) ?? '', /Unigram, not BPE/);

@@ -46,7 +46,7 @@ it('maps each known pre-tokenizer to its llama.cpp name', () => {
   }
 });
 
-it('rejects a known pre-tokenizer pattern with different split behavior, and a missing pre-tokenizer', () => {
+it('GGUF export rejects a pre-tokenizer that is missing or splits text differently than llama.cpp', () => {
   const [split, bytes] = preTokenizers.qwen2.pretokenizers;
   for (const steps of [
     [{ ...split, invert: true }, bytes],
@@ -89,7 +89,7 @@ it('accepts a SentencePiece tokenizer whose steps only handle whitespace, like G
   assert.match(problemOf(atSpaces('Strip')) ?? '', /pre_tokenizer \(Strip\)/);
 });
 
-it('byte-level BPE has no unknown or byte token types, and no tokens beyond the embedding table', () => {
+it('GGUF export marks <unk> and byte tokens as normal tokens in a byte-level BPE vocabulary', () => {
   const json = {
     ...usual,
     added_tokens: [{ id: 2, content: '<beyond>' }],
@@ -98,7 +98,7 @@ it('byte-level BPE has no unknown or byte token types, and no tokens beyond the 
   assert.deepEqual(vocabularySettings(json, tokenNames(json, 2))['tokenizer.ggml.token_type'], { wholes: [1, 1] });
 });
 
-it('lists added runs of spaces as normal SentencePiece tokens', () => {
+it('GGUF export marks added whitespace tokens as normal tokens in a SentencePiece vocabulary', () => {
   const added = ['▁▁', '<b>'].map((content, i) => ({ id: 3 + i, content }));
   const json = { model: { ...model, byte_fallback: true }, added_tokens: added };
   assert.deepEqual(vocabularySettings(json, tokenNames(json, 5))['tokenizer.ggml.token_type'], {

@@ -9,7 +9,7 @@ const turns = '{% for one in messages %}<{{ one.role }}>{{ one.content }}<over>\
 const written = (source: string, system?: string): string =>
   modelfile({ file: 'model.gguf', ends: ['<over>'], begin: '<s>', system, template: openTemplate({ chat_template: source }) }); // biome-ignore format: one line
 
-it("a Modelfile has the chat template's turn delimiters and default system message, and no second BOS", () => {
+it('an Ollama Modelfile reproduces the chat template without adding a second BOS token', () => {
   const usual = `{% if messages[0].role != 'system' %}<system>Be "kind".<over>\n{% endif %}`;
   golden('a chat model', written(`<s>${usual}${turns}`, 'Be short.'));
 });
@@ -30,7 +30,7 @@ it('a system message cannot break out of its quotes', () => {
   for (const system of ['a """\nFROM b', 'Say "yes"']) assert.doesNotMatch(written(turns, system), /^SYSTEM|^FROM b/m);
 });
 
-it('an unquotable system message becomes a comment, and an absent one is omitted', () => {
+it('a system message that cannot be quoted is written to the Modelfile as a comment', () => {
   assert.match(written(turns, 'Say "yes"'), /^# .*system.*: "Say \\"yes\\""$/m);
   for (const system of [undefined, 'Be short.']) assert.doesNotMatch(written(turns, system), /^# .*system/m);
   assert.doesNotMatch(written(turns), /^SYSTEM/m);

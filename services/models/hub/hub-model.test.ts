@@ -47,7 +47,7 @@ test('a model records its origin: commit, license and the digest of each downloa
   assert.deepEqual([inputShapeOf(graph), graph.layers.at(-1)?.outputShape, warnings], [[8, 8, 3], [2], undefined]);
 });
 
-test('a model without a classifier opens at the job’s size, without warnings', async (context) => {
+test('a Hub model without a classifier is built at the image size that the job requests', async (context) => {
   const { options } = await hubWith(context, swinFiles());
   const { graph, warnings } = await openModelSource('hf:owner/net', { ...options, inputShape: [16, 8, 3] });
   assert.deepEqual(inputShapeOf(graph), [16, 8, 3]);
@@ -55,7 +55,7 @@ test('a model without a classifier opens at the job’s size, without warnings',
   assert.equal(warnings, undefined);
 });
 
-test('a language model opens with its tokenizer, and offline with a warning', async (context) => {
+test('a Hub language model opens together with its tokenizer, also from the cache when offline', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyDecoder(folder, gpt2);
   const files = (await readdir(folder)).map(async (name) => [name, await readFile(`${folder}/${name}`)]);

@@ -18,7 +18,7 @@ const groups: readonly (readonly [place: string, name: string | null, arrays: nu
   ),
 ];
 
-test('layer names come from the group, then from the config; the optimizer is skipped', async () => {
+test('layer names in a Keras 3 weights file come from the HDF5 group, or else from the model config', async () => {
   const bytes = await hdf5Bytes((file) => {
     file.create_group('layers');
     putArray(file, 'steps', floats([1]));

@@ -354,7 +354,7 @@ test('a Keras file is recognized by its extension, ignoring case', () => {
   assert.deepEqual(sources.map(isKerasFile), [true, true, true, false, false]);
 });
 
-test('Keras 2’s hard_sigmoid is accepted, and the digest depends on the topology', async (context) => {
+test('Keras files with equal weights but different activations have different digests', async (context) => {
   const file = path.join(await temporaryFolder(context), 'm.h5');
   const digestWith = async (activation: string) => {
     const model = functional([kerasInput(), convolution('conv', ['input'], 4, { activation })]);

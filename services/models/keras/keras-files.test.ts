@@ -66,7 +66,7 @@ function isExported({ graph }: LayerCase): boolean {
   return graph.layers.every(({ config }) => config.activation !== 'hard_sigmoid');
 }
 
-it('writes the fields that only Keras reads: versions, date and the Normalization count', async () => {
+it('exported files include the metadata that Keras needs to load them, such as the Keras version', async () => {
   const one = chain(
     'x',
     [
@@ -124,7 +124,7 @@ it('HDF5 arrays with the same path prefix are written to the same group', async 
   assert.deepEqual(await withHdf5(bytes, file, (root) => root.group('a/b')?.keys()), ['one', 'two']);
 });
 
-it('a list that exceeds the attribute size limit round-trips through several attributes', async () => {
+it('a list of layer names that is too long for one HDF5 attribute round-trips', async () => {
   const names = Array.from({ length: 3000 }, (_, i) => `a_layer_with_a_rather_long_name_${i}`);
   const file = inFolder('list.h5');
   await writeHdf5File(file, (root) => root.list('layer_names', names));

@@ -5,7 +5,7 @@ import { bytesInMemory } from './keras-bytes.ts';
 import { withHdf5 } from './keras-hdf5.ts';
 import { legacyLayers } from './keras-legacy-weights.ts';
 
-test('a nested model is split into layers, and top-level weights appear once, listed or not', async () => {
+test('the weights of a nested model in a legacy Keras HDF5 file are grouped by inner layer', async () => {
   for (const listed of ['base', ['base', 'top_level_model_weights']]) {
     const bytes = await hdf5Bytes((file) => {
       file.create_attribute('layer_names', listed);

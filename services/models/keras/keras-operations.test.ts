@@ -100,7 +100,7 @@ test('a channel permutation without a following convolution is rejected with a r
   });
 });
 
-test('a constant with more than one axis is not a per-channel value', () => {
+test('a Keras Multiply by a multi-dimensional constant is rejected', () => {
   const column = { ...constants, config: { value: [[1], [2], [3]] } };
   assert.throws(() => read(operation('Multiply', 'o', tensor('input'), column)), /expected tensors only/);
 });
@@ -148,7 +148,7 @@ function stacked(channels: readonly number[], sources = ['input', 'input', 'inpu
   ];
 }
 
-test('sliced and restacked channels are a channel permutation', () => {
+test('slicing channels and restacking them in another order is imported as a channel permutation', () => {
   const { graph, channelOrders } = read(...stacked([2, 0, 1]), kerasLayer('Flatten', 'flat', ['stack']));
   assert.deepEqual(channelOrders, [{ after: 'b/input', order: [2, 0, 1] }]);
   assert.deepEqual(
@@ -163,7 +163,7 @@ test('a stack with a repeated channel or with channels of two layers is rejected
   assert.throws(() => read(other, ...stacked([2, 1, 0], ['input', 'other', 'input'])), { code: 'ModelInvalid' });
 });
 
-test('a stack of anything but whole channels is rejected', () => {
+test('a Keras Stack operation is rejected unless its inputs are single-channel slices', () => {
   const stack = operation('Stack', 'stack', [tensor('part')]);
   for (const part of [
     operation('GetItem', 'part', tensor('input'), [backwards, 0]),
@@ -194,7 +194,7 @@ test('an operation with invalid operands is rejected', () => {
   }
 });
 
-test('other operations with slice or stack operands are not channel permutations', () => {
+test('operations that resemble a channel permutation, such as Roll and Vstack, are rejected', () => {
   assert.throws(() => read(operation('Roll', 'o', tensor('input'), [ellipsis, backwards])), { code: 'ModelInvalid' });
   const layers = stacked([2, 1, 0]).map((layer) =>
     layer.name === 'stack' ? { ...layer, class_name: 'Vstack' } : layer,

@@ -89,7 +89,7 @@ test('a weights manifest that is not a list of groups with paths and weights is 
   }
 });
 
-test('weight files are concatenated in listed order, and metadata is read only if Thaw wrote the model', async (context) => {
+test('the weight shards of a tfjs layers-model are concatenated in manifest order', async (context) => {
   const folder = await temporaryFolder(context);
   const read = async (generatedBy: string, labels: unknown) => {
     const weightsManifest = [['c', 'a'], ['b']].map((paths) => ({ paths, weights: [] }));
@@ -103,7 +103,7 @@ test('weight files are concatenated in listed order, and metadata is read only i
   await assert.rejects(read('thaw', 'cat'), /model\.json: userDefinedMetadata\.labels: /);
 });
 
-test('a model.json without a topology, a graph-model and unsupported file extensions are rejected', async (context) => {
+test('a file that is not a tfjs layers-model, such as a graph-model, is rejected', async (context) => {
   const folder = await folderWith(context, {
     'bare.json': '{"weightsManifest": []}',
     'graph.json': '{"format": "graph-model"}',

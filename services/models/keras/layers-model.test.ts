@@ -119,7 +119,7 @@ test("dynamic input dimensions are set from the job's input size", () => {
   );
 });
 
-test('fixed dimensions are preserved, and a clip’s frame axis is ignored', () => {
+test("the job's input size does not override the fixed input dimensions of a Keras model", () => {
   const shapeFor = (own: readonly (number | null)[], wanted: readonly number[]) =>
     read(functional([kerasInput(own)]), wanted).layers[0]?.outputShape;
   assert.deepEqual(shapeFor([8, null, 3], [6, 10, 3]), [8, 10, 3]);

@@ -109,7 +109,7 @@ test('missing, unexpected and mismatched layers are reported together', () => {
   });
 });
 
-test('unnamed layers with the same counter in several nested models are not matched', () => {
+test('weight matching fails if unnamed layers in different nested models have the same index', () => {
   const inner = stored(null, 1, { kind: 'conv2d', location: 'layers/functional/layers/conv2d', ...first });
   const outer = stored(null, 2, { kind: 'conv2d', location: 'layers/conv2d' });
   assert.throws(
@@ -118,7 +118,7 @@ test('unnamed layers with the same counter in several nested models are not matc
   );
 });
 
-test('auto-generated names are not matched by order if the file has more such layers than the model', () => {
+test('weights are not matched by order if the file has more auto-named layers than the model', () => {
   const layers = [1, 2, 3].map((n) => stored(`conv2d_${n}`, n, n === 1 ? first : {}));
   assert.throws(() => matchLayers(chainOf('conv2d', 'conv2d_1'), layers, 'm.h5'), /conv2d is missing/);
 });
@@ -137,7 +137,7 @@ test('ambiguous layers and layers of another class are not matched', () => {
   }
 });
 
-test('unnamed layers are matched per class, and stored arrays for a weightless layer are rejected', () => {
+test('weights in the file for a layer that has none, such as ReLU, are rejected', () => {
   const layers = [kerasInput(), convolution('a', ['input']), kerasLayer('ReLU', 'relu', ['a'])];
   const { graph } = readLayersModel(functional(layers), { prefix: 'backbone' });
   const file = [
@@ -149,7 +149,7 @@ test('unnamed layers are matched per class, and stored arrays for a weightless l
   });
 });
 
-test('auto-named convolutions are matched in counter order, for any starting counter and file order', () => {
+test('weights of auto-named layers (conv2d_N) are matched in numeric order, whatever the first N is', () => {
   const counts = fc.record({ layers: fc.integer({ min: 1, max: 12 }), start: fc.nat(200) });
   fc.assert(
     fc.property(counts, fc.nat(11), ({ layers, start }, turn) => {

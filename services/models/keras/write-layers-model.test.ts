@@ -30,7 +30,7 @@ test('layers that TensorFlow.js lacks are written as equivalent supported layers
   ]);
 });
 
-test('layers list their inputs, and the shard has the weights in manifest order', () => {
+test('a tfjs export stores the weights in the order of its manifest', () => {
   const numbers = Float32Array.of(9, 1, 2, 3);
   const weights = new Map([
     ['x/layer0/bias', { shape: [1], data: numbers.subarray(3) }],

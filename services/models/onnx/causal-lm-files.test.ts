@@ -30,7 +30,7 @@ async function resultOf(context: TestContext, config: object) {
   };
 }
 
-test('config.json describes the files for transformers.js, whatever the order of the formats', async (context) => {
+test('the ONNX export of a language model adds the transformers.js settings to config.json', async (context) => {
   const limits = { attn_logit_softcapping: 50, final_logit_softcapping: 30 };
   const { out, network, names, config } = await resultOf(context, { model_type: 'gemma2', ...tinyDecoder, ...limits });
   assert.equal(network.graph.layers.find(({ path }) => path === 'head/vocabulary')?.config.cap, 30);

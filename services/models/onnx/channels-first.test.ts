@@ -7,7 +7,7 @@ const counting = (...shape: number[]) => ({
   data: Float32Array.from({ length: shape.reduce((a, b) => a * b) }, (_, i) => i),
 });
 
-test('the channel axis moves between the frame axis and the height, and back', () => {
+test('video axes are converted from NTHWC to NTCHW and back', () => {
   const first = byAxis([...'nthwc'], 'first');
   assert.equal(first.join(''), 'ntchw');
   assert.equal(
@@ -22,7 +22,7 @@ test('the channel axis moves between the frame axis and the height, and back', (
   );
 });
 
-test('a constant is transposed to channels-first per image, and a vector becomes a per-channel constant', () => {
+test('constants are converted to the channels-first layout for ONNX export', () => {
   assert.deepEqual(channelsFirstConstant(counting(2, 1, 1, 2, 3)), {
     shape: [2, 1, 3, 1, 2],
     data: Float32Array.of(0, 3, 1, 4, 2, 5, 6, 9, 7, 10, 8, 11),

@@ -6,7 +6,7 @@ interface Place {
   readonly externalData: readonly { readonly value: string }[];
 }
 
-test('large constants fill files in sequence, at the offsets that their tensors record', () => {
+test('large ONNX tensors are split across external data files at the recorded offsets', () => {
   const external = externalData('model.onnx', 4000);
   assert.equal(external.put(new Uint8Array(1020)), undefined);
   const constants = [1028, 2000, 1024, 9000, 1024].map((length, i) => new Uint8Array(length).fill(i + 1));
@@ -27,7 +27,7 @@ test('an external data file can be filled exactly to its size limit', () => {
   assert.deepEqual([...external.files.keys()], ['model.onnx_data']);
 });
 
-test('alignment padding counts toward the file size, and the tensor is marked as external', () => {
+test('alignment padding counts toward the size limit of an ONNX external data file', () => {
   const external = externalData('model.onnx', 1028 + 1024);
   external.put(new Uint8Array(1028));
   assert.deepEqual(external.put(new Uint8Array(1024)), {

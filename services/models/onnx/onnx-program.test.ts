@@ -60,7 +60,7 @@ test('the re-exported model computes the same outputs', async () => {
   assert.ok(relativeDistance(found, await outputOf(networkOf(read), images)) < 1e-5);
 });
 
-test('a mean that drops one axis of a feature map is re-exported with the other axes in order', async () => {
+test('a ReduceMean over one axis gives the same output after ONNX import and re-export', async () => {
   const images = someNumbers([1, 2, 2, 3]);
   for (const axis of [1, 2, 3]) {
     const nodes = [

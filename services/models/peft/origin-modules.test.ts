@@ -24,7 +24,7 @@ for (const [type, block] of [
   });
 }
 
-test('output projections map to modules for ViT, but not for DINOv2, where LayerScale is folded in', () => {
+test('output projections map to PEFT modules for ViT but not for DINOv2, whose LayerScale is folded in', () => {
   const modulesOf = (type: string) => {
     const { moduleOf } = transformersOrigin(
       transformerFacts({ model_type: type, ...sizes }, type) ?? assert.fail(type),

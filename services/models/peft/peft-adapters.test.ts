@@ -68,7 +68,7 @@ async function aResult(context: TestContext) {
   };
 }
 
-test('fully trained layers are loaded with the adapters, and exported again', async (context) => {
+test('fully fine-tuned layers saved with PEFT adapters survive import and re-export', async (context) => {
   const { folder, network, trained } = await aResult(context);
   const next = await ofTexts(folder, { source });
   assert.deepEqual(next.graph.adapters, network.graph.adapters);
@@ -78,7 +78,7 @@ test('fully trained layers are loaded with the adapters, and exported again', as
   assert.deepEqual(await readFile(fileOf(folder, 'adapter_model.safetensors')), before);
 });
 
-test("RoBERTa's classifier is one entry in modules_to_save, and its layers keep their own names", async (context) => {
+test("RoBERTa's two-layer classifier is exported as a single entry in modules_to_save", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   await writeTinyEncoder(folder, 'roberta');
@@ -143,7 +143,7 @@ test('rejects a tensor that matches no layer or has the wrong shape, by name', a
   assert.equal(new Set([digest, ...others.map((one) => one.digest)]).size, 4, 'tensors and factors are in the digest');
 });
 
-test('adapters record their base model and task, and need a PyTorch model', async (context) => {
+test('exported PEFT adapters record their base model, revision and task type', async (context) => {
   const { folder, network, trained } = await aResult(context);
   const job = { ...network.job, model: { ...network.job.model, source: 'hf:owner/net@main' } };
   assert.ok(
@@ -189,7 +189,7 @@ test('multi-label and regression text tasks get no PEFT files, because no transf
   }
 });
 
-test('rank and alpha pattern keys are regular expressions for a name suffix, and the first match applies', async (context) => {
+test('rank_pattern and alpha_pattern keys are matched as regular expressions against module name suffixes', async (context) => {
   const { read } = await aResult(context);
   const scales = async (alpha_pattern: Fields): Promise<(number | undefined)[]> =>
     (await read({ alpha_pattern })).adapters.map(({ scale }) => scale);

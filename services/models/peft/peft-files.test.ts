@@ -54,7 +54,7 @@ test('the PEFT config lists the adapters, and saves the head and the changed lay
   assert.deepEqual((await configAfter('backbone/b')).modules_to_save, ['second', 'fc']);
 });
 
-test('no PEFT files are written without adapters, or if a trained layer cannot be saved as a module', async (context) => {
+test('no PEFT files are written for a model that PEFT cannot represent', async (context) => {
   const out = await temporaryFolder(context);
   for (const [what, given, layer] of [
     ['no adapters', { ...network, graph: plain }, 'head'],
@@ -68,7 +68,7 @@ test('no PEFT files are written without adapters, or if a trained layer cannot b
   assert.deepEqual(await readdir(out), []);
 });
 
-test('a timm head for other classes is ignored, and a file without adapters is rejected', async (context) => {
+test('loading PEFT adapters skips a saved timm head with a different number of classes', async (context) => {
   const out = await temporaryFolder(context);
   await writeForPeft(out, network, plain, network.weights);
   const { adapterWeights } = resultFiles(out);

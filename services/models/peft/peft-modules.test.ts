@@ -47,7 +47,7 @@ test('adapters of a fused module are merged into one pair of LoRA matrices, and 
   assert.deepEqual(read, { adapters, weights });
 });
 
-test('an untrained fused adapter is copied to each layer', () => {
+test('an untrained LoRA adapter on a fused QKV module is copied to the query, key and value layers', () => {
   const untrained = { name: 'attention', rank: 3, scale: 1, down: drawn('a', 3, 4) };
   const up = { shape: [15, 3], data: new Float32Array(45) };
   const { adapters, weights } = fromPeftModules(new Map([['attention', { ...untrained, up }]]), layers, moduleOf);
@@ -58,14 +58,14 @@ test('an untrained fused adapter is copied to each layer', () => {
   assert.deepEqual(weights.get('key_adapter_down/kernel')?.shape, [4, 3]);
 });
 
-test("a fused adapter's rank component is assigned to the layer where it has any nonzero value", () => {
+test('a LoRA adapter on a fused QKV module is imported only for the projections that it changes', () => {
   const up = { shape: [6, 1], data: Float32Array.of(0, 0, 0, 7, 0, 0) };
   const module = { name: 'attention', rank: 1, scale: 1, down: drawn('a', 1, 4), up };
   const { adapters } = fromPeftModules(new Map([['attention', module]]), layers, moduleOf);
   assert.deepEqual(adapters, [{ layer: 'key', rank: 1, scale: 1 }]);
 });
 
-test('a convolution’s adapter is channels-first in PEFT, and round-trips despite layers without a module', () => {
+test("a LoRA adapter on a convolution round-trips through PEFT's channels-first layout", () => {
   const adapter = { layer: 'conv', rank: 2, scale: 1 };
   const [down, up] = adapterKernels(adapter);
   const weights = new Map([

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { constantNames } from './file-names.ts';
 import { constantValue, integers } from './values.ts';
 
-test('a constant is stored once per shape and layout, and integers once per value', () => {
+test('identical constants are stored only once in an exported model', () => {
   const nameOf = constantNames();
   const aKernel = () => constantValue({ name: 'kernel', shape: [2, 3] }, () => new Float32Array(6));
   const kernel = aKernel();

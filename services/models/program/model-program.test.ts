@@ -64,7 +64,7 @@ test('raw pixels are normalized and reordered as in training', () => {
   );
 });
 
-test('logits are calibrated, and sigmoid probabilities are independent', () => {
+test('an exported multi-label model applies temperature scaling and then a sigmoid per label', () => {
   const { logits, probabilities } = answers({ temperature: 2 }, classifier('sigmoid'), [same, none]);
   near(logits, [3.5, 1, 0.2]);
   near(
@@ -114,7 +114,7 @@ test('an instance segmentation model outputs decoded boxes and the raw tensor', 
   near(found.output, [...bias]);
 });
 
-test('a keypoint model decodes boxes from the channels before the keypoints', () => {
+test('an exported keypoint model outputs decoded boxes and the raw tensor', () => {
   const skeleton = { names: ['nose', 'tail'], mirrored: [0, 1], sigmas: [0.1, 0.1], links: [] };
   const bias = Float32Array.from({ length: 15 }, (_, i) => (i === 0 ? 4 : i < 5 ? Math.log(1 / 32) : i));
   const weights = [
@@ -147,7 +147,7 @@ test('token IDs at masked positions are replaced by -1', () => {
   near(valuesOf(program, { input_ids: whole(5, 0, 7, 9), attention_mask: whole(1, 1, 0, 0) }).y, [5, 0, -1, -1]);
 });
 
-test('the sequence length is dynamic if the model treats every position alike', () => {
+test('an exported text model has a dynamic sequence length unless a layer such as Flatten fixes it', () => {
   const embedding: Step = ['Embedding', { input_dim: 10, output_dim: 4 }];
   const open = withDynamicLength(chain('x', [embedding, ['Dense', { units: 2 }]], [6]).graph);
   // The largest prime up to the limit, for a model without position embeddings.
@@ -157,7 +157,7 @@ test('the sequence length is dynamic if the model treats every position alike', 
   assert.equal(withDynamicLength(chain('x', [['ReLU']], [6]).graph), null);
 });
 
-test('the dynamic length is an odd prime within the position limit that divides no weight dimension', () => {
+test('the placeholder sequence length for tracing is a prime that divides no weight dimension', () => {
   const primeFor = (places: number) => {
     const steps: Step[] = [
       ['Embedding', { input_dim: 8, output_dim: 4 }],
@@ -168,7 +168,7 @@ test('the dynamic length is an odd prime within the position limit that divides 
   assert.deepEqual([10, 7, 4, 3].map(primeFor), [7, 5, 3, undefined]);
 });
 
-test('logits are the input of the last activation, even if that is a separate layer', () => {
+test('an exported model outputs pre-softmax logits even if the softmax is a separate layer', () => {
   const endings: readonly Step[] = [['Activation', { activation: 'softmax' }], ['Softmax']];
   for (const last of endings) near(answers({}, [['Flatten'], last], []).logits, [7, 2, 0.4]);
 });

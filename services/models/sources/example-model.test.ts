@@ -26,7 +26,7 @@ before(async () => {
   graph = replaceHead(source.graph, { cut: source.defaultCut, head, inputShape });
 });
 
-test('the example MobileNetV2 is cut before its pretrained classifier', () => {
+test('the backbone of the example MobileNetV2 ends before its pretrained classifier', () => {
   assert.equal(source.defaultCut, 'out_relu');
   assert.equal(graph.layers.find(({ path }) => path === 'backbone/out_relu')?.outputShape.join(), '3,3,1280');
 });
@@ -45,7 +45,7 @@ test('every layer with weights is in exactly one block', () => {
   assert.deepEqual([...inBlocks].sort(), weighted.map(({ path }) => path).sort());
 });
 
-test('training the last two blocks selects 12 backbone tensors, after a cache boundary of one tensor', () => {
+test('unfreezing the last two blocks trains 12 backbone tensors on the cached output of block 15', () => {
   const { tensors } = selectTrainable(graph, ['last(2)', 'head/**']);
   const { boundary } = partitionFor(
     graph,

@@ -59,7 +59,7 @@ test('concurrent downloads of a layers-model each get a complete copy', async (c
   assert.deepEqual((await readdir(path.dirname(file))).sort(), ['.sha256sums', 'model.json', ...names].sort());
 });
 
-test('a pinned digest covers all files of a layers-model, which are downloaded again only if corrupt', async (context) => {
+test('the checksum in a layers-model URL covers both model.json and its weight files', async (context) => {
   modelJson = withPaths('a.bin');
   const hashOf = (content: string | Buffer): string => createHash('sha256').update(content).digest('hex');
   const sha256 = hashOf(`${hashOf(modelJson)}  model.json\n${hashOf(shard)}  a.bin\n`);

@@ -21,7 +21,7 @@ test('an image model is unchanged for image samples', () => {
   assert.equal(inflateForClips(source, { cut: tinyModelCut, sampleShape: [24, 24, 3] }), source);
 });
 
-test('for clips the model is inflated, keeps its names and weights, and gets a new digest', () => {
+test('an image model is inflated to 3D for video clips and keeps its blocks and weight names', () => {
   const sampleShape = [16, 24, 24, 3];
   const clips = inflateForClips(source, { cut: tinyModelCut, sampleShape });
   assert.deepEqual(inputShapeOf(clips.graph), sampleShape);
@@ -38,7 +38,7 @@ test('for clips the model is inflated, keeps its names and weights, and gets a n
   assert.equal(inflateForClips(clips, { cut: tinyModelCut, sampleShape }), clips);
 });
 
-test('a head’s pooling layers also pool over frames', () => {
+test('global pooling in the head of an inflated model also pools over frames', () => {
   const sampleShape = [16, 24, 24, 3];
   const { graph } = inflateForClips(source, { cut: tinyModelCut, sampleShape });
   for (const kind of ['globalAveragePooling', 'globalMaxPooling'] as const) {

@@ -33,7 +33,7 @@ test('augmentation layers are skipped with a warning that names them', async (co
   assert.match(warnings?.join() ?? '', /training-only .*flip, zoom\b/);
 });
 
-test('a Keras file written by Thaw provides its classes, preprocessing and cut, from disk and from the web', async (context) => {
+test('a Keras file exported by Thaw restores its classes, preprocessing and backbone output layer', async (context) => {
   const folder = await temporaryFolder(context);
   const one = chain('x', [['ReLU'], ['Flatten'], ['Dense', { units: 2 }]], [8, 8, 3]);
   const preprocessing = { ...pixelPresets.tf, height: 8, width: 8, resize: 'squash' };
@@ -52,7 +52,7 @@ test('a Keras file written by Thaw provides its classes, preprocessing and cut, 
   assert.equal(local.modelName, 'thaw');
 });
 
-test('a layers-model written by Thaw provides its classes and cut, and keeps its warnings when downloaded', async (context) => {
+test('a tfjs layers-model exported by Thaw restores its classes and backbone output layer', async (context) => {
   const folder = await temporaryFolder(context);
   const layers = [kerasInput(), kerasLayer('ReLU', 'first', ['input']), kerasLayer('RandomFlip', 'flip', ['first'])];
   const modelTopology = functional([...layers, kerasLayer('ReLU', 'second', ['flip'])]);
@@ -70,7 +70,7 @@ test('a layers-model written by Thaw provides its classes and cut, and keeps its
   assert.match(warnings?.join('\n') ?? '', /^.*training-only .*flip.*\n.*not pinned/);
 });
 
-test('a trained model opens from graph.json despite an exported config.json, unless it has a layers-model', async (context) => {
+test('a trained model folder is loaded from model.json if present, and otherwise from graph.json', async (context) => {
   const baseDirectory = await temporaryFolder(context);
   const graph = layerChain([4, 4, 3], ['conv', 'Conv2D', { filters: 2, kernel_size: 1 }], ['last', 'ReLU']);
   const weights = randomWeights(graph);
@@ -99,7 +99,7 @@ test('a trained text model without a config.json is rejected', async (context) =
   });
 });
 
-test('only the model’s own files are listed for copying a folder', async (context) => {
+test('copying a trained model folder includes only the files needed to load the model', async (context) => {
   const folder = await temporaryFolder(context);
   const wanted = ['chat_template.jinja', 'config.json', 'model.safetensors', 'vocab.txt'].map(
     (name) => `net/model/${name}`,

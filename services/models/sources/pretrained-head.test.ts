@@ -24,7 +24,7 @@ test('the pretrained head is dropped for another task, other classes or extra he
     assert.equal(withPretrainedHead(source, { ...learned, ...other }), source);
 });
 
-test('a job with a subset of the pretrained classes gets their head columns and a distinct digest', () => {
+test('a job with a subset of the pretrained classes reuses the head weights of those classes', () => {
   const { weights, digest } = withPretrainedHead(source, { ...learned, classes: ['I-PER', 'O'] });
   assert.deepEqual(Object.fromEntries(weights), {
     'head/output/kernel': { shape: [2, 2], data: Float32Array.of(3, 1, 6, 4) },

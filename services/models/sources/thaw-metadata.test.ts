@@ -4,7 +4,7 @@ import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import { refuseByName } from './refused-files.ts';
 import { thawMetadata } from './thaw-metadata.ts';
 
-test('Thaw’s metadata round-trips, and PyTorch pickles are rejected with a remedy', () => {
+test('invalid Thaw metadata and PyTorch pickle files are rejected with an explanation', () => {
   assert.deepEqual(thawMetadata(undefined, 'x'), {});
   assert.deepEqual(thawMetadata({ cut: 'a', labels: ['b'], other: 1 }, 'x'), { cut: 'a', labels: ['b'] });
   assert.throws(() => thawMetadata({ labels: [1] }, 'x'), { code: 'ModelInvalid', message: /^x\.labels\.0: / });
@@ -14,7 +14,7 @@ test('Thaw’s metadata round-trips, and PyTorch pickles are rejected with a rem
   refuseByName('a.keras');
 });
 
-test('metadata that matches no modality reports the error of the closest one', () => {
+test('invalid image or text preprocessing metadata is reported with the offending field', () => {
   const preprocessing = { ...pixelPresets.tf, height: 8, width: 8, resize: 'stretch' };
   assert.throws(() => thawMetadata({ preprocessing }, 'x'), {
     code: 'ModelInvalid',

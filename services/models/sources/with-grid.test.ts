@@ -7,7 +7,7 @@ const source = { ...builtinTopology('vgg16', [64, 64, 3]), weights: new Map(), d
 const head = (isOfTokens: boolean) => (isOfTokens ? [] : [{ dropout: { rate: 0.5 } }]);
 const wishes = { stride: 8, microBatch: 1, layers: [], head };
 
-test('a backbone is cut at its last feature map within the stride, and gets the dense prediction head', () => {
+test('a dense prediction head is attached to the last feature map within the requested stride', () => {
   const { defaultCut, usualHead } = withGrid(source, wishes);
   assert.deepEqual([defaultCut, usualHead], ['block4_conv3', head(false)]);
 });

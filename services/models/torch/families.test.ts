@@ -13,7 +13,7 @@ import { readTorchConfig } from './read-config.ts';
 
 const size = { height: 96, width: 96, classes: 3 };
 
-test('every architecture has its recorded graph digest', async () => {
+test('the layer graph of every architecture matches its hash in the golden file', async () => {
   const file = path.join(import.meta.dirname, 'families.golden.json');
   const graphs = [
     ...[...timmArchitectures].map(([name, build]) => [name, build(size).graph] as const),

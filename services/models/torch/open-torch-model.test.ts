@@ -25,7 +25,7 @@ async function folderOf(context: TestContext, config: object, tensors: Weights, 
   return folder;
 }
 
-test('a bare backbone loads without its prefix, ignoring buffers and unused tensors', async (context) => {
+test('a backbone-only checkpoint loads although its tensor names lack the model prefix', async (context) => {
   const bare = [...withoutClassifier(siglip)].map(
     ([name, tensor]) => [name.replace('vision_model.', ''), tensor] as const,
   );

@@ -32,7 +32,7 @@ test('a timm config gives the architecture, classes, image size and preprocessin
   assert.deepEqual(read(ofTimm), { kind: 'resnet18', classes: 1000, processor });
 });
 
-test('images are squashed or padded if timm does so without cropping', () => {
+test("timm's crop_mode and crop_pct determine whether images are stretched, padded or cropped", () => {
   const resizing = (mode: string, kept: number) => {
     const config = { ...ofTimm, pretrained_cfg: { ...pretrained, crop_mode: mode, crop_pct: kept } };
     return readTorchConfig(config, 'm').processor?.preprocessing.resize;
@@ -46,7 +46,7 @@ test('a transformers config gives the architecture, and defaults to two classes'
   assert.deepEqual(read(config), { kind: 'resnet', classes: 2, prefix: 'resnet.' });
 });
 
-test("omitted fields have timm's defaults, and model_args may repeat the image size", () => {
+test("preprocessing fields missing from a timm config get timm's defaults", () => {
   const short = { ...ofTimm, model_args: { img_size: 224 }, pretrained_cfg: { input_size: [3, 224, 224], mean, std } };
   const preprocessing = { ...pixels, resize: 'crop', cropFraction: 0.875 };
   assert.deepEqual(readTorchConfig(short, 'm').processor, { size: 224, preprocessing });

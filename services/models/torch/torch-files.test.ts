@@ -43,7 +43,7 @@ test("a timm export uses timm's tensor names, and a mean and std for pixels scal
   assert.ok(tensors.has('classifier.weight') && tensors.has('blocks.0.0.conv_dw.weight'));
 });
 
-test('a timm config has no label names for regression, and has the crop fraction', async (context) => {
+test('the timm export of a regression model has a config without label names', async (context) => {
   const out = await temporaryFolder(context);
   const pixels = { channelOrder: 'rgb', scale: 1, mean: [51, 102, 153], std: [255, 204, 51] };
   const preprocessing = { ...pixels, height: 96, width: 64, resize: 'crop', cropFraction: 0.9 };
@@ -57,7 +57,7 @@ test('a timm config has no label names for regression, and has the crop fraction
   });
 });
 
-test('rejects BGR input, and a model that matches no timm architecture', () => {
+test('the timm export rejects a model with BGR input or without a matching timm architecture', () => {
   const turned = { ...network, preprocessing: { ...network.preprocessing, channelOrder: 'bgr' } } as const;
   assert.throws(() => requireFormats(turned, ['timm']), { code: 'NotSupported', message: /: timm .*BGR/ }); // biome-ignore format: one line
   const cut = { ...network, graph: timmGraph('resnet18')({ height: 96, width: 96 }) };
@@ -80,7 +80,7 @@ for (const [name, format, build] of [
   ],
   ['SigLIP', 'transformers', ofTransformers({ model_type: 'siglip', vision_config: sizes })],
 ] as const) {
-  test(`a trained ${name} reloads as a source from both Thaw's own files and its ${format} export`, async (context) => {
+  test(`a trained ${name} can be reloaded from Thaw's native files and from its ${format} export`, async (context) => {
     const out = await temporaryFolder(context);
     const built = build({ height: 96, width: 96, classes: 2 });
     const values = [...readTorchWeights(built, syntheticTensors(built), name).values()];
@@ -108,7 +108,7 @@ for (const [name, format, build] of [
   });
 }
 
-test('the transformers format is rejected for a Swin with shrunken windows, and if safetensors covers it', () => {
+test('the transformers export format is rejected if no class matches or safetensors already provides it', () => {
   const small = ofTransformers({ model_type: 'swin' })({ height: 96, width: 96, classes: 2 }).graph;
   assert.throws(() => requireFormats({ ...network, graph: small }, ['transformers']), /no transformers class/);
   assert.throws(

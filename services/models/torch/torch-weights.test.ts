@@ -31,7 +31,7 @@ test('a known unused tensor is not reported as unexpected', () => {
   assert.equal(readTorchWeights({ ...built, unused: /^pooler\./ }, tensors, 'it').size, built.stored.size);
 });
 
-test('a window shrunk by a small image keeps its relative position biases', () => {
+test('a Swin window that shrinks for a small image loads the central relative position biases', () => {
   const tensors = new Map(syntheticTensors(swin({ height: 12, width: 12 })));
   const name = [...tensors.keys()].find((one) => one.endsWith('bias_table')) as string;
   tensors.set(name, { shape: [25, 1], data: Float32Array.from({ length: 25 }, (_, i) => i) });
@@ -40,7 +40,7 @@ test('a window shrunk by a small image keeps its relative position biases', () =
   assert.deepEqual([...data], [6, 7, 8, 11, 12, 13, 16, 17, 18]);
 });
 
-test('each layer maps to its PyTorch module and slice', () => {
+test('each layer maps to its PyTorch module, or to its part of a fused QKV module', () => {
   const modules = torchModules(timmModel('vit_tiny_patch16_224')({ height: 32, width: 32, classes: 2 }));
   assert.deepEqual(modules.get('block_3_value'), { name: 'blocks.3.attn.qkv', part: { index: 2, count: 3 } });
   assert.deepEqual([modules.get('predictions'), modules.get('places')], [{ name: 'head' }, undefined]);
@@ -77,7 +77,7 @@ function listedTensors({ graph, stored }: TorchGraph): string[] {
   return [...new Set(lines)].sort();
 }
 
-test('one timm model per design has the tensor names and shapes recorded in Python', async () => {
+test('a model from each timm family has the same tensor names and shapes as in timm', async () => {
   const recorded = await recordedModels();
   // biome-ignore format: a table
   for (const name of [

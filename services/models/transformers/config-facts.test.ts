@@ -165,7 +165,7 @@ test('RoPE settings are read from old and new configs', () => {
   });
 });
 
-test("Gemma 3's sliding windows and both RoPE bases are also read from the original config fields", () => {
+test("Gemma 3's sliding window and RoPE settings are read from the older config format", () => {
   const gemma = { ...llama, model_type: 'gemma3_text', num_hidden_layers: 7, sliding_window: 512 };
   const said = (config: object) => some({ ...gemma, ...config }, 'positions', 'rotary', 'sliding');
   const sliding = { blocks: [0, 1, 2, 3, 4, 6], window: 512, rotary: { base: 10_000 } };
@@ -225,7 +225,7 @@ test('an unsupported setting is rejected by name', () => {
   assert.deepEqual([transformerFacts({ model_type: 't5' }, 'x'), transformerFacts(null, 'x')], [null, null]);
 });
 
-test('weights map to transformers names, also for older files and bare backbones', () => {
+test("Thaw's weight names map to the tensor names that transformers uses", () => {
   const names = (config: object, ...weights: readonly string[]) => {
     const facts = transformerFacts(config, 'x') ?? assert.fail('an unknown family');
     return weights.map((weight) => originName(facts, weight));
@@ -289,6 +289,6 @@ test('video models and Gemma have the transformers default sizes', () => {
   assert.deepEqual(some(llama, 'isTied', 'epsilon', 'hasBiasedMlp'), [false, 1e-6, false]);
 });
 
-test('YaRN is named as the unsupported RoPE scaling', () => {
+test('a config with YaRN RoPE scaling is rejected with an error that names YaRN', () => {
   assert.throws(() => transformerFacts({ ...llama, rope_scaling: { type: 'yarn' } }, 'x'), /found YaRN/);
 });

@@ -13,7 +13,7 @@ const layoutOf = (type: string, changes?: object) => ggufOf(type, changes) as Gg
 
 const llama3 = { rope_type: 'llama3', factor: 8, low_freq_factor: 1, high_freq_factor: 4 };
 
-test('GGUF export interleaves the halves of each Llama query and key head, and moves no other rows', () => {
+test("GGUF export permutes Llama query and key weights into llama.cpp's interleaved RoPE layout", () => {
   const { convert } = layoutOf('llama', { head_dim: 6 });
   const rows = [...Array(12).keys()];
   const moved = [0, 3, 1, 4, 2, 5, 6, 9, 7, 10, 8, 11];
@@ -25,7 +25,7 @@ test('GGUF export interleaves the halves of each Llama query and key head, and m
   assert.equal(layoutOf('qwen2').convert, undefined);
 });
 
-test('Llama 3 scales low RoPE frequencies fully, high ones not at all, and the rest partly', () => {
+test("GGUF export stores Llama 3's RoPE scaling as one factor per frequency", () => {
   // The three pairs rotate by 1, 0.1 and 0.01 per position, so 128 positions cover 20, 2 and 0.2 periods.
   const rope_scaling = { ...llama3, original_max_position_embeddings: 128 };
   const { constants, settings } = layoutOf('llama', { head_dim: 6, rope_theta: 1000, rope_scaling });
@@ -62,7 +62,7 @@ test('each decoder family maps to its llama.cpp architecture', () => {
   );
 });
 
-test('a Qwen setting that llama.cpp would ignore blocks GGUF export, by name', () => {
+test('GGUF export rejects and names a Qwen setting that llama.cpp would ignore', () => {
   assert.equal(ggufOf('qwen2', { head_dim: 8 }), 'a custom head_dim');
   assert.equal(ggufOf('qwen3', { attention_bias: true }), 'attention_bias');
   for (const type of ['qwen2', 'qwen3']) assert.equal(ggufOf(type, { rope_scaling: llama3 }), 'the rope_type llama3');

@@ -20,7 +20,7 @@ const texts = textGraph(transformerFacts(bert, 'a test') as TextFacts, { sequenc
 const ofTexts = (cut: string, head: HeadOptions['head'], classes: readonly string[]) =>
   exportedConfig(replaceHead(texts, { cut, head, inputShape: [6] }), bert, classes)?.config;
 
-test('a text model gets the transformers class with the same outputs', () => {
+test('the exported config of a text model names the transformers class that matches its head', () => {
   assert.deepEqual(ofTexts('pooler', [dense('softmax')], labels), {
     ...{ ...bert, ...inFloats, ...named },
     architectures: ['BertForSequenceClassification'],
@@ -35,7 +35,7 @@ test('a text model gets the transformers class with the same outputs', () => {
   assert.deepEqual(exportedConfig(texts, bert, [])?.config, { ...bert, ...inFloats, architectures: ['BertModel'] });
 });
 
-test('matching a transformers class ignores dropout, but not an extra layer or another activation', () => {
+test('a text model matches a transformers class only with the same head, ignoring dropout', () => {
   assert.ok(ofTexts('pooler', [{ kind: 'dropout', rate: 0.1 }, dense('softmax')], labels));
   assert.equal(ofTexts('pooler', [dense('linear'), dense('softmax')], labels), undefined);
   assert.equal(ofTexts('pooler', [dense('sigmoid')], labels), undefined);

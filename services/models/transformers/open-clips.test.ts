@@ -21,7 +21,7 @@ before(async () => {
 const open = (name: string, options: Partial<OpenOptions> = {}) =>
   openModelSource(`file:${name}`, { baseDirectory: folder, ...options });
 
-test('V-JEPA 2 defaults to short clips at its own frame rate, and accepts other sizes', async () => {
+test('V-JEPA 2 defaults to 8-frame clips and accepts other clip sizes with the same weights', async () => {
   const usual = await open('vjepa');
   assert.deepEqual(inputShapeOf(usual.graph), [8, 112, 112, 3]);
   assert.equal((usual.preprocessing as { readonly framesPerSecond: number }).framesPerSecond, 4);
@@ -31,7 +31,7 @@ test('V-JEPA 2 defaults to short clips at its own frame rate, and accepts other 
   assert.deepEqual(other.weights, usual.weights, 'another size needs no other weights');
 });
 
-test('VideoMAE defaults to its pretraining size; at other sizes each patch gets the nearest position', async () => {
+test('VideoMAE uses the nearest pretrained position embeddings for a non-default clip size', async () => {
   const usual = await open('videomae');
   assert.deepEqual(inputShapeOf(usual.graph), [6, 24, 24, 3]);
   assert.doesNotMatch(modelSummary('file:videomae', usual).preparation, /tokens/, 'its positions are not text tokens');

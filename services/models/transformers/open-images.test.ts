@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { openModelSource } from '../sources/open-model-source.ts';
 import { openTransformer } from './open-transformer.ts';
 
-test('a ViT without a processor has the size of its configuration, and leaves preprocessing to the job', async (context) => {
+test('a ViT without an image processor config takes its image size from config.json', async (context) => {
   const folder = await temporaryFolder(context);
   await writeImageModel(path.join(folder, 'vit'));
   const open = () => openModelSource('file:vit', { baseDirectory: folder });
@@ -19,7 +19,7 @@ test('a ViT without a processor has the size of its configuration, and leaves pr
   assert.deepEqual([inputShapeOf(graph), preprocessing === undefined], [[48, 48, 3], false]);
 });
 
-test('a ViT uses the job’s frame size, and needs no warning about its interpolation', async (context) => {
+test('a ViT is built at the frame size that a video job requests', async (context) => {
   const folder = await temporaryFolder(context);
   await writeImageModel(folder);
   await writeFile(path.join(folder, 'preprocessor_config.json'), JSON.stringify({ size: 32, resample: 2 }));

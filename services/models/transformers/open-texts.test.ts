@@ -34,7 +34,7 @@ async function opened(context: TestContext, { config, tensors = {}, ...options }
   return openModelSource('file:.', { baseDirectory: folder, ...options });
 }
 
-test('BERT defaults to 128 tokens, and a new head gets a pooler if the model has none', async (context) => {
+test('a BERT without pooler weights gets a new pooler layer in its default head', async (context) => {
   const { graph, preprocessing, usualHead, ownHead } = await opened(context, {});
   assert.deepEqual([inputShapeOf(graph), preprocessing, ownHead], [[128], { tokens: 128 }, undefined]);
   assert.deepEqual(usualHead, [{ dense: { units: 2, activation: 'tanh', useBias: true } }]);
@@ -46,7 +46,7 @@ test('BERT defaults to 128 tokens, and a new head gets a pooler if the model has
   assert.deepEqual([pooled.preprocessing, pooled.usualHead, pooled.defaultCut], [{ tokens: 12 }, undefined, 'pooler']);
 });
 
-test('a pretrained per-token head is available to a job with the same task', async (context) => {
+test('the pretrained head of a token classification model is loaded with its labels', async (context) => {
   const id2label = { 0: 'O', 1: 'B-PER', 2: 'I-PER' };
   const config = { architectures: ['BertForTokenClassification'], id2label };
   const bias = tensor([3], 7, 8, 9);
@@ -59,7 +59,7 @@ test('a pretrained per-token head is available to a job with the same task', asy
   assert.equal((await opened(context, { config, tensors: withoutBias })).ownHead, undefined);
 });
 
-test('token types are a layer for pairs, and are otherwise folded into the position embeddings', async (context) => {
+test('token type embeddings are folded into the position embeddings unless the inputs are text pairs', async (context) => {
   const tensors = {
     'bert.embeddings.token_type_embeddings.weight': tensor([2, 2], 1, 2, 3, 4),
     'bert.embeddings.position_embeddings.weight': { shape: [200, 2], data: new Float32Array(400).fill(10) },
@@ -83,7 +83,7 @@ test('a missing or misshapen tensor is reported by its name in the file', async 
   });
 });
 
-test('a source provides its digest, dropout rates and EOS token', async (context) => {
+test('a loaded text model reports its weight digest, dropout rate and EOS token', async (context) => {
   const config = { eos_token_id: 7, hidden_dropout_prob: 0.25 };
   const { graph, weights, digest, dropout, tokenizer } = await opened(context, { config });
   assert.deepEqual([digest, dropout?.mixed, tokenizer?.endId], [digestOfModel(graph, weights), 0.25, 7]);

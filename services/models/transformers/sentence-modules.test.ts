@@ -22,7 +22,7 @@ async function stepsOf(context: TestContext, values: object) {
   return sentenceModules('file:.', { baseDirectory: folder, cacheDirectory: folder });
 }
 
-it('reads the modules of old and new sentence-transformers versions, and defaults to mean pooling', async (context) => {
+it('pooling settings are read from both old and new sentence-transformers configs', async (context) => {
   assert.deepEqual(await stepsOf(context, usual), ofUsual);
   const later = {
     'modules.json': modules('Transformer', 'Pooling'),
@@ -41,7 +41,7 @@ it('reads the modules of old and new sentence-transformers versions, and default
   assert.deepEqual(await stepsOf(context, plainDecoder), { pooling: 'mean', isNormalised: false, texts: 'trimmed' });
 });
 
-it('accepts both names of each pooling mode, and an empty default prompt', async (context) => {
+it('each pooling mode is recognized in both the pooling_mode and the pooling_mode_* notation', async (context) => {
   const prompts = {
     'config_sentence_transformers.json': { default_prompt_name: 'q', prompts: { q: '', other: null } },
   };

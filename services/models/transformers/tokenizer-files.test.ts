@@ -48,7 +48,7 @@ test('the tokenizer comes from tokenizer.json, or is built from vocab.txt', asyn
   await assert.rejects(found(context, { 'tokenizer.json': '{}' }), missing('tokenizer_config\\.json'));
 });
 
-test('a separate chat template is merged into the config, unless the config has one', async (context) => {
+test('chat_template.jinja is merged into a tokenizer config that has no chat template', async (context) => {
   const files = { 'tokenizer.json': '{}', 'chat_template.jinja': 'new' };
   const templateOf = async (config: object): Promise<unknown> => {
     const { tokenizer } = await found(context, { ...files, 'tokenizer_config.json': JSON.stringify(config) });
@@ -88,7 +88,7 @@ test('a tokenizer built from vocab.txt follows do_lower_case in tokenizer_config
   assert.equal(path.basename(tokenizer.config), 'tokenizer_config.json');
 });
 
-test('for chat, the template file overrides the config, which stays unchanged if they agree', async (context) => {
+test('in a chat job, chat_template.jinja overrides the template in the tokenizer config', async (context) => {
   for (const chat_template of ['old', null, 'new']) {
     const files = {
       'tokenizer.json': '{}',

@@ -11,7 +11,7 @@ import { imageGraph } from './image-graph.ts';
 import { transformerFacts } from './read-config.ts';
 import { writeConfig, writeForTransformers } from './transformers-files.ts';
 
-test('only the fields that transformers types as float are formatted as floats', async (context) => {
+test('an exported config.json writes 1.0 instead of 1 for fields that transformers declares as float', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'config.json');
   const numbers = { layerscale_value: 1, attn_pdrop: 0, hidden_size: 3, layer_norm_eps: 1e-12 };
@@ -27,7 +27,7 @@ test('only the fields that transformers types as float are formatted as floats',
   assert.deepEqual(JSON.parse(text), config);
 });
 
-test('a ViT is exported with its image processor, or not at all if no processor matches', async (context) => {
+test('a ViT is exported for transformers only if an image processor can reproduce its preprocessing', async (context) => {
   const out = await temporaryFolder(context);
   const files = resultFiles(out);
   await mkdir(files.modelFolder);

@@ -8,7 +8,7 @@ import { wordPieceTokenizer } from './word-piece-tokenizer.ts';
 
 const words = '[PAD]\n[UNK]\n[CLS]\n[SEP]\nthaw\n##ing\nοδοσ\n!\n';
 
-test("vocab.txt gives BERT's tokenizer, and a Greek final sigma is lowercased as in Python", async (context) => {
+test('a tokenizer built from vocab.txt tokenizes like BERT, including Greek and Chinese text', async (context) => {
   const folder = await temporaryFolder(context);
   const files = { tokenizer: path.join(folder, 'tokenizer.json'), config: path.join(folder, 'tokenizer_config.json') };
   await writeFile(files.tokenizer, JSON.stringify(wordPieceTokenizer(words, {}, 'm')));

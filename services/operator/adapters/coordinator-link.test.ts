@@ -38,7 +38,7 @@ it('the final status of an ended job survives a disconnect', async (context) => 
   }
 });
 
-it("a coordinator's waiting reason is cleared when it disconnects", async (context) => {
+it('the reason why a coordinator was waiting is cleared when it disconnects', async (context) => {
   const { link, news } = await hungUpAfter(context, { state: 'Waiting', reason: 'NotUploaded', message: 'photos' });
   await once(news, 'changed');
   assert.deepEqual(link.facts(), { reported: null, isReachable: false });

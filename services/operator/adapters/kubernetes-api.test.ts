@@ -49,7 +49,7 @@ describe('the Kubernetes API client', () => {
   beforeEach(() => seen.splice(0));
   after(() => close());
 
-  it('reuses its connection, and sends the complete body of a DELETE', async () => {
+  it('reuses its connection after a DELETE request with a body', async () => {
     answer = { status: 200, body: '{"kind": "Status"}' };
     await api.remove('/api/v1/namespaces/team/pods/one', { uid: 'u-1' });
     await api.patch('/api/v1/namespaces/team/pods/two', { spec: { replicas: 2 } });
@@ -107,7 +107,7 @@ describe('the Kubernetes API client', () => {
     );
   });
 
-  it('counts a watch against the rate limit, and fails it when aborted', async () => {
+  it('counts a watch request against its rate limit', async () => {
     const taken = budget.taken;
     await assert.rejects(api.stream('/any?watch=true', AbortSignal.abort()), { name: 'AbortError' });
     assert.equal(budget.taken, taken + 1);
@@ -120,7 +120,7 @@ describe('the Kubernetes API client', () => {
     await assert.rejects(api.remove('/any', { uid: 'u-1' }), { reason: 'Conflict' });
   });
 
-  it('uses a separate connection for a watch, and reports why a watch was rejected', async () => {
+  it('uses a separate connection for a watch request', async () => {
     const { signal } = new AbortController();
     answer = { status: 200, body: '{}' };
     await api.get('/any');

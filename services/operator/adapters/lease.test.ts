@@ -6,7 +6,7 @@ import { ApiServer, settled } from '../testing/api-server.ts';
 import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
 import { acquireLease } from './lease.ts';
 
-describe('the holder of a lease', () => {
+describe('the operator that holds the leader lease', () => {
   const ending = new AbortController();
   beforeEach(() => mock.timers.enable({ apis: ['setTimeout'] }));
   afterEach(() => mock.timers.reset());
@@ -79,7 +79,7 @@ describe('acquiring a lease', () => {
     return { api, ending, take, held: () => api.all<{ spec: typeof spec }>('Lease')[0]?.spec };
   }
 
-  it('counts a transition only for a new holder, and releasing it clears the holder', async () => {
+  it('increments leaseTransitions only if the lease changes to another operator', async () => {
     for (const [before, transitions] of [
       ['', 5],
       ['me', 4],
@@ -121,7 +121,7 @@ describe('acquiring a lease', () => {
     assert.deepEqual(api.writes, []);
   });
 
-  it('from another holder succeeds once the lease is unchanged for 30 s on the local clock', async (context) => {
+  it('held by another operator succeeds after 30 s without a renewal', async (context) => {
     for (const [milliseconds, holder] of [
       [29_999, 'another'],
       [30_000, 'me'],

@@ -140,7 +140,7 @@ it('list requests are paginated and watches have a timeout, both with the same l
   ]);
 });
 
-it("the ten-minute relist keeps newer write responses, unless the server's resource version decreased", async (context) => {
+it('the periodic relist does not replace cached objects with older versions', async (context) => {
   let now = 0;
   context.mock.method(performance, 'now', () => now);
   const lists = [

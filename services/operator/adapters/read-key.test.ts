@@ -16,7 +16,7 @@ function aServer(first?: Pick<Secret, 'data'>): KubernetesApi {
   } as unknown as KubernetesApi;
 }
 
-it('concurrent and later operators share one master key, and another namespace gets a different key', async () => {
+it('all operators in one namespace share one master key, even if they start concurrently', async () => {
   const api = aServer();
   const keys = [
     ...(await Promise.all([readMasterKey(api, 'a'), readMasterKey(api, 'a')])),
@@ -48,7 +48,7 @@ it('the master key is created as the 32-byte Secret thaw-operator-key', async ()
   assert.equal(api.reads.length, 1);
 });
 
-it('quota and server errors do not mention the Role, and a connection error is rethrown unchanged', async () => {
+it('a quota or server error while reading the master key is not blamed on RBAC permissions', async () => {
   const lost = new Error('socket hang up');
   for (const [thrown, expected] of [
     [new ApiRefusal(403, 'Forbidden', 'exceeded quota'), { code: 'SetupMissing', message: /in a: exceeded quota$/ }],

@@ -43,7 +43,7 @@ test("the operator's environment variables are sufficient without a ConfigMap", 
   assert.equal((await readSettings(api, { ...place, given })).image, 'ours:1');
 });
 
-test('on OpenShift the cluster chooses the pod users, unless the ConfigMap overrides that', async () => {
+test('on OpenShift the cluster assigns the user IDs of pods, unless the ConfigMap sets podUsers', async () => {
   const usersWith = async (data: Record<string, string>) => {
     const get = async (path: string): Promise<unknown> =>
       path === '/apis/security.openshift.io'
@@ -63,7 +63,7 @@ function failingWith(failure: Error, data: Record<string, string> = {}): Kuberne
   return { get } as Partial<KubernetesApi> as KubernetesApi;
 }
 
-test('a failed OpenShift detection request is rethrown instead of assuming plain Kubernetes', async () => {
+test('reading the settings fails if the request that detects OpenShift fails', async () => {
   for (const failure of [
     new ApiRefusal(503, 'ServiceUnavailable', 'the server is currently unable to handle the request'),
     new ApiRefusal(429, 'TooManyRequests', 'try again later'),
@@ -73,7 +73,7 @@ test('a failed OpenShift detection request is rethrown instead of assuming plain
   }
 });
 
-test('podUsers defaults to thaw if the OpenShift API is forbidden, and the ConfigMap can override it', async () => {
+test('a cluster that forbids access to the OpenShift API is treated as plain Kubernetes', async () => {
   const forbidden = new ApiRefusal(403, 'Forbidden', 'forbidden');
   assert.equal((await readSettings(failingWith(forbidden), place)).podUsers, 'thaw');
   assert.equal((await readSettings(failingWith(forbidden, { podUsers: 'cluster' }), place)).podUsers, 'cluster');

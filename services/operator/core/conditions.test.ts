@@ -20,9 +20,9 @@ const golden = goldenFile(import.meta.url);
 type Case = readonly [what: string, facts: SomeFacts, statusAndReason: string];
 
 function describeCondition(type: ConditionType, cases: readonly Case[]): void {
-  describe(`the condition ${type} of a job`, () => {
+  describe(`the job condition ${type}`, () => {
     for (const [what, facts, statusAndReason] of cases) {
-      it(`${what} is ${statusAndReason}`, () => {
+      it(`is ${statusAndReason} for a job ${what}`, () => {
         const text = conditionText(reconcile(someFacts(facts)).status, type);
         assert.equal(text.split(':')[0], statusAndReason);
         golden(`${type}: a job ${what}`, text);

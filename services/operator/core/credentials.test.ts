@@ -17,7 +17,7 @@ it('a job gets a new Secret when it starts or resumes, but never while it has po
   assert.equal(reconcile(someFacts()).needsCredentials, false);
 });
 
-it("a job with another operator's credentials stops each role in turn, and restarts with a new Secret", () => {
+it("a job with another operator's credentials is scaled to zero and restarted with a new Secret", () => {
   const steps: readonly SomeFacts[] = [
     {},
     { replicas: { trainer: 0 }, pods: [aPod('broker'), aPod('coordinator')] },

@@ -82,7 +82,7 @@ describe('a job whose broker is lost with its node', () => {
   const { gone } = partitionByLiveness([pod('broker', running, at(-40))], now);
   const next = aPod('broker', { isReady: false, isRunning: false });
 
-  it('reports the loss and how to release the volume', () => {
+  it("reports NodeLost with the kubectl command that releases the broker's volume", () => {
     const { status, replicas } = reconcile(someFacts({ gone, pods: [next, aPod('coordinator'), aPod('trainer')] }));
     const { reason, message } = status.conditions.find(({ type }) => type === 'Running') ?? {};
     assert.equal(reason, 'NodeLost');
@@ -114,7 +114,7 @@ describe('trainers that are evicted one after the other', () => {
   const stateWith = (gone: SomeFacts['gone'], pods = [aPod('coordinator')]) =>
     reconcile(someFacts({ gone: gone ?? [], pods, says: { trainersReady: 0, state: 'Gathering' } })).status.state;
 
-  it('fail their job if each quickly exceeded its limit and none is running', () => {
+  it('fail their job if all exceeded a resource limit soon after starting and no trainer is running', () => {
     assert.equal(stateWith(evicted(overLimit, 7)), 'Failed');
     assert.equal(stateWith(evicted(overLimit, 6)), 'Gathering');
     assert.equal(stateWith(evicted(overLimit, 7), [aPod('trainer')]), 'Gathering', 'another one is at work');
@@ -171,7 +171,7 @@ it('terminated pods are sorted newest first, by their last reported timestamp', 
   assert.deepEqual(told, ['10 Evicted', '20 Evicted', '30 PodEnded', '60 Evicted']);
 });
 
-it('a lost pod is reported while it is listed, with a remedy only if it has a volume', () => {
+it('a pod on an unresponsive node is reported as NodeLost', () => {
   const problem = { reason: 'NodeLost', message: /node-7 is not responding$/ };
   assertMatches(partitionByLiveness([pod('coordinator', running, at(-40))], now).gone, [
     {

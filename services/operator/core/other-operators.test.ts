@@ -30,7 +30,7 @@ it('an operator does not cede a namespace to itself', () => {
   assert.equal(isLeftToOther('team', 'team', [operator('team', {})]), false);
 });
 
-it('an operator cedes a namespace if any other operator is installed there, and otherwise serves it', () => {
+it('an operator does not manage a namespace in which another operator is installed', () => {
   assert.equal(isLeftToOther('team', 'thaw-system', [operator('lab', {}), operator('team', {})]), true);
   assert.equal(isLeftToOther('team', 'thaw-system', []), false);
 });

@@ -26,14 +26,14 @@ for (const [what, reason, isEnd] of [
   });
 }
 
-it('a JobInvalid exit fails a job only if it is from the current coordinator and none is running', () => {
+it('a JobInvalid exit does not fail a job if it comes from a trainer or a superseded coordinator', () => {
   assert.equal(endWith('JobInvalid', { isRunning: true }), null, 'started again');
   assert.equal(endWith('JobInvalid', { isDeleting: true }), null, 'replaced');
   assert.equal(endWith('JobInvalid', {}, { says: {} }), null, 'another one answers');
   assert.equal(endWith('JobInvalid', { role: 'trainer' }), null, 'a trainer');
 });
 
-it('a job fails when a trainer crashes soon after starting seven times in a row and none is ready', () => {
+it('a job with no ready trainer fails after a trainer crashes at startup seven times in a row', () => {
   const failing = { role: 'trainer', isReady: false, restarts: 6, exitedSoonAfterStart: true } as const;
   const ended = (pod: Partial<PodFacts>, reason = 'EngineUnavailable', trainersReady = 0): string | null => {
     const problem = { reason, message: 'no library' };

@@ -20,7 +20,7 @@ describe('a trial of a sweep', () => {
   const says = { state: 'Suspended', trainersReady: 0, standing };
   const pausing = reconcile(someFacts({ job: aTrial(pauseAt(3)), says }));
 
-  it('is scaled to zero at the pause point, and reports its score', () => {
+  it('is scaled to zero and reports its score at the epoch where the sweep pauses it', () => {
     assert.deepEqual([pausing.replicas.trainer, pausing.request], [0, null]);
     assert.equal(pausing.status.state, 'Suspending');
     assert.deepEqual(pausing.status.paused, { at: pauseAt(3), epochs: 3, value: 0.9, loss: 0.4, isTrained: false });
@@ -46,7 +46,7 @@ describe('a trial of a sweep', () => {
     });
   }
 
-  it('passes its next pause point to the coordinator in THAW_JOB_OVERRIDES', () => {
+  it('tells the coordinator through THAW_JOB_OVERRIDES at which epoch to pause next', () => {
     const name = 'THAW_JOB_OVERRIDES';
     const container = { name: 'coordinator', env: [{ name, value: `{"pause":${pauseAt(3)}}` }] };
     const held = { spec: { template: { spec: { containers: [container] } } } } as unknown as Deployment;

@@ -41,7 +41,7 @@ describe('the reported reason why a pod is not running', () => {
     assert.deepEqual(problem(unscheduled(message, 'SchedulingGated')), { reason: 'WaitingForQuota', message });
   });
 
-  it("names the field that lowers a trainer's memory request", () => {
+  it('names the job field for the memory request if a trainer does not fit on any node', () => {
     const trainer = { ...metadata, labels: { [labels.role]: 'trainer' } };
     const status = unscheduled('0/1 nodes are available: 1 Insufficient memory.');
     const containers = [{ name: 'trainer', resources: { requests: { cpu: '1', memory: '2Gi' } } }];
@@ -104,7 +104,7 @@ describe('the reported reason why a pod is not running', () => {
     assertMatches(problem(ended(137, '{"level":30,"msg":"directive"}'))?.message, /code 137: Error$/);
   });
 
-  it("is OutOfMemory, and names the container's limit or else the node", () => {
+  it('is OutOfMemory for an OOM-killed container, with its memory limit if it has one', () => {
     const killed = ended(137, '', 'OOMKilled');
     assertMatches(problem(killed), {
       reason: 'OutOfMemory',
@@ -147,7 +147,7 @@ it('a quota that requires resource limits is reported with the job fields to set
   );
 });
 
-it('a pod reports since when it is ready, and whether its last container ran for less than ten minutes', () => {
+it('a container that ran for less than ten minutes counts as having exited soon after its start', () => {
   const factsAfter = (finishedAt: string) => {
     const terminated = { exitCode: 0, startedAt: '2026-01-01T00:00:00Z', finishedAt };
     const containerStatuses = [{ name: 'coordinator', restartCount: 2, lastState: { terminated } }];
@@ -185,7 +185,7 @@ it('no problem is reported for a starting pod or a restarted sidecar', () => {
   assert.equal(problem({ containerStatuses: [sidecar, { name: 'coordinator', restartCount: 0 }] }), null);
 });
 
-it('a pod that is already scheduled is not waiting for the workspace', () => {
+it('a pod that is already scheduled does not count as waiting for the workspace volume', () => {
   const spec = { nodeName: 'node-7', volumes: [{ persistentVolumeClaim: { claimName: 'thaw' } }] };
   assert.equal(podFacts({ apiVersion: 'v1', kind: 'Pod', metadata, spec }).awaitsWorkspace, false);
 });
@@ -232,7 +232,7 @@ it("a pod's readiness depends only on its Ready condition", () => {
   assert.deepEqual(['True', 'False'].map(isReady), [true, false]);
 });
 
-it('exit code 0 is not a problem, and a failure reports the last logged error, including any braces', () => {
+it('a failed container is reported with the last error in its log', () => {
   assert.equal(problem(ended(0, 'done')), null);
   const log = 'error [BrokerLost] away\nerror [JobInvalid] found\nflip: {}\n{"level":30}';
   assert.deepEqual(problem(ended(1, log)), { reason: 'JobInvalid', message: 'found\nflip: {}' });

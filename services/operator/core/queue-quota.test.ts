@@ -236,7 +236,7 @@ describe('a queued job that requests more trainers', () => {
     assert.deepEqual(request, { kind: 'scale', replicas: 2 });
   });
 
-  it('autoscales beyond its quota only if the quota can grow', () => {
+  it('autoscales beyond its admitted quota only if it can request more from Kueue', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, autoscale: {} } });
     const says = { advice: { trainers: 4 } as CoordinatorStatus['advice'] };
     const rescale = (canGrow: boolean) => decided({ replicas: 2, first: { canGrow }, says, facts: { job } }).rescale;

@@ -63,7 +63,7 @@ describe('a job that waits in a queue', () => {
     assert.deepEqual([again.request, again.replicas.trainer], [{ kind: 'resume' }, 2]);
   });
 
-  it('has as many trainers as its quota covers, and explains how to get more if it cannot grow', () => {
+  it('runs only as many trainers as its Kueue quota covers', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4 } });
     const { replicas, request, status } = decided(inQueue({ ...admitted, canGrow: false }), { job });
     assert.deepEqual([replicas.trainer, request], [2, null]);
@@ -81,7 +81,7 @@ describe('a Kueue Workload', () => {
   const needsTwo = aJob({ trainers: { ...aJob().spec.trainers, min: 2 } });
   const unready = inQueue({ state: 'admitted' });
 
-  it('is not ready while the job waits for an upload', () => {
+  it('is not marked PodsReady while the job waits for its data to be uploaded', () => {
     const coordinator = { reported: null, isReachable: false, waitsFor: { reason: 'NotUploaded', message: '' } };
     assert.equal(queueStep({ ...someFacts({ ...preparing, queue: unready }), coordinator }, null), null);
   });

@@ -19,7 +19,7 @@ function after(facts: Facts, changes: SomeFacts, seconds: number): Facts {
 }
 
 describe('a starting job', () => {
-  it('gets a workspace once its broker runs, and only if its coordinator waits for one', () => {
+  it('gets a workspace volume only once its broker runs and its coordinator needs the volume', () => {
     const needs = (isRunning: boolean, awaitsWorkspace: boolean, job = aJob()): boolean => {
       const pods = [aPod('broker', { isRunning }), aPod('coordinator', { isRunning: false, awaitsWorkspace })];
       return reconcile(someFacts({ job, pods, says: null })).needsWorkspace;
@@ -132,7 +132,7 @@ describe('unschedulable trainers', () => {
     assert.deepEqual(asked([placed, held]), [one, 2]);
   });
 
-  it('delay the start if trainers.min needs them, as do trainers that are still starting', () => {
+  it('delay the start of training if they are needed to reach trainers.min', () => {
     assert.deepEqual(asked([placed, pending], {}, 2), [null, 2]);
     assert.deepEqual(asked([pending, pending]), [one, 2]);
     assert.deepEqual(asked([placed, placed]), [null, 2], 'these start');
@@ -151,7 +151,7 @@ describe('trainer scaling', () => {
     assert.equal(status.trainers.readyOfWanted, '2/4');
   });
 
-  it('removes pods only after the coordinator has released their trainers', () => {
+  it('removes pods only after their trainers have left training', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 1 } });
     const replicas = (changes: SomeFacts): number => reconcile(someFacts({ job, ...changes })).replicas.trainer;
     assert.equal(replicas({}), 2, 'it is asked first');
@@ -165,7 +165,7 @@ describe('trainer scaling', () => {
     assert.equal(replicas({ says: { trainersAsked: 1, trainersWanted: 1, trainersReady: 1 }, pods }), 1);
   });
 
-  it("removes the pods above the coordinator's trainersMax, without a scale request", () => {
+  it('removes trainer pods in excess of the maximum that the coordinator reports', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 3 } });
     const pods = [aPod('coordinator'), aPod('trainer'), aPod('trainer', { isReady: false })];
     const says = { trainersAsked: 3, trainersMax: 1, trainersWanted: 1, trainersReady: 1 };
@@ -174,7 +174,7 @@ describe('trainer scaling', () => {
     assert.equal(condition(status, 'Resizing'), 'False AsWanted');
   });
 
-  it("with autoscale adopts the coordinator's advice once the previous count has been applied", () => {
+  it('with autoscale applies the recommended trainer count once the previous change is complete', () => {
     const advice = { trainers: 6, savedSeconds: 600, limit: 'decoding' };
     const rescale = (trainers: object, says: object = {}) =>
       reconcile(
@@ -211,7 +211,7 @@ describe('an unreachable coordinator', () => {
     assert.equal(status.state, 'Unreachable');
   });
 
-  it('of a running job is not reported as starting by a newly started operator', () => {
+  it('is reported as Unreachable rather than starting after an operator restart', () => {
     const { status } = reconcile(after(someFacts(), { says: null }, 1));
     assert.deepEqual([status.state, condition(status, 'Running')], ['Unreachable', 'Unknown CoordinatorUnreachable']);
   });
@@ -259,7 +259,7 @@ describe('suspending a job', () => {
     assert.deepEqual([trainers('Suspended', 1), trainers('Storing', 59), trainers('Storing', 60)], [0, 2, 0]);
   });
 
-  it('is undone by a resume request and restored trainers when spec.suspend is cleared', () => {
+  it('is reversed when spec.suspend is cleared: the trainers restart and training resumes', () => {
     const { request, replicas } = reconcile(someFacts({ replicas: { trainer: 0 }, says: { state: 'Suspended' } }));
     assert.deepEqual([request, replicas.trainer], [{ kind: 'resume' }, 2]);
   });
@@ -291,7 +291,7 @@ describe('a job that ends', () => {
     assert.deepEqual([over(99), over(100), over(100, [aPod('broker')])], [false, true, false]);
   });
 
-  it('at its deadline does not count suspended time toward the deadline', () => {
+  it('fails with DeadlineExceeded based on its active time, excluding suspensions', () => {
     const job = aJob({ activeDeadlineSeconds: 100 });
     const ran = after(someFacts({ job }), { job: aJob({ activeDeadlineSeconds: 100, suspend: true }) }, 60);
     const paused = { ...ran, pods: [], deployments: new Map() };
@@ -308,7 +308,7 @@ describe('a job that ends', () => {
     assert.equal(condition(late(41), 'Failed'), 'True DeadlineExceeded');
   });
 
-  it('by cancellation sends a cancel request, and is Cancelled once the coordinator confirms', () => {
+  it('is marked Cancelled once its coordinator confirms the cancel request', () => {
     const job = aJob();
     const cancelled = { ...job, metadata: { ...job.metadata, annotations: { [annotations.cancelled]: 'enough' } } };
     assert.deepEqual(reconcile(someFacts({ job: cancelled })).request, { kind: 'cancel', reason: 'enough' });
@@ -316,7 +316,7 @@ describe('a job that ends', () => {
     assert.deepEqual([condition(status, 'Failed'), status.state], ['True Cancelled', 'Cancelled']);
   });
 
-  it('by cancellation is Cancelled after a minute if the coordinator does not confirm', () => {
+  it('is marked Cancelled after a minute if its coordinator does not confirm the cancel request', () => {
     const job = aJob();
     const cancelled = { ...job, metadata: { ...job.metadata, annotations: { [annotations.cancelled]: 'enough' } } };
     for (const says of [null, {}]) {

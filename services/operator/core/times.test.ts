@@ -29,7 +29,7 @@ test('durations are formatted compactly for a kubectl column', () => {
   ]);
 });
 
-test('a checkpoint on suspension is overdue one minute after it was requested', () => {
+test('a suspending job waits at most one minute for its checkpoint', () => {
   const condition = { type: 'Suspended', status: 'False', reason: 'Suspending', lastTransitionTime: at(0) };
   const facts = (seconds: number) => {
     const job = aJob({}, { conditions: [condition] } as never);
@@ -55,7 +55,7 @@ test('a condition keeps its lastTransitionTime until its status changes', () => 
   assert.deepEqual([timeOf({ state: 'Evaluating' }), timeOf({ state: 'Gathering' })], [at(0), at(5)]);
 });
 
-test("a running job's status has formatted progress, and a finished job's status has its result", () => {
+test("a job's status shows its progress while it runs and its result once it has finished", () => {
   const { progress, trainers, state, reason, startTime } = statusOf(someFacts(), null);
   assert.deepEqual(progress, {
     ...{ stage: 'head', epoch: 2, step: 40, percent: 25, now: 'steps', loss: '0.5000', metrics: { loss: '0.5000' } },
@@ -93,7 +93,7 @@ test("a running job's status has formatted progress, and a finished job's status
   assert.deepEqual([over.completionTime, over.reason], [at(60), undefined]);
 });
 
-test('a job that ends without a coordinator keeps its metrics and drops its remaining time', () => {
+test('a job that ends while its coordinator is unreachable keeps its last metrics', () => {
   const facts = someFacts();
   const status = statusOf(facts, null);
   const unheard = { ...facts, job: { ...facts.job, status }, coordinator: { reported: null, isReachable: false } };
@@ -102,7 +102,7 @@ test('a job that ends without a coordinator keeps its metrics and drops its rema
   assert.deepEqual([progress?.loss, progress?.now, progress?.estimatedRemaining], ['0.5000', undefined, undefined]);
 });
 
-test('progress shows only known phases, and the remaining time if it rounds to at least a second', () => {
+test("a job's progress omits an unknown phase and a remaining time that rounds to zero", () => {
   const shown = (changes: Partial<CoordinatorProgress>) => {
     const progress = { ...(someFacts().coordinator.reported?.progress as CoordinatorProgress), ...changes };
     return statusOf(someFacts({ says: { progress } }), null).progress ?? assert.fail('no progress');
@@ -120,7 +120,7 @@ test('the cancellation timeout starts at the cancellation, however long the job 
   assert.deepEqual([running?.reason, running?.lastTransitionTime], ['Cancelling', at(500)]);
 });
 
-test('a status omits empty fields: no metrics before the first, and no advice or phase after the end', () => {
+test("a job's progress omits fields that do not apply, such as scaling advice after the job has ended", () => {
   const progress = {
     ...(someFacts().coordinator.reported?.progress as CoordinatorProgress),
     metrics: {},

@@ -45,7 +45,7 @@ it('a suspended job without a coordinator stops its broker without waiting for a
   assert.equal(wantedPods(facts, null).replicas.broker, 0);
 });
 
-it('a finished job gets no new objects, workspace or rescaling, and is not done until scaled to zero', () => {
+it('a finished job gets no new Kubernetes objects and is not autoscaled', () => {
   const job = aJob({ trainers: { ...aJob().spec.trainers, autoscale: {} } });
   const says = { state: 'Succeeded', advice: { trainers: 6, savedSeconds: 600, limit: 'decoding' } };
   const pods = [aPod('broker'), aPod('coordinator', { awaitsWorkspace: true })];
@@ -54,7 +54,7 @@ it('a finished job gets no new objects, workspace or rescaling, and is not done 
   assert.equal(reconcile(someFacts({ says, pods: [] })).isDone, false);
 });
 
-it('a cancelled job gets no workspace, and a finished job without a TTL never expires', () => {
+it('a cancelled job gets no workspace volume, and a finished job without a TTL is never deleted', () => {
   const pods = [aPod('broker'), aPod('coordinator', { awaitsWorkspace: true })];
   assert.equal(reconcile(someFacts({ job: cancelled, pods })).needsWorkspace, false);
   const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));

@@ -101,7 +101,7 @@ describe("a job's Kueue state", () => {
 });
 
 describe('a Kueue Workload', () => {
-  it("counts the pods of every role, and is outdated if the job's size, queue or priority changes", () => {
+  it("becomes outdated if the job's trainer count, queue or priority changes", () => {
     const made = aWorkload();
     assert.deepEqual(Object.fromEntries(made.spec.podSets.map(({ name, count }) => [name, count])), {
       broker: 1,
@@ -135,7 +135,7 @@ describe('a Kueue Workload', () => {
     assert.equal(queueFacts(queued(), { ...aWorkload(), status: status ?? {} })?.workload?.state, 'waiting');
   });
 
-  it('keeps quota for fewer trainers until it is requeued', () => {
+  it('keeps its reduced trainer count after a scale-down until it is requeued', () => {
     const smaller = shrunk(placed(aWorkload(), 'spot'), 1);
     const trainers = (workload: Workload) => queueFacts(queued(), workload)?.workload?.trainers;
     assert.deepEqual(smaller.status?.reclaimablePods, [{ name: 'trainer', count: 1 }]);
@@ -202,13 +202,13 @@ describe('an extra Workload for more trainers', () => {
     it(what, () => assert.equal(queueFacts(urgent, first, [one])?.additions[0]?.isElsewhere, isElsewhere));
   }
 
-  it('is not possible if an admission check placed the first trainers', () => {
+  it('cannot be requested if a Kueue admission check chose the nodes of the original trainers', () => {
     const canGrow = (workload: Workload) => queueFacts(urgent, workload)?.workload?.canGrow;
     assert.deepEqual([canGrow(first), canGrow(placed(first, 'spot', booked))], [true, false]);
     assert.equal(canGrow(placed(first, 'spot', [{ name: 'broker', annotations: { booking: 'one' } }])), true);
   });
 
-  it('is not considered misplaced while the first Workload has no quota', () => {
+  it('is not checked for a flavor mismatch while the original Workload has no quota', () => {
     assert.equal(queueFacts(urgent, aWorkload(), [placed(addition, 'spot')])?.additions[0]?.isElsewhere, false);
   });
 
@@ -217,7 +217,7 @@ describe('an extra Workload for more trainers', () => {
   });
 });
 
-it('an admitted Workload has quota for the admitted trainers, and reports when they have started', () => {
+it('an admitted Workload reports how many trainers were admitted and whether they have started', () => {
   const job = queued({ [kueueLabels.queue]: 'team', [kueueLabels.priorityClass]: 'urgent' });
   const admission = {
     podSetAssignments: [
@@ -244,7 +244,7 @@ it('an admitted Workload has quota for the admitted trainers, and reports when t
   );
 });
 
-it('an extra Workload is misplaced if any resource has a different flavor than in the first Workload', () => {
+it('an extra Workload is flagged if Kueue assigns it a different resource flavor than the original', () => {
   const withCards = (gpu: string): Workload => {
     const podSetAssignments = [{ name: 'trainer', flavors: { cpu: 'spot', gpu } }];
     return { ...aWorkload(), status: { admission: { podSetAssignments } } };

@@ -64,7 +64,7 @@ it('a broker pod sets no runAsUser or fsGroup if podUsers is cluster', () => {
   assert.deepEqual([runAsUser, fsGroup], [undefined, undefined]);
 });
 
-it("a broker's volume has the configured size and storage class, and it mounts only its own secrets", () => {
+it("a broker's volume has the configured size and storage class", () => {
   const [claim, , pods] = brokerObjects(aJob(), { ...settings, brokerSize: '3Gi', storageClass: 'fast' }).map(Object);
   assert.deepEqual(claim.spec, {
     accessModes: ['ReadWriteOnce'],

@@ -27,7 +27,7 @@ it('a job emits Normal events for its lifecycle and Warning events for problems'
   assert.deepEqual(told({ says: { state: 'Succeeded' } }), ['Normal Trained']);
 });
 
-it('a recurring reason creates a new event with a new timestamp', () => {
+it('a problem that occurs again creates a new Kubernetes event with a new timestamp', () => {
   const problem = { reason: 'Unschedulable', message: 'no room' };
   const { status } = reconcile(
     someFacts({ says: null, pods: [aPod('broker', { isReady: false, isRunning: false, problem })] }),

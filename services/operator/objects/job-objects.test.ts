@@ -111,7 +111,7 @@ test('a coordinator is configured with its job file, workspace, credentials and 
   assert.equal(coordinatorAddress(job), 'digits-0a1b2-coordinator.team.svc:7000');
 });
 
-test("a coordinator pod tolerates a lost node for 30 s, and has the job's resources and tolerations", () => {
+test("a coordinator pod has the job's resources and tolerations, plus 30 s tolerations for a lost node", () => {
   const coordinator = { resources: { requests: { memory: '1Gi' }, limits: { cpu: 2 } }, tolerations: [{ key: 'own' }] };
   const { spec, container } = coordinatorOf({ coordinator });
   assert.deepEqual(
@@ -127,7 +127,7 @@ test("a coordinator pod tolerates a lost node for 30 s, and has the job's resour
   assert.deepEqual(readable, ['job', 'certificates']);
 });
 
-test("a restarted coordinator gets its trial's current pause point", () => {
+test("a sweep trial's restarted coordinator receives the current epoch at which to pause", () => {
   const { job, deployment } = coordinatorOf();
   assert.equal(overridesTemplate(job, deployment), null);
   assert.equal(overridesTemplate(job, undefined), null);
@@ -139,7 +139,7 @@ test("a restarted coordinator gets its trial's current pause point", () => {
   assert.equal(overridesTemplate(paused, coordinatorObjects(paused, settings).at(-1) as Deployment), null);
 });
 
-test('a restarted coordinator may change the engine only if the annotation is true', () => {
+test('a restarted coordinator may switch compute engines only with the allow-engine-change annotation', () => {
   const job = aJob();
   const deployment = coordinatorObjects(job, settings).at(-1) as Deployment;
   const patchFor = (value: string) => {
@@ -151,7 +151,7 @@ test('a restarted coordinator may change the engine only if the annotation is tr
   assert.equal(patchFor('false'), null);
 });
 
-test('network policies admit only the roles that need each port, and leave metrics open to all', () => {
+test('network policies restrict every port except metrics to the roles that need it', () => {
   type Rule = { ports: { port: number }[]; from?: { podSelector: { matchLabels: Record<string, string> } }[] };
   const rules = policyObjects(aJob(), settings).map((policy) => {
     const { podSelector, ingress } = (policy as unknown as { spec: { podSelector: Rule['from']; ingress: Rule[] } })
@@ -237,7 +237,7 @@ test('the broker and coordinator Services select their own pods and ports', () =
   );
 });
 
-test('PVCs use the default storage class unless one is set, and the workspace uses workspaceAccess', () => {
+test('the workspace PVC uses the access mode from the workspaceAccess setting', () => {
   const shared = { ...settings, workspaceAccess: 'ReadWriteMany' } as const;
   const specs = [workspaceObjects, brokerObjects].map((objectsOf) => Object(objectsOf(aJob(), shared)[0]).spec);
   assert.deepEqual(specs, [

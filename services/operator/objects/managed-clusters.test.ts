@@ -113,7 +113,7 @@ describe("a trainer's disk request, limit and cache budget", () => {
   });
 });
 
-it("the CPU and memory estimates replace Autopilot's adjustments, but not the job's values", () => {
+it("a trainer's estimated CPU and memory override GKE Autopilot's values, but not the job's own", () => {
   const { requests, limits } = sized({ admit: autopilot, trainers: { gpus: 1, threads: 4 } }).resources;
   assert.deepEqual([requests?.cpu, requests?.memory, limits?.cpu, limits?.memory], [6, '8320Mi', 6, '8320Mi']);
   const template = inTemplate('trainer', { requests: { memory: '3Gi' } });
@@ -132,7 +132,7 @@ it('Karpenter may move trainers, but the coordinator and the broker only if the 
   assert.deepEqual(marks(aJob({ coordinator: { template } })), ['false', 'false', undefined]);
 });
 
-it("a broker's claim has the 4 GiB that Hyperdisk needs, and can avoid the workspace's storage class", async () => {
+it("a broker's PVC defaults to the 4 GiB minimum of Hyperdisk, with a configurable storage class", async () => {
   const claim = (data: SettingsData) => {
     const { resources, storageClassName } = Object(brokerObjects(aJob(), settingsWith(data))[0]).spec;
     return [resources.requests.storage, storageClassName];
@@ -156,7 +156,7 @@ it('a coordinator requests its measured memory, but never more than its limits',
   assert.deepEqual(requests({ template: inTemplate('coordinator', { limits }) }, 1), limits);
 });
 
-it("the documented settings for spot nodes spread a job's trainers instead of packing them", async () => {
+it("the documented settings for spot nodes spread a job's trainers across nodes", async () => {
   const [, text = ''] = /### Spot nodes\n.*?```yaml\n(.*?)```/s.exec(await read('docs/kubernetes.md')) ?? [];
   const job = jobWith(parse(text).trainers);
   const { metadata, spec } = Object(trainerObjects(job, settingsWith())[0]?.spec.template);

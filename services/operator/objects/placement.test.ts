@@ -4,7 +4,7 @@ import type { Deployment } from './kubernetes.ts';
 import { assignedTemplate, type ResourceFlavor } from './placement.ts';
 import type { Workload } from './workload.ts';
 
-it("pods are scheduled on the nodes of their assigned flavor, and keep the job's own settings", () => {
+it("pods get the node labels and tolerations of their Kueue flavor in addition to the job's own", () => {
   const own = { key: 'own', operator: 'Exists' };
   const spot = { key: 'spot', operator: 'Exists' };
   const annotations = { 'autoscaling.x-k8s.io/consume-provisioning-request': 'digits' };

@@ -88,7 +88,7 @@ it('each role mounts only its own private key, and the workspace PVC if it needs
   ]);
 });
 
-it("serviceAccountName and envFrom apply to their role's pod, and the broker inherits no envFrom", () => {
+it("a role's serviceAccountName and envFrom apply only to the pods of that role", () => {
   const fields = (name: string) => ({ serviceAccountName: name, envFrom: [{ secretRef: { name } }] });
   const [, ...others] = templates({ coordinator: fields('reader'), trainers: { ...trainers, ...fields('sharer') } });
   assert.deepEqual(
@@ -98,7 +98,7 @@ it("serviceAccountName and envFrom apply to their role's pod, and the broker inh
   assert.equal(templates({ coordinator: fields('reader') })[0]?.spec?.containers[0]?.envFrom, undefined);
 });
 
-it("every pod's runAsUser follows podUsers, and only trainers are safe to evict for the autoscaler", () => {
+it('pods run as a fixed user ID unless the podUsers setting is "cluster"', () => {
   const users = (podUsers: 'thaw' | 'cluster') =>
     workloadOf(aJob(), { ...settings, podUsers }, null).spec.podSets.map(
       ({ template }) => Object(template.spec).securityContext.runAsUser,

@@ -22,7 +22,7 @@ const resourceClaims = [{ name: 'gpu', resourceClaimTemplateName: 'single-gpu' }
 const claimedBy = (name: string) => ({ spec: { resourceClaims, containers: [{ name, resources: { claims } }] } });
 const limits = { 'nvidia.com/gpu': 1 };
 
-it('a resource claim of the trainer replaces the GPU limit', () => {
+it('a trainer with a DRA resource claim has no GPU resource limit', () => {
   const spec = podSpec({ template: claimedBy('trainer') });
   const { resources } = spec.containers[0];
   assert.deepEqual([spec.resourceClaims, resources.claims, resources.limits], [resourceClaims, claims, {}]);
@@ -44,7 +44,7 @@ it('only GPU trainers tolerate the taint of GPU nodes', () => {
   assert.deepEqual(tolerated(0), [spot]);
 });
 
-it('a template sets the runtime class and keeps the GPU limit', () => {
+it('a trainer keeps its GPU limit if the pod template sets runtimeClassName', () => {
   const spec = podSpec({ template: { spec: { runtimeClassName: 'nvidia' } } });
   assert.deepEqual([spec.runtimeClassName, spec.containers[0].resources.limits], ['nvidia', limits]);
 });

@@ -33,7 +33,7 @@ describe('a trainer requests', () => {
     });
   }
 
-  it('whole mebibytes, and no estimate for a resource that the user sets', () => {
+  it('its estimated memory rounded up to whole mebibytes', () => {
     const size = trainerSize(jobWith({ resources: { requests: { cpu: 1 } } }), { ...needs, memoryBytes: 2 ** 20 + 1 });
     assert.deepEqual(size.resources, { requests: { memory: '130Mi', 'ephemeral-storage': '3072Mi' } });
   });
@@ -55,7 +55,7 @@ describe("a trainer's cache budgets", () => {
   const fill = (resources: JobSpec['trainers']['resources']) =>
     trainerSize(jobWith({ ...(resources && { resources }) }), needs).environment;
 
-  it("follow the estimate, or the pod's memory and disk limits if set", () => {
+  it("are derived from the pod's memory and disk limits if set, or else from the coordinator's estimate", () => {
     assert.deepEqual(fill(undefined), { THAW_FEATURE_BYTES: String(gibibyte) });
     const limits = { memory: '40Gi', 'ephemeral-storage': '8Gi' };
     assert.deepEqual(fill({ limits }), {
@@ -64,7 +64,7 @@ describe("a trainer's cache budgets", () => {
     });
   });
 
-  it("are whole-byte fractions of the pod's requests until the coordinator reports an estimate", () => {
+  it("are derived from the pod's resource requests while the coordinator has reported no estimate", () => {
     const job = jobWith({ resources: { requests: { memory: 1003, 'ephemeral-storage': 2001 } } });
     assert.deepEqual(trainerSize(job, null).environment, { THAW_FEATURE_BYTES: '250', THAW_DISK_BYTES: '1000' });
   });

@@ -99,7 +99,7 @@ it('trainers prefer the same node, unless the template sets pod affinity or spre
   }
 });
 
-it("packing trainers disables the scheduler's default spreading, but not the template's", () => {
+it("co-located trainers override the scheduler's default topology spread, unless the template sets one", () => {
   const skews = (spec: object) => {
     const [pods] = trainerObjects(aJob({ trainers: { ...aJob().spec.trainers, template: { spec } } }), {} as Settings);
     return Object(pods?.spec.template?.spec).topologySpreadConstraints?.map((one: { maxSkew: number }) => one.maxSkew);

@@ -36,7 +36,7 @@ async function podsAfterLook(replicas: Partial<Record<PodRole, number>>) {
   };
 }
 
-it('a role scaled up from zero gets its node placement along with its resources or pause point', async () => {
+it('a Deployment scaled up from zero gets its node placement together with its other template changes', async () => {
   const expected = { pools: ['spot', 'spot'], overrides: `{"pause":${pause}}`, processors: 3, disk: '2048Mi' };
   assert.deepEqual(await podsAfterLook({ coordinator: 0, trainer: 0 }), expected);
 });

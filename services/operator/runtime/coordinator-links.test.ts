@@ -35,7 +35,7 @@ async function aLink(context: TestContext) {
   return { job, key, coordinator, links, after, heard: (status: JobStatus) => after(() => coordinator.report(status)) };
 }
 
-it("a coordinator's status is parsed, with a default trainersAsked for release 0.1.0", async (context) => {
+it("a coordinator's status is parsed, with defaults for fields that older releases omit", async (context) => {
   const { heard } = await aLink(context);
   const progress = { phase: 'features', stageName: 'head', epochInStage: 1, step: 9, ratio: 0.5, remainingSeconds: 7 };
   const words = {
@@ -54,7 +54,7 @@ it("a coordinator's status is parsed, with a default trainersAsked for release 0
   assert.deepEqual([reported?.trainersAsked, reported?.trainersMax, reported?.progress?.phaseRatio], [2, Infinity, 0]);
 });
 
-it('a waiting or disconnected coordinator is unreachable, keeps its last status and is retried', async (context) => {
+it('the operator keeps the last status of a disconnected coordinator and reconnects to it', async (context) => {
   const { coordinator, heard, after } = await aLink(context);
   const waitsFor = { reason: 'NotUploaded', message: 'photos' };
   assert.deepEqual(await heard({ state: 'Waiting', ...waitsFor }), { ...silent, waitsFor });
@@ -67,7 +67,7 @@ it('a waiting or disconnected coordinator is unreachable, keeps its last status 
   assert.deepEqual(again, { reported, isReachable: true });
 });
 
-it('a request is sent once per coordinator state, and again after a rejection', async (context) => {
+it('a request to the coordinator is repeated only after a state change or a rejection', async (context) => {
   const { job, coordinator, links, heard } = await aLink(context);
   const askedTwice = async (what: Parameters<typeof links.send>[1]): Promise<string[]> => {
     await links.send(job, what);
@@ -87,7 +87,7 @@ it('a request is sent once per coordinator state, and again after a rejection', 
   assert.deepEqual(await askedTwice({ kind: 'resume' }), []);
 });
 
-it('a coordinator link counts as connecting for three seconds, and ends with its pod or job', async (context) => {
+it('a coordinator that has not responded yet counts as connecting for three seconds', async (context) => {
   let now = 5000;
   context.mock.method(performance, 'now', () => now);
   const { job, key, links, heard } = await aLink(context);

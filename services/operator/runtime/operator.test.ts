@@ -72,7 +72,7 @@ function aPod(job: FineTuneJob, role: PodRole, more: Partial<Pod> = {}): Pod {
   return { apiVersion: 'v1', kind: 'Pod', metadata: metaOf(job, role, `${role}-pod`), status, ...more };
 }
 
-it('a job gets its Secret, its objects, a workspace when needed, and trainers of the reported size', async (context) => {
+it("the operator creates a new job's Secret, Deployments and workspace volume in order", async (context) => {
   const { api, job, start, untilReplicas, deployment, current } = await aCluster(context);
   const coordinator = await scriptedCoordinator(context, job);
   await start();
@@ -121,7 +121,7 @@ it('an autoscaled job adopts the advised trainer count, and sends it to its coor
   assert.deepEqual([current()?.spec.trainers.replicas, coordinator.asked], [5, ['Scale {"replicas":5}']]);
 });
 
-it("a finished job's coordinator and objects are removed after 20 s, and the job after its TTL", async (context) => {
+it("a finished job's Kubernetes objects are deleted after 20 s, and the job itself after its TTL", async (context) => {
   const cluster = await aCluster(context, { ttlSecondsAfterFinished: 60 });
   const { api, job, current, pass, replicas } = cluster;
   const coordinator = await scriptedCoordinator(context, job);

@@ -47,7 +47,7 @@ test('progress is written at most every ten seconds, and a state change immediat
   );
 });
 
-test('a new stage and new messages are written immediately, except for the message of a running job', async () => {
+test('stage and message changes are written immediately, except the progress message during training', async () => {
   const isWritten = async (before: FineTuneJobStatus, status: FineTuneJobStatus): Promise<boolean> => {
     const { written, writer } = aWriter();
     await writer.write(aJob(), before);

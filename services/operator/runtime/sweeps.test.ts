@@ -62,7 +62,7 @@ function aServer(refuses: string | null = null) {
 
 const aMoment = () => new Promise((resolve) => setTimeout(resolve, 20));
 
-it('a trial is recorded in the status before its job is created, and a new operator does not repeat it', async () => {
+it('a sweep records a trial before creating its job, so a restarted operator does not duplicate it', async () => {
   const server = aServer();
   server.begin().resync();
   await server.settled;
@@ -153,7 +153,7 @@ it('a sweep whose spec.job is a file path reports JobInvalid and creates no tria
   assert.ok(status()?.conditions.some(({ message }) => message.includes('spec.job: found the path digits.yaml')));
 });
 
-it('a same-named job in another namespace does not block a trial, and a deleted sweep causes no writes', async (context) => {
+it("a job with the same name in another namespace does not block a sweep's trial", async (context) => {
   const { api, sweep, status } = aCluster(context);
   api.put({ ...aJob(), metadata: { ...aJob().metadata, name: 'digits-sweep-1', namespace: 'elsewhere' } } as JobObject);
   await api.until(status);
@@ -185,7 +185,7 @@ for (const [code, reason, told] of [
   });
 }
 
-it("a sweep's spec is parsed once per generation", async () => {
+it("a sweep's spec is parsed again only when metadata.generation changes", async () => {
   const reader = sweepReader();
   const version = (generation: number) =>
     overlaid(example, { metadata: { ...metadata, generation }, spec: { job: 'a.yaml' } }) as SweepObject;
@@ -194,7 +194,7 @@ it("a sweep's spec is parsed once per generation", async () => {
   assert.deepEqual([again === first, next === first, (await reader.read(version(2))) === next], [true, false, false]);
 });
 
-it('a cluster sweep rejects halving if a stage sets steps, and its errors have no file position', async () => {
+it('a sweep with successive halving is rejected if a stage sets steps instead of epochs', async () => {
   const said = async (spec: object) =>
     Object(await sweepReader().read(overlaid(example, { metadata, spec }) as SweepObject)).message;
   const stages = [

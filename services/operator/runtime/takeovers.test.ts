@@ -30,7 +30,7 @@ function aCluster() {
   };
 }
 
-it("a takeover marks the job with the new operator's key, and adds a network policy for that operator", async () => {
+it('an operator that takes over a job marks it as its own and adds a network policy for itself', async () => {
   const { operator, made } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -43,7 +43,7 @@ it("a takeover marks the job with the new operator's key, and adds a network pol
   assert.deepEqual(made, ['digits-0a1b2-coordinator-from-one']);
 });
 
-it('an operator cedes a job that another operator took over, until it is unchanged for five minutes', async () => {
+it('an operator reclaims a job from another operator only after five minutes without a change', async () => {
   const { operator, time } = aCluster();
   const [one, two] = [operator('one'), operator('two')];
   await one.begin(job);
@@ -59,7 +59,7 @@ it('an operator cedes a job that another operator took over, until it is unchang
   assert.deepEqual([lostAfter(400), lostAfter(299), lostAfter(1), one.isForeign(later)], [true, true, false, true]);
 });
 
-it('forgetting a job clears its takeover state for the next job with that name', async () => {
+it('a new job does not inherit the takeover state of a deleted job with the same name', async () => {
   const { operator } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -70,7 +70,7 @@ it('forgetting a job clears its takeover state for the next job with that name',
   assert.equal(one.isLost(job), false);
 });
 
-it('the five-minute takeover timeout starts at the takeover, however long the job was unchanged before', async () => {
+it('the five-minute wait before reclaiming a job starts when another operator takes it over', async () => {
   const { operator, time } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -82,7 +82,7 @@ it('the five-minute takeover timeout starts at the takeover, however long the jo
   assert.equal(one.isLost(job), true);
 });
 
-it('a job needs a takeover while any Deployment lacks the key annotation, even without a coordinator', async () => {
+it("a job needs a takeover if any of its Deployments lacks the operator's key fingerprint", async () => {
   const { operator, held } = aCluster();
   const one = operator('one');
   await one.finish(job);

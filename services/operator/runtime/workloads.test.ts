@@ -60,7 +60,7 @@ function said(workload: Workload | undefined, wanted: string): string {
   return `${status} ${reason}: ${message}`;
 }
 
-it('a job without a queue causes no Kueue request, and a missing Kueue is rechecked once a minute', async (context) => {
+it('the operator checks at most once a minute whether Kueue has been installed', async (context) => {
   const { api, time, workloads } = aKueue(context);
   assert.deepEqual([await workloads.facts(aJob()), api.reads], [null, []]);
   api.refuses = () => new ApiRefusal(403, 'Forbidden', 'no right to list');
@@ -109,7 +109,7 @@ it('Kueue is notified when a job starts, needs less quota, releases it, and ends
   }
 });
 
-it('extra trainers are requested on the same nodes, in sequentially numbered Workloads', async (context) => {
+it('quota for extra trainers is requested in numbered Workloads on the same node pool', async (context) => {
   const { api, workloads, step, admit } = aKueue(context);
   const additions = async () => (await workloads.facts(queued))?.additions.map(({ name }) => name.slice(13));
   assert.deepEqual(await step({ kind: 'add', trainers: 3 }), []);
@@ -133,7 +133,7 @@ it('extra trainers are requested on the same nodes, in sequentially numbered Wor
   assert.deepEqual(await additions(), ['more-1', 'more-9', 'more-11']);
 });
 
-it("pods get their own flavor's node selector only while the job is admitted and has a queue label", async (context) => {
+it('pods get the node selector of their Kueue flavor only while their job is admitted to its queue', async (context) => {
   const { api, workloads, step, admit } = aKueue(context);
   const pool = async (job: FineTuneJob, role: 'trainer' | 'broker') => {
     const template = (await workloads.template(job, role, undefined)) as { spec: { nodeSelector: { pool?: string } } };
@@ -149,7 +149,7 @@ it("pods get their own flavor's node selector only while the job is admitted and
   assert.equal((await workloads.facts(queued))?.workload, null);
 });
 
-it("a starting operator knows a job's Workload in its first reconciliation", async (context) => {
+it("a restarted operator finds a job's existing Workload in its first reconciliation", async (context) => {
   const { api, workloads } = aKueue(context);
   api.put({ ...workloadOf(queued, settingsOf({ image: 'a', trainerImage: 'b' }, 'n'), null), status: admitted });
   const get = api.get.bind(api);

@@ -34,7 +34,7 @@ describe('a run with a sequence of faults', { skip: await skipWithoutEngine() },
     await writeChaosJob(folder, { epochs: 10 });
   });
 
-  it('is bitwise identical to an undisturbed run, and loses only the targeted trainers', async (context) => {
+  it('ends with weights bitwise identical to those of an undisturbed run', async (context) => {
     const planned = faults.map(([when, fault], i) => ({ fault, when, random: seededRandom(seed + i, 'pace') }));
     const schedule: Schedule = { seed, trainers: 2, planned };
     const options = { folder, ownNetwork: false, ownDisks: false };

@@ -6,7 +6,7 @@ import type { OnnxInput, OnnxModel } from './onnx-model.ts';
 const pixels = (...shape: (number | null)[]): OnnxInput => ({ name: 'x', dataType: 1, shape });
 const found = (...inputs: readonly OnnxInput[]) => imageInput({ inputs } as OnnxModel, 'net.onnx');
 
-test('an input is channels-last only if it cannot be channels-first, and a fixed size needs both sides', () => {
+test('the layout and image size of an ONNX input are inferred from its shape', () => {
   for (const [input, areChannelsLast, size] of [
     [pixels(1, 3, 4, 6), false, [4, 6]],
     [pixels(null, 4, 6, 3), true, [4, 6]],
@@ -18,7 +18,7 @@ test('an input is channels-last only if it cannot be channels-first, and a fixed
   }
 });
 
-test('rejects an integer input, a second input and a missing input, and lists the inputs', () => {
+test('an ONNX model is rejected unless it has exactly one floating-point image input', () => {
   const image = pixels(1, 3, 4, 6);
   const mask = { name: 'mask', dataType: 7, shape: [null] };
   for (const [inputs, message] of [

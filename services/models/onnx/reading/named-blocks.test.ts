@@ -40,13 +40,13 @@ for (const [name, marked] of Object.entries(networks)) {
   });
 }
 
-test('finds no block in a plain list, around a single kernel, or for a number that is not an index', () => {
+test('ONNX module names without a repeated multi-layer structure are not grouped into blocks', () => {
   for (const modules of ['layers.0.0 layers.0.1', 'layers.0.conv layers.1.conv', 'conv.a conv.b conv2.a conv2.b']) {
     assert.deepEqual(new Set(blocksOf(modules)), new Set([undefined]), modules);
   }
 });
 
-test('recovers a node’s module from each exporter’s names', () => {
+test('the PyTorch module of an ONNX node is recovered from the naming scheme of each exporter', () => {
   const plain: OnnxNode = {
     name: '',
     opType: 'Conv',

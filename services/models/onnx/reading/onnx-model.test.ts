@@ -6,7 +6,7 @@ const named = (...names: readonly string[]) => names.map((name) => ({ name }));
 const decoded = (graph: object, sets: readonly object[] = []) =>
   decodeModel(modelMessage.encode(modelMessage.fromObject({ graph, sets })).finish(), 'net.onnx');
 
-test('prefers the standard transformers outputs, and falls back to the first', () => {
+test('ONNX import selects a standard transformers output such as logits, or else the first output', () => {
   const outputs = ['hidden', 'pooler_output', 'image_embeds', 'logits'];
   for (const [i, name] of outputs.entries()) {
     assert.equal(decoded({ outputs: named(...outputs.slice(0, i + 1), 'other') }).output, name);
@@ -14,7 +14,7 @@ test('prefers the standard transformers outputs, and falls back to the first', (
   assert.throws(() => decoded({ inputs: named('x') }), { code: 'ModelInvalid', message: /no graph with an output/ });
 });
 
-test('reads only the output’s dependencies, and does not treat weights as inputs', () => {
+test('ONNX import drops the nodes, weights and inputs that the selected output does not need', () => {
   const { nodes, tensors, inputs } = decoded({
     nodes: [
       { name: 'aside', input: ['other', 'spare'], output: ['unused', ''] },

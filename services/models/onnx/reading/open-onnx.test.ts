@@ -58,7 +58,7 @@ async function opened(
   return openModelSource('file:net.onnx', { baseDirectory, inputShape });
 }
 
-test('an ONNX classifier is imported as standard layers, and is cut before its pooling', async (context) => {
+test('an ONNX classifier is imported as standard layers, with the backbone ending before the pooling', async (context) => {
   const { graph, defaultCut, preprocessing } = await opened(context, classifier);
   assert.deepEqual(
     graph.layers.map(({ path: own, kind }) => `${own.replace('backbone/', '')} ${kind}`),
@@ -94,7 +94,7 @@ test('a re-exported ONNX model keeps its input, node and weight names, and its w
   assert.deepEqual(written, source);
 });
 
-test('a model without a classifier keeps all its layers, and its tokens become a feature map', async (context) => {
+test('the token output of an ONNX model without a classifier is reshaped into a feature map', async (context) => {
   const nodes = [
     ['patches', 'Conv', 'x kernel', { strides: [4, 4] }],
     ['rows', 'ReduceMean', 'patches', { axes: [2], keepdims: [0] }],
@@ -107,7 +107,7 @@ test('a model without a classifier keeps all its layers, and its tokens become a
   assert.throws(() => inflate(graph, new Map(), 4), { code: 'NotSupported', message: /\(Reduction\) .*inflated/ });
 });
 
-test('stored vectors and tables are trainable, but computed constants and multiplied tables are not', async (context) => {
+test('ONNX initializers used as per-channel scales or position embeddings are trainable, unlike other constants', async (context) => {
   const nodes = [
     ['/scaled/Mul', 'Mul', 'x gamma'],
     ['/placed/Add', 'Add', '/scaled/Mul places'],
@@ -167,7 +167,7 @@ test('an Add after a matmul becomes its bias, unless another node also reads the
   ]);
 });
 
-test('an unsupported image processor leaves preprocessing to the job, with a warning', async (context) => {
+test('an unsupported preprocessor_config.json is ignored with a warning', async (context) => {
   const files = { 'preprocessor_config.json': JSON.stringify({ size: 8, do_rescale: false }) };
   const { preprocessing, warnings } = await opened(context, classifier, { files });
   assert.equal(preprocessing, undefined);

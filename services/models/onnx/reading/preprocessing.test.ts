@@ -13,17 +13,17 @@ function factsOf(producer: string, metadata: Readonly<Record<string, string>>, p
   return readOnnxPreprocessing(model, { what: 'net.onnx', processor: async () => processor });
 }
 
-test('Thaw’s metadata needs no labels, and mean and std are reordered with the channels', async () => {
+test('preprocessing settings are read from the metadata of an ONNX file that Thaw exported', async () => {
   const preprocessing = { ...settings, channelOrder: 'rgb', mean: [3, 2, 1], std: [6, 5, 4] };
   assert.deepEqual(await factsOf('thaw', notes), { preprocessing, warnings: [] });
 });
 
-test('a Thaw file without metadata, or another producer’s metadata, gives no preprocessing', async () => {
+test("no preprocessing is inferred for an ONNX file without Thaw's metadata", async () => {
   assert.deepEqual(await factsOf('thaw', {}), { warnings: [] });
   assert.deepEqual(await factsOf('pytorch', notes), { warnings: [] });
 });
 
-test('a processor with another interpolation causes no warning, and a corrupt one is rejected', async (context) => {
+test("an ONNX model's image processor config may use any interpolation, but must be valid JSON", async (context) => {
   const folder = await folderWith(context, { whole: '{"size": 8, "resample": 2}', damaged: '{"size":' });
   const { warnings } = await factsOf('pytorch', {}, path.join(folder, 'whole'));
   assert.deepEqual(warnings, []);

@@ -29,7 +29,7 @@ test('reads raw data of every type, floats as float32 and integers as float64', 
   }
 });
 
-test('reads values from lists, from half-precision bit patterns and from external data', () => {
+test('ONNX tensor values are read from typed fields, including float16, and from external data', () => {
   assert.deepEqual(read({ floats: [1, -2] }), asFractions);
   assert.deepEqual(read({ dataType: 11, doubles: [1, -2] }), asFractions);
   assert.deepEqual(read({ dataType: 6, ints: [1, -2] }), asWhole);

@@ -35,7 +35,7 @@ test('an Add becomes a bias only if it is per channel, adds no axes, and the lay
   }
 });
 
-test('pooling after a ReLU is zero-padded, as in ResNet', () => {
+test('padded max pooling after a ReLU is imported as zero padding followed by pooling', () => {
   const window = { kernel_shape: [3, 3], strides: [2, 2], pads: [1, 1, 1, 1] };
   const kinds = kindsOf(['y', 'Relu', 'x'], ['pooled', 'MaxPool', 'y', window]);
   assert.deepEqual(kinds, ['ReLU', 'ZeroPadding2D', 'MaxPooling2D']);
@@ -65,7 +65,7 @@ test('an import error keeps its code, and identifies an unnamed node by its outp
   }
 });
 
-test('an Add after MatMul or Gemm becomes a bias, but not after a Conv that passes through another node', () => {
+test('an Add is fused as the bias of a MatMul or Gemm, but not of a Conv whose output is used elsewhere', () => {
   const flat: NodeRow[] = [
     ['y', 'Conv', 'x kernel'],
     ['mean', 'GlobalAveragePool', 'y'],
@@ -85,7 +85,7 @@ test('an Add after MatMul or Gemm becomes a bias, but not after a Conv that pass
   assert.deepEqual(passedOn, ['Conv2D', 'Arithmetic', 'Multiply']);
 });
 
-test('an Add of two convolutions or of a per-position table is not folded into a bias', () => {
+test('an Add of two convolution outputs or of position embeddings is not fused as a bias', () => {
   assert.deepEqual(kindsOf(['y', 'Conv', 'x kernel'], ['z', 'Conv', 'x kernel'], ['sum', 'Add', 'y z']), [
     'Conv2D',
     'Conv2D',

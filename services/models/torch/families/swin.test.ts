@@ -18,7 +18,7 @@ test('a feature map that is one window high is shifted and padded along its widt
   assert.deepEqual(configOf('pad')?.padding, [[0, 0], [0, 6]]); // biome-ignore format: two pairs
 });
 
-test('a 2 x 3 window takes its relative position biases for each head from a larger table', () => {
+test('the relative position biases of a 2 x 3 Swin window are cropped from a larger pretrained table', () => {
   const { read } = timmModel(tiny)({ height: 8, width: 12 }).stored.get(
     'backbone/block_0_attention/distances',
   ) as StoredWeight;
@@ -51,7 +51,7 @@ test('window attention counts two matmuls over the position pairs of each window
   assert.deepEqual(products, [2 * windows * places * places * width]);
 });
 
-test('a transformers Swin uses square windows and no shift if one window covers either axis', () => {
+test('a transformers Swin shrinks its window to the shorter side of a small feature map, without shifting', () => {
   const { build } = readTorchConfig({ ...config, depths: [2] }, 'it');
   for (const [rows, columns, side] of [
     [2, 6, 2],

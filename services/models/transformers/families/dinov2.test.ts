@@ -20,7 +20,7 @@ const factorsOf = (block: number, branch: number): string =>
   `dinov2.encoder.layer.${block}.layer_scale${branch}.lambda1`;
 const read = (tensors: ReadonlyMap<string, Tensor>) => transformerWeights(graph, { facts, tensors, what: 'it' });
 
-test('an export has the LayerScale and token tensors that transformers expects, as no-ops', () => {
+test('a DINOv2 export includes the LayerScale and token tensors that transformers expects', () => {
   for (const block of [0, 1])
     for (const branch of [1, 2]) assert.deepEqual(written.get(factorsOf(block, branch)), pair(1, 1));
   const shapes = ['position_embeddings', 'cls_token', 'mask_token'].map(
@@ -43,7 +43,7 @@ test('LayerScale is folded into the weight and bias of the preceding projection'
   assert.deepEqual(read(new Map(written).set(factorsOf(1, 1), ofAttention).set(factorsOf(1, 2), ofMatrices)), expected);
 });
 
-test('rejects missing or non-square position embeddings, and a class token of another width', () => {
+test('DINOv2 weights with missing or misshapen position embeddings or class token are rejected', () => {
   const [positions, token] = ['dinov2.embeddings.position_embeddings', 'dinov2.embeddings.cls_token'];
   for (const tensors of [
     new Map([...written].filter(([name]) => name !== positions)),

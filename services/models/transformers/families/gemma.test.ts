@@ -17,7 +17,7 @@ test('GGUF export adds 1 to RMSNorm weights and leaves other weights unchanged',
   assert.deepEqual(layers.map(converted), [1.5, 1.5, 1.5, 1.5, 0.5, 0.5, 0.5]);
 });
 
-test('a Gemma setting that llama.cpp would ignore blocks GGUF export, by name', () => {
+test('GGUF export rejects and names a Gemma setting that llama.cpp would ignore', () => {
   for (const [changes, named] of [
     [{ query_pre_attn_scalar: 7 }, 'a query_pre_attn_scalar other than 16'],
     [{ sliding_window_pattern: 3 }, 'custom layer_types'],
@@ -34,7 +34,7 @@ test('a Gemma setting that llama.cpp would ignore blocks GGUF export, by name', 
     assert.equal(ggufOf(changes), named);
 });
 
-test('GGUF has the sliding window, both RoPE bases and both soft caps', () => {
+test("Gemma's GGUF metadata includes the sliding window, RoPE base frequencies and logit softcapping", () => {
   const keys = ['attention.sliding_window', 'rope.freq_base', 'rope.freq_base_swa'];
   const limits = ['attn_logit_softcapping', 'final_logit_softcapping'];
   const said = (changes: object): unknown[] => {

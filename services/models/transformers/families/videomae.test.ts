@@ -23,7 +23,7 @@ function folded(tensors: Tensors): Tensors {
   return tensors;
 }
 
-test('a classifier normalizes the mean of the patches, and a model without mean pooling normalizes each patch', () => {
+test('VideoMAE applies its final layer normalization after mean pooling, or per patch without pooling', () => {
   const endOf = (changes: object): string[] => {
     const { layers } = networkOf(changes).graph;
     const last = layers.slice(layers.findIndex(({ path }) => path === 'backbone/block_0_add2') + 1);
@@ -50,7 +50,7 @@ test('older VideoMAE files load their q_bias and v_bias, and get a zero key bias
   );
 });
 
-test('VideoMAE is not an image model, and its exports keep Thaw’s names', () => {
+test('VideoMAE is not exported as a transformers image model', () => {
   const { facts, graph } = networkOf();
   assert.deepEqual([isImageTransformer(facts), exportedConfig(graph, config, ['no', 'yes'])], [false, null]);
 });

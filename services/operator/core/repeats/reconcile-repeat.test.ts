@@ -55,7 +55,7 @@ function afterFirstNight(): Nights {
   return nights;
 }
 
-it('a recurring job starts its first run immediately, as a non-recurring job', () => {
+it('a recurring job starts its first run immediately', () => {
   const nights = new Nights();
   assert.equal(nights.look('01T12:00:00').begin, 'digits-260101-120000');
   assert.equal(nights.look('01T12:00:02').begin, null);
@@ -65,7 +65,7 @@ it('a recurring job starts its first run immediately, as a non-recurring job', (
   assert.deepEqual([state, trainers.readyOfWanted], ['Training', '2/2']);
 });
 
-it("a recurring job follows its schedule's time zone, and reports the next run and the served run", () => {
+it("a recurring job starts its next run at the scheduled time in the schedule's time zone", () => {
   const nights = afterFirstNight();
   const { begin, status } = nights.look('02T00:59:59');
   assert.deepEqual([begin, status.state, status.result?.weightsDigest], [null, 'Scheduled', 'of digits-260101-120000']);
@@ -74,7 +74,7 @@ it("a recurring job follows its schedule's time zone, and reports the next run a
   assert.equal(nights.look('02T01:00:01').begin, 'digits-260102-010001');
 });
 
-it('a recurring job has one run at a time, and starts a single run for all missed schedule times', () => {
+it('a recurring job starts a single catch-up run for all schedule times missed during a long run', () => {
   const nights = afterFirstNight();
   nights.look('02T01:00:00');
   assert.equal(nights.look('05T09:00:00').begin, null);
@@ -84,7 +84,7 @@ it('a recurring job has one run at a time, and starts a single run for all misse
   assert.equal(nights.look('05T11:00:00').begin, null);
 });
 
-it('a recurring job keeps its newest runs and the served run', () => {
+it('a recurring job keeps its newest runs and the run whose model is being served', () => {
   const nights = afterFirstNight();
   for (const day of ['02', '03', '04']) {
     nights.look(`${day}T01:00:00`);
@@ -216,7 +216,7 @@ it('a limit removed from a recurring job is also removed from its active run', (
   });
 });
 
-it('a recurring job cancels its run only once, and is not marked Degraded by that', () => {
+it('cancelling a recurring job cancels its active run once, without marking the job Degraded', () => {
   const nights = new Nights();
   nights.look('01T12:00:00');
   const cancelled = { 'thaw.dev/cancelled': '' };
@@ -255,7 +255,7 @@ it("a recurring job shows its run's conditions, prefixed with the run's name", (
   assert.equal(conditionText(status, 'Running'), 'False Forbidden: digits-260101-120000: no');
 });
 
-it("between runs, a recurring job reports the last run's failure but not a run deleted while active", () => {
+it('between runs, a recurring job reports why its last run failed', () => {
   const [failed, deleted] = [new Nights(), new Nights()];
   for (const nights of [failed, deleted]) nights.look('01T12:00:00');
   failed.say({ state: 'Failed', reason: 'NonFinite', message: 'the loss is NaN' });
@@ -267,7 +267,7 @@ it("between runs, a recurring job reports the last run's failure but not a run d
   );
 });
 
-it('a recurring job drops its result when the served model comes from a different run', () => {
+it('a recurring job clears status.result if the served model comes from an unknown run', () => {
   const nights = afterFirstNight();
   nights.look('02T01:00:00');
   nights.say({ state: 'Succeeded', serving: { isServed: false, reason: 'worse', before: 'digits-251231-010000' } });
@@ -275,7 +275,7 @@ it('a recurring job drops its result when the served model comes from a differen
   assert.deepEqual([repeat?.served, result], ['digits-251231-010000', undefined]);
 });
 
-it("a recurring job records its active run's start time, and no next run time or end", () => {
+it('a recurring job with an active run records the name and start time of that run', () => {
   const nights = new Nights();
   const { conditions: _conditions, ...status } = nights.look('01T12:00:00').status;
   const selector = `thaw.dev/job-uid=${nights.job.metadata.uid},thaw.dev/role=trainer`;

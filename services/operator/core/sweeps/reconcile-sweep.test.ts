@@ -166,7 +166,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual(cluster.done.slice(-2), ['rates-4@end', 'rates-4@test']);
   });
 
-  it('starts one trial more than the cluster can run, unless atOnce is set', async () => {
+  it('starts no further trial while one is waiting for capacity, unless atOnce is set', async () => {
     const cluster = new Cluster(aSweep(), undefined, 0);
     for (let i = 0; i < 5; i++) await cluster.look();
     assert.equal(cluster.jobs.size, 1);
@@ -191,7 +191,7 @@ describe('a sweep on a cluster', () => {
     assert.match(failures[0] ?? '', /^\[JobInvalid\] data\.views: 2: found 2 without augment/);
   });
 
-  it('skips an invalid parameter combination even if its trial was stored as running', async () => {
+  it('skips an invalid parameter combination even if the sweep status lists its trial as running', async () => {
     const parameters = { 'data.views': { values: [1, 2] }, 'data.augment': { values: [[{ flip: {} }], []] } };
     const { begunWith, trials = [], ...status } = await new Cluster(aSweep({ parameters })).play();
     const before = trials.map(({ failure: _why, ...trial }) => ({
@@ -283,7 +283,7 @@ describe('a running sweep', () => {
     assert.equal((await cluster.play()).state, 'Complete');
   });
 
-  it('continues if release 0.2.0 started it, unless that release marked its spec as changed', async () => {
+  it('continues after an operator upgrade from release 0.2.0, unless its spec had changed', async () => {
     const cluster = new Cluster(aSweep({ atOnce: 1 }));
     const started = { ...(await cluster.look()).status, begunWith: `sha256:${'0'.repeat(64)}` };
     cluster.sweep = aSweep({ atOnce: 1 }, { ...started, reason: 'Changed' });
@@ -292,7 +292,7 @@ describe('a running sweep', () => {
     assert.equal((await cluster.play()).state, 'Complete');
   });
 
-  it("records a digest of its spec that excludes this release's defaults", async () => {
+  it('records a hash of its spec as the user wrote it, without default values', async () => {
     const spec = { job: { task: 'imageClassification', model: 'file:m', data: 'file:d' }, parameters: seeds };
     const { status } = await new Cluster({ ...aSweep(), spec: spec as never }).look();
     assert.equal(status.begunWith, `spec:${digestOfJson({ ...spec, halving: null })}`);
@@ -334,7 +334,7 @@ describe('an inactive sweep', () => {
 });
 
 describe('a sweep of two trials', () => {
-  it('reports its state and active trial count in each phase, then its times and the chosen trial', async () => {
+  it('reports its state and number of active trials in every phase', async () => {
     const cluster = new Cluster(aSweep(two));
     const told: string[] = [];
     let status: FineTuneSweepStatus;
@@ -351,7 +351,7 @@ describe('a sweep of two trials', () => {
     assertMatches(loser?.[annotations.cancelled], /another trial/);
   });
 
-  it('creates trial jobs in its Kueue queue, and reports why the first job is not running', async () => {
+  it("creates its trial jobs in the sweep's Kueue queue", async () => {
     const sweep = aSweep(two);
     const queue = { 'kueue.x-k8s.io/queue-name': 'night' };
     const cluster = new Cluster({ ...sweep, metadata: { ...sweep.metadata, labels: { ...queue, other: 'label' } } });
@@ -369,7 +369,7 @@ describe('a sweep of two trials', () => {
     );
   });
 
-  it('recreates the deleted job of its best trial, without a pause point', async () => {
+  it('recreates the job of its best trial if that job is deleted before the final test', async () => {
     const cluster = new Cluster(aSweep(two));
     while ((await cluster.look()).status.winner === undefined) cluster.train();
     cluster.jobs.clear();
@@ -378,7 +378,7 @@ describe('a sweep of two trials', () => {
     assert.deepEqual([status.state, made], ['Pending', [[2, null]]]);
   });
 
-  it('pauses while its spec is invalid, and continues with changed limits', async () => {
+  it('changes no trials while its spec is invalid', async () => {
     const cluster = new Cluster(aSweep(two));
     await cluster.look();
     const { status, changes } = await cluster.look({ read: { reason: 'JobInvalid', message: 'wrong' } });
@@ -422,7 +422,7 @@ describe('the jobs of a sweep', () => {
     );
   });
 
-  it('are all cancelled if the sweep is cancelled during the final test, unlike unrelated jobs', async () => {
+  it('are all cancelled if the sweep is cancelled during the final test', async () => {
     const cluster = new Cluster(aSweep(two));
     while ((await cluster.look()).status.winner === undefined) cluster.train();
     cluster.train();

@@ -45,7 +45,7 @@ function jobWith(conditions: readonly Partial<Condition>[], paused?: object): Fi
   return { ...aJob(), status: { conditions, ...(paused && { paused }) } as never };
 }
 
-test("a trial's score is recorded only once its job is fully suspended at the pause point", () => {
+test("a trial's score is recorded only once its job is fully suspended at the requested epoch", () => {
   const at = pauseText(plan, nextPause(plan, trial));
   const suspended = [{ type: 'Suspended', status: 'True' }] as const;
   const paused = { at, epochs: 3, value: 0.75, loss: 0.5, isTrained: false };
@@ -67,7 +67,7 @@ test("a trial's score is recorded only once its job is fully suspended at the pa
   assert.deepEqual(after(undefined), ['running', 0, undefined]);
 });
 
-test('with testAll, a trial is scored by its last validation, and fails without one', () => {
+test('with testAll, a completed trial is scored by its last validation result', () => {
   const testing = { ...plan, rules: { ...plan.rules, testAll: true } };
   const after = (metrics: object) => {
     const status = { conditions: [{ type: 'Complete', status: 'True' }], progress: { metrics } };
@@ -82,7 +82,7 @@ test('with testAll, a trial is scored by its last validation, and fails without 
   assertMatches(after({}).failure, /no validation/);
 });
 
-test("a pause point names the sweep's metric, and a grid trial's record has no `places`", () => {
+test("a trial's pause annotation names the metric by which the sweep compares trials", () => {
   assert.equal(pauseText(plan, { stage: 1, epochs: 3 }), '{"stage":1,"epochs":3,"comparedBy":"accuracy"}');
   const record = { number: 2, state: 'running', settings: 'seed 7, l2 0.5', standings: [] };
   assert.deepEqual(recordOf({ ...trial, places: {} }), record);

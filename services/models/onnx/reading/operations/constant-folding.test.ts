@@ -73,7 +73,7 @@ testCases('GatherND and ScatterND are folded', [
   ['ScatterND', [square, intTensor([[-1], [0]]), [[0, 1, 0], [2, 0, 2]]], [[2, 0, 2], [4, 5, 6], [0, 1, 0]]],
 ], []);
 
-test('integers stay integers, so a later division truncates, and booleans are integers', () => {
+test('constant folding preserves the distinction between integer and float tensors', () => {
   const areWhole = (operation: string, inputs: readonly Input[], attributes?: Attributes): boolean =>
     isInteger(translated(operation, inputs, { attributes })[0] as Constant);
   assert.equal(areWhole('Constant', [], { value_int: 1 }), true);

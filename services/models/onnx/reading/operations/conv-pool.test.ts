@@ -73,7 +73,7 @@ testRefusals('a kernel with the wrong number of input channels is rejected', 'Mo
   ['Conv', [line, digits], /found a kernel of \[1,1,2\] in 2 groups/, { group: 2 }],
 ]);
 
-test('a node becomes one strided layer if TensorFlow supports its strides and padding', () => {
+test('ONNX convolution and pooling nodes map to native layers if TensorFlow supports their strides and padding', () => {
   const same = { kernel_shape: [3, 3], pads: [1, 1, 1, 1] };
   const kernel = someNumbers([2, 1, 2, 2]);
   for (const [operation, weights, attributes, expected] of [

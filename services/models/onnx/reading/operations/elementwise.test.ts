@@ -120,7 +120,7 @@ testCases('a mask may contain infinities, although weights may not', [
   ['Min', [[1, 2], [0, Number.POSITIVE_INFINITY]], [0, 2]],
 ]);
 
-test('a scalar becomes a layer setting unless it is infinite, which graph.json cannot store', () => {
+test('arithmetic with a scalar is imported as a Rescaling layer unless the scale or offset is infinite', () => {
   const kindOf = (operation: string, number: number): string => {
     const net = modelBuilder();
     translated(operation, [symbolicInput([2], net), number], { net });
@@ -136,7 +136,7 @@ testRefusals('integer casts, Where conditions and Clip bounds must be constant',
   ['Clip', [x, symbolicInput([1])], /"input1" depends/],
 ]);
 
-test('a built-in activation is one layer, or is folded for a constant', () => {
+test('an ONNX activation is imported as one layer, or constant-folded if its input is constant', () => {
   for (const [operation, attributes, activation] of [
     ['HardSigmoid', { alpha: 1 / 6 }, 'hard_sigmoid6'],
     ['Elu', {}, 'elu'],

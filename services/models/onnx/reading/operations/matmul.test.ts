@@ -54,7 +54,7 @@ test('a MatMul shape mismatch is reported with both shapes', () => {
   assert.throws(() => translated('MatMul', [symbolicInput([2, 3]), ab]), refusal);
 });
 
-test('a symbolic tensor is never the kernel or bias of a Gemm', () => {
+test('a Gemm with a non-constant weight or bias is imported as a separate matmul or addition', () => {
   const net = modelBuilder();
   const row = symbolicInput([1, 2], net);
   translated('Gemm', [row, ab, reshaped(net, row, [2])], { net });
@@ -63,7 +63,7 @@ test('a symbolic tensor is never the kernel or bias of a Gemm', () => {
   assert.equal(net.latest().kind, 'MatrixProduct');
 });
 
-test('a matmul with one constant matrix is a Dense layer, and with two it is folded', () => {
+test('a matmul with a constant matrix is imported as a Dense layer, or folded if both operands are constant', () => {
   const net = modelBuilder();
   const sample = symbolicInput([2, 2], net);
   for (const [operation, inputs, attributes] of [

@@ -18,7 +18,7 @@ test('standard operators are accepted at opset 7, with or without the ai.onnx do
   refuses(modelOf('ai.onnx.ml:Relu'), /unsupported .*\(ai\.onnx\.ml\.Relu, /);
 });
 
-test('quantized operators are reported first, then fused ones, then any others', () => {
+test('the unsupported-operator error names quantized or fused operators in preference to others', () => {
   for (const name of ['QLinearConv', 'DynamicQuantizeLinear', 'ConvInteger', 'MatMulNBits', 'MatMulBnb4']) {
     refuses(modelOf('Loop', 'Attention', name), new RegExp(`quantized .* \\(${name}, first at the node "2"\\)`));
   }
@@ -27,7 +27,7 @@ test('quantized operators are reported first, then fused ones, then any others',
   }
 });
 
-test('the error lists up to five distinct unsupported operators, and the first such node if it is named', () => {
+test('the unsupported-operator error lists at most five distinct operators', () => {
   refuses(modelOf('Relu', ...'ABACDE'), /\(A, B, C, D, E, first at the node "1"\)/);
   const six = modelOf(...'ABCDEF');
   refuses({ ...six, nodes: six.nodes.map((node) => ({ ...node, name: '' })) }, /\(A, B, C, D, E and others\);/);

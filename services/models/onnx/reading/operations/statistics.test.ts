@@ -84,7 +84,7 @@ test('in older files, training-mode batch normalization is recognized by its ext
   assert.throws(() => translated('BatchNormalization@9', [symbolicInput([1, 1])], { outputs: 5 }), /training mode/);
 });
 
-test('a softmax of a symbolic tensor is one layer, and a normalization of a constant is folded', () => {
+test('Softmax is imported as one layer, and LayerNormalization of a constant is constant-folded', () => {
   const net = modelBuilder();
   translated('Softmax', [symbolicInput([2], net)], { net });
   assert.deepEqual(

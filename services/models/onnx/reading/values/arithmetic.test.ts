@@ -25,7 +25,7 @@ for (const [what, operation, constant, kind, isLearned, weights] of [
   ['a stored table that is multiplied', 'mul', stored(2, 3), 'Arithmetic', false, { table: 'w' }],
   ['a computed per-channel factor', 'mul', someNumbers([3]), 'Arithmetic', false, undefined],
 ] as const) {
-  test(`${what} ${isLearned === false ? 'is frozen' : 'is trainable under its name'}`, () => {
+  test(`${what} ${isLearned === false ? 'is imported as frozen' : 'is imported as a named trainable weight'}`, () => {
     const net = modelBuilder();
     combined(net, operation, symbolicInput([2, 3], net), constant);
     const { kind: found, config } = net.latest();
@@ -33,7 +33,7 @@ for (const [what, operation, constant, kind, isLearned, weights] of [
   });
 }
 
-test('a stored vector is always a parameter, and so is a table unless it has only two values, like a mask', () => {
+test('an ONNX initializer counts as a trainable parameter unless it is a scalar or a binary mask', () => {
   const isParameter = (values: readonly number[], ...shape: number[]) =>
     learns({ ...floats(values, shape), weight: 'w' });
   assert.deepEqual(
@@ -42,7 +42,7 @@ test('a stored vector is always a parameter, and so is a table unless it has onl
   );
 });
 
-test('rescaling a constant is folded, and erf saturates far from 0', () => {
+test('constant folding computes correct values for rescaling and for erf of large inputs', () => {
   assertNear(rescaled(modelBuilder(), floats([1, 2]), { scale: 3, offset: 10 }), [13, 16]);
   assert.deepEqual([-20, 20].map(erf), [-1, 1]);
 });

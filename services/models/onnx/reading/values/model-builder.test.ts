@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { intTensor, symbolicInput } from '../testing/an-operation.ts';
 import { modelBuilder } from './model-builder.ts';
 
-test('a layer name is its sanitized module, plus the operator unless the layer is a whole node', () => {
+test('an imported layer gets a unique, sanitized name from its PyTorch module and ONNX operator', () => {
   const net = modelBuilder();
   symbolicInput([2], net);
   const ofNode = { node: 'node', weights: {} };

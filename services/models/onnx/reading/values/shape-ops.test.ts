@@ -54,7 +54,7 @@ function started(): { readonly net: ModelBuilder; readonly x: Value } {
   return { net, x: viewOf(input, shape) };
 }
 
-test('layers compute for each sample the same values as constant folding', async () => {
+test('random sequences of shape operations give the same values as layers and as folded constants', async () => {
   const batch = someNumbers([2, ...shape]);
   const length = elementsOf(shape);
   const samples = [0, 1].map((i) => ({ shape, data: batch.data.slice(i * length, (i + 1) * length) }));
@@ -100,19 +100,19 @@ test('concatenating a tensor with empty tensors returns it unchanged', () => {
   assert.equal(concatenated(net, [someNumbers([0, 6, 3]), x], 0), x);
 });
 
-test('a merged axis is ordered by its innermost stride', () => {
+test('memory order is tracked through a reshape that merges transposed axes', () => {
   const { net, x } = started();
   const merged = reshaped(net, transposed(x, [0, 2, 1]), [12, 6]) as SymbolicTensor;
   assert.deepEqual(memoryOrder(merged), [1, 0]);
 });
 
-test('an identity gather and zero-width padding add no layer, and a permutation is shared', () => {
+test('no-op gathers, zero-width padding and repeated transposes add no extra layer', () => {
   const { net, x } = started();
   assert.equal(padded(net, gathered(net, x, 2, [0, 1, 2]), 0, [0, 0]), x);
   assert.equal(arranged(net, x, [2, 0, 1]), arranged(net, x, [2, 0, 1]));
 });
 
-test('a retained axis of size 1 follows its preceding axis in memory order', () => {
+test('inserting an axis of size 1 does not change the memory order of a tensor', () => {
   const { net, x } = started();
   assert.deepEqual(memoryOrder(reshaped(net, x, [4, 6, 1, 3]) as SymbolicTensor, [2]), [0, 1, 2, 3]);
 });
