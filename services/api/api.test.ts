@@ -72,7 +72,7 @@ test("an abort signal ends the command, and its reason becomes the error's cause
   });
 });
 
-test("a job passed as an object is written to a temporary file, deleted at the command's first output", async (context) => {
+test('the temporary file for a job passed as an object is deleted once the command produces output', async (context) => {
   const cwd = await temporaryFolder(context);
   const seen: unknown[] = [];
   const work = async function* (file: string) {

@@ -56,7 +56,7 @@ test('a run from an older version resumes with its samples and splits, but not w
   assert.throws(() => requireSameJob(given, changed), /dataset .* has changed/);
 });
 
-test('a run from an older version resumes with the spreadsheet error "#N/A" as a class', async (context) => {
+test('a resumed run from an older release still treats the label "#N/A" as a class', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { classes: ['circle', 'square'], perClass: 4 } });
   const rows = ['circle', 'square'].flatMap((name) =>
@@ -150,7 +150,7 @@ test('a run that started without TensorFlow resumes on wasm, even if TensorFlow 
   requireSameJob(given, again);
 });
 
-test('a run resumes with the micro-batch size and views that it got by default', async (context) => {
+test('a resumed run keeps the micro-batch size and number of augmented views chosen when it started', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const jobText = aTinyJob({ spec: { data: { augment: [{ flip: {} }] }, train: { microBatch: undefined } } });

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { orFullDisk } from './run-job.ts';
 
-test('a failure is attributed to the disk only with 64 KiB or less free', async (context) => {
+test('a job failure is reported as a full disk only if at most 64 KiB are free', async (context) => {
   const folder = await temporaryFolder(context);
   const silence = new Error('no answer');
   const failing = (place: string) => orFullDisk(place, () => Promise.reject(silence));

@@ -43,7 +43,7 @@ it('the shared cache folder is created, unless it is in a bucket', async (contex
   await assert.rejects(storeArtifacts(blocked, { blobs }), { code: 'StorageFailed', message: /cache\.shared/ });
 });
 
-it('lazy storage defers writing weights until their first read if their hash is already cached', async (context) => {
+it('weights whose hash is already cached are written to the blob store only when first read', async (context) => {
   const folder = await temporaryFolder(context);
   const stored = async (run: string, offers: boolean, value = 3) => {
     const gamma = largeTensor([4], { type: 'F32', origin: `all ${value}` }, () => new Float32Array(4).fill(value));

@@ -11,7 +11,7 @@ function read(text: string): string {
   return text.replace(/&([a-z]+|#39);/g, (_, name: string) => names[name] ?? assert.fail(`&${name};`));
 }
 
-it('escapes any text reversibly, leaving no HTML syntax', () => {
+it('HTML escaping is reversible, and leaves no HTML syntax in any text', () => {
   fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(...'&<>"\'a;#39 lt\n=/'), maxLength: 40 }), (text) => {
       assert.doesNotMatch(escaped(text), /[<>"']|&(?!(amp|lt|gt|quot|#39);)/);
@@ -20,7 +20,7 @@ it('escapes any text reversibly, leaving no HTML syntax', () => {
   );
 });
 
-it('replaces invalid and bidirectional control characters with a box', () => {
+it('HTML escaping replaces invalid and bidirectional control characters with U+FFFD', () => {
   const cases = ['\u0000', '\u0007', '\u009f', '\ud800', '\udc00', '\uffff', '\u202e', '\u2067'];
   for (const hostile of cases) assert.equal(escaped(`a${hostile}b`), 'a\ufffdb', JSON.stringify(hostile));
   const kept = 'a\tb\nc é 漢 \u{1f600} عربى';

@@ -41,7 +41,7 @@ function aTable(headings: readonly { readonly isNumber: boolean }[], rows: reado
   };
 }
 
-test('the first click sorts numeric columns descending by raw value, and text columns ascending', () => {
+test('the first click on a table header sorts numeric columns descending and text columns ascending', () => {
   const table = aTable(
     [{ isNumber: false }, { isNumber: true }],
     [

@@ -45,7 +45,7 @@ test('the batch normalization warning appears if the smallest shard has 2 to 7 s
   assert.deepEqual([8, 31, 32].map(fewest), [['2'], ['7'], []]);
 });
 
-test('batchNorm: adapt counts all augmented views in a shard as one batch, ignoring the micro-batch size', () => {
+test('with batchNorm: adapt, the small-batch check counts all augmented views in a shard, not the micro-batch', () => {
   assert.deepEqual(checkStatistics(aStage('adapt', { microBatch: 1, trainSamples: 4, views: 2 })), []);
 });
 

@@ -80,7 +80,7 @@ test('an image model inflated to video reads all sampled segments as one clip', 
   assert.deepEqual(samplingIn(await prepare('file:whole.csv', { spec: { model } })), ['dense', 3, 6]);
 });
 
-test('videos in a bucket give the same segments as local ones', async (context) => {
+test('the default number of sampled segments is the same for videos in a bucket as for local videos', async (context) => {
   const objects: Record<string, Buffer> = {};
   for (const [row, split] of splits.entries())
     objects[`${split}/${'ab'[row % 2]}/${row}.mp4`] = await readFile(path.join(folder, `${row}.mp4`));

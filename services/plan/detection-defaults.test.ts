@@ -9,7 +9,7 @@ import { writeTinyDetr } from '../../test/support/fixtures/tiny-detr.ts';
 import { writeShapes } from '../../test/support/fixtures/tiny-shapes.ts';
 import { prepareJob } from './prepare-job.ts';
 
-it('object detection defaults', async (context) => {
+it('an object detection job gets a default head, loss and schedule that suit its model', async (context) => {
   const baseDir = await temporaryFolder(context);
   await writeShapes(baseDir, 20);
   await writeTinyDetr(path.join(baseDir, 'detr'));
@@ -30,23 +30,20 @@ it('object detection defaults', async (context) => {
     },
   );
 
-  await context.test(
-    "DETR's lp-ft schedule unfreezes the decoder on cached encoder outputs before the whole model",
-    async () => {
-      const { job, graph } = await prepare('train.schedule={preset: lp-ft}');
-      const boundaries = job.stages.slice(1).map(({ select }) => {
-        return partitionFor(
-          graph,
-          selectTrainable(graph, select).tensors.map(({ name }) => name),
-        ).boundary;
-      });
-      assert.deepEqual(boundaries, [
-        ['backbone/decoder_norm'],
-        ['backbone/encoder_1_mlp_norm', 'backbone/memory_positions'],
-        [graph.input],
-      ]);
-    },
-  );
+  await context.test("DETR's lp-ft schedule trains the head, then the decoder, then the whole model", async () => {
+    const { job, graph } = await prepare('train.schedule={preset: lp-ft}');
+    const boundaries = job.stages.slice(1).map(({ select }) => {
+      return partitionFor(
+        graph,
+        selectTrainable(graph, select).tensors.map(({ name }) => name),
+      ).boundary;
+    });
+    assert.deepEqual(boundaries, [
+      ['backbone/decoder_norm'],
+      ['backbone/encoder_1_mlp_norm', 'backbone/memory_positions'],
+      [graph.input],
+    ]);
+  });
 
   await context.test('DETR gets adapters in all attention layers', async () => {
     assert.equal((await prepare('model.adapters={rank: 2}')).graph.adapters?.length, 12);

@@ -40,7 +40,7 @@ async function estimate(
   return { configured, advised, own, best };
 }
 
-test('local steps make a second GPU faster where exchanging every gradient makes it slower', async () => {
+test('a second GPU is estimated to speed up training with local steps, but to slow it down without them', async () => {
   const [one, two] = [await estimate({}, 1), await estimate({}, 2, 'nodes')];
   assert.ok(two.own.stepSeconds > one.best.stepSeconds);
   assert.deepEqual([two.own.fastest.trainers, two.best.fastest.trainers], [1, 2]);
@@ -107,7 +107,7 @@ test('neither more GPUs nor the advised settings ever increase the estimated tim
   }
 });
 
-test('estimated transfers run in parallel across nodes from a bucket, but not from the coordinator', async () => {
+test('the time estimate lets nodes transfer data in parallel with a bucket, but not with the coordinator', async () => {
   const local = await aLargeGpuJob(folder, { trainable: ['head/**'] });
   const inBucket = { ...local, remote: {}, sharedBucket: {} } as PreparedJob;
   const transfers = (prepared: PreparedJob, placement: Placement) => {
@@ -122,7 +122,7 @@ test('estimated transfers run in parallel across nodes from a bucket, but not fr
   assert.deepEqual(transfers(local, 'machine'), [0, 0]);
 });
 
-test('the extraction estimate decodes all splits at the measured cost, and downloads each file once', async () => {
+test('the feature extraction estimate counts decoding for every sample, but only one download per file', async () => {
   const prepared = await aLargeGpuJob(folder);
   const { manifest, plan } = prepared;
   const { train, validation, test: tested } = plan.samples;
@@ -134,7 +134,7 @@ test('the extraction estimate decodes all splits at the measured cost, and downl
   );
 });
 
-test('a large dataset keeps its default batches on any number of GPUs', async () => {
+test('the advice for a large dataset keeps the default batch settings on any number of GPUs', async () => {
   const scaled = await aLargeGpuJob(folder, { shards: 32, train: { localSteps: 4 } });
   const prepared = { ...scaled, hasScaledBatch: true, hasPreset: true } as const;
   for (const { advised, configured } of gpuScaling(prepared, hardware).estimates)
@@ -158,7 +158,7 @@ test('local steps are not advised if they exceed GPU memory', async () => {
   assert.deepEqual([best.localSteps, best.limitedBy], [1, 'memory']);
 });
 
-test('measured times replace the estimated ones', async () => {
+test('the GPU scaling estimate uses measured step times if they are available', async () => {
   const slowdowns = slowdownsOf(await aLargeGpuJob(folder), [{ frozenSeconds: 0, shardSeconds: 10 }]);
   assertNear([(await estimate({}, 1, 'machine', { slowdowns })).own.stepSeconds / 80], [1], 0.001);
 });
@@ -187,7 +187,7 @@ test('synchronizing after local steps sends four bytes per parameter, even with 
   assert.deepEqual([await bytes(1), await bytes(2)], [50e6, 100e6]);
 });
 
-test('memory with local steps does not grow with the shards', async () => {
+test('with local steps, the estimated memory does not grow with the number of shards', async () => {
   const memory = async (shards: number, localSteps: number, parameters: number, microBatch = 2) => {
     const size = { shards, width: 1, parameters: [parameters], train: { localSteps, microBatch } };
     const prepared = await aLargeGpuJob(folder, size);

@@ -22,7 +22,7 @@ const resolved = (given: object = {}) => ({
   ...given,
 });
 
-test('a batch that covers the training set causes a warning that names the stages', () => {
+test('a batch size at least as large as the training set causes a warning that names the affected stages', () => {
   const warnings = (trainSamples: number, given: object = {}) =>
     jobWarnings(aJob({}), resolved(given) as never, { graph: tinyGraph(), trainSamples });
   assert.deepEqual(warnings(25), []);

@@ -28,7 +28,7 @@ test('caching features for unfreezing one more block is suggested only for video
   assert.equal(next(['head/**'], { trainers: { ...trainers, cache: { alsoFor: [['head/**', 'last(2)']] } } }), null);
 });
 
-test('caching features for one more block is not suggested with action detection, adapters or no frozen block', () => {
+test('caching features for one more block is not suggested if the job detects actions, uses adapters or freezes no block', () => {
   const graph = tinyGraph();
   const resolved = resolvedTinyJob();
   const job = { ...resolved, task: 'videoClassification' } as const;

@@ -51,7 +51,7 @@ test("the model that evaluates forgetting on the previous task includes the job'
   assert.deepEqual(previousGraph?.adapters, graph.adapters);
 });
 
-test('a detector without an input size derives it from its training images', async (context) => {
+test('an object detection job without an input size derives the size from its training images', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyModel(path.join(folder, 'model'));
   await writeShapes(folder, 10);

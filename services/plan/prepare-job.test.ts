@@ -38,7 +38,7 @@ const data = (changes: Fields): Fields => ({ spec: { data: changes } });
 const stage = (changes: Fields): Fields =>
   train({ schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1, ...changes }] } });
 
-test('output.metric selects the best epoch of the last stage only, and advanceOn that of earlier stages', async () => {
+test('the best epoch is chosen by output.metric in the last stage, and by advanceOn in earlier stages', async () => {
   const stages = [
     { name: 'head', trainable: ['head/**'], epochs: 2, advanceOn: { metric: 'accuracy' } },
     { name: 'block', trainable: ['head/**', 'last(1)'], epochs: 2, advanceOn: { metric: 'loss' } },

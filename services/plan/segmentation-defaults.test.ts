@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts
 import { writeShapes } from '../../test/support/fixtures/tiny-shapes.ts';
 import { prepareJob } from './prepare-job.ts';
 
-it('semantic segmentation defaults', async (context) => {
+it('a semantic segmentation job gets a default head, loss and schedule', async (context) => {
   const baseDir = await temporaryFolder(context);
   await writeShapes(baseDir, 40);
   const model = { source: 'builtin:mobilenetV2', weights: { none: {} }, input: { width: 64, height: 48 } };
@@ -27,17 +27,20 @@ it('semantic segmentation defaults', async (context) => {
     assert.deepEqual([job.train.loss, job.output.metric], [{ kind: 'crossEntropyDice', dice: 1 }, 'meanIou']);
   });
 
-  await context.test('the head trains until the mean IoU stops improving, and then with cosine decay', async () => {
-    const [head, decay, ...others] = (await prepare()).job.stages;
-    assert.deepEqual(
-      [head?.length, head?.curve, head?.advanceOn],
-      [{ kind: 'epochs', epochs: 100 }, 'constant', { metric: 'meanIou', mode: 'max', patience: 8, minDelta: 0.002 }],
-    );
-    assert.deepEqual(
-      [decay?.length, decay?.curve, decay?.onEnter, decay?.onWorse, decay?.batchNorm, others],
-      [{ kind: 'epochs', epochs: 19 }, 'cosine', 'restoreBest', 'rollback', 'train', []],
-    );
-  });
+  await context.test(
+    'the head trains at a constant learning rate until the mean IoU plateaus, then with cosine decay',
+    async () => {
+      const [head, decay, ...others] = (await prepare()).job.stages;
+      assert.deepEqual(
+        [head?.length, head?.curve, head?.advanceOn],
+        [{ kind: 'epochs', epochs: 100 }, 'constant', { metric: 'meanIou', mode: 'max', patience: 8, minDelta: 0.002 }],
+      );
+      assert.deepEqual(
+        [decay?.length, decay?.curve, decay?.onEnter, decay?.onWorse, decay?.batchNorm, others],
+        [{ kind: 'epochs', epochs: 19 }, 'cosine', 'restoreBest', 'rollback', 'train', []],
+      );
+    },
+  );
 
   await context.test('jobs with older defaults (version 3) train in one stage of fixed length', async () => {
     const { job } = await prepare('defaults=3');
@@ -47,18 +50,21 @@ it('semantic segmentation defaults', async (context) => {
     );
   });
 
-  await context.test("a job's own loss, learning rate and epochs apply to the feature pyramid head", async () => {
-    const { job } = await prepare(
-      'train.loss={crossEntropy: {}}',
-      'train.optimizer={adam: {learningRate: 0.002}}',
-      'train.schedule={preset: lp-ft, epochs: 3}',
-    );
-    assert.deepEqual([job.model.head[0]?.kind, job.train.loss.kind], ['featurePyramid', 'crossEntropy']);
-    assert.deepEqual(
-      job.stages.map(({ length, learningRate }) => [length, learningRate]),
-      [0.002, 0.0002].map((rate) => [{ kind: 'epochs', epochs: 3 }, rate]),
-    );
-  });
+  await context.test(
+    "an explicit loss, learning rate and epoch count override the feature pyramid head's defaults",
+    async () => {
+      const { job } = await prepare(
+        'train.loss={crossEntropy: {}}',
+        'train.optimizer={adam: {learningRate: 0.002}}',
+        'train.schedule={preset: lp-ft, epochs: 3}',
+      );
+      assert.deepEqual([job.model.head[0]?.kind, job.train.loss.kind], ['featurePyramid', 'crossEntropy']);
+      assert.deepEqual(
+        job.stages.map(({ length, learningRate }) => [length, learningRate]),
+        [0.002, 0.0002].map((rate) => [{ kind: 'epochs', epochs: 3 }, rate]),
+      );
+    },
+  );
 
   await context.test('a custom head with a feature pyramid gets the default loss and schedule', async () => {
     const { job } = await prepare('model.head=[{featurePyramid: {filters: 8}}]');

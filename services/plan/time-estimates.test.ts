@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { tinyGraph, tinyWeights } from '../../test/support/fixtures/tiny-graph.ts';
 import { estimateForwardSeconds, hasTypicalSpeed, relativeSpeedOf, typicalMacsPerSecond } from './time-estimates.ts';
 
-test('estimated times are MACs divided by the speed of all threads', () => {
+test("the estimated forward pass time is the multiply-accumulate count divided by the trainer's typical speed", () => {
   const graph = tinyGraph();
   const job = { trainers: { threads: 2, gpus: 0, engine: 'tensorflow' } } as never;
   // At most 24 x 24 positions, 3 x 3 x 16 inputs and 16 filters.

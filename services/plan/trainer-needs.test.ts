@@ -45,7 +45,7 @@ test("the memory estimate counts a text model's large frozen matrix only once", 
   assert.equal(stageBytes({ ...large, weights }, stage).memoryBytes - bytes([0]), (2 + 4) * 2000 * 1000);
 });
 
-test('the memory estimate covers the shards that a trainer hosts at trainers.min, and the EMA weights', async (context) => {
+test("a trainer's memory estimate includes the EMA weights and one gradient per shard that it may host", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const options = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(folder, 'cache') };
@@ -66,7 +66,7 @@ test('the memory estimate covers the shards that a trainer hosts at trainers.min
   );
 });
 
-test('the memory estimate counts the full attention matrix, except for chunked attention on frozen video', () => {
+test('the memory estimate counts the full attention matrix, except in frozen video layers that compute it in chunks', () => {
   const network = (places: number, config: object): Graph => {
     const shape = { weights: [], inputs: [], outputShape: [places, 8] };
     const attention = { path: 'a', kind: 'Attention', config: { heads: 2, ...config }, ...shape };
@@ -156,7 +156,7 @@ test("a trainer's memory and disk estimates respect the job's cache limits", asy
   assert.equal(withFile(0), withFile(2 ** 20), 'a file of unknown size counts as a mebibyte');
 });
 
-test('the feature cache size counts every augmented view, but no training sample with pixel-level mixup', () => {
+test('the feature cache estimate counts every augmented view, but excludes training samples if mixup runs on pixels', () => {
   const rows = (train: object, windows?: object) =>
     cachedSamples({ job: { train }, plan: { samples: { train: 100, validation: 10 }, windows } } as never, 3);
   assert.deepEqual([rows({}), rows({ mixup: { at: 'pixels' } })], [310, 10]);

@@ -66,7 +66,7 @@ describe("the coordinator's storage in the NATS broker", () => {
     await assert.rejects(openEventStream(closing, 'GONE', path.join(folder, 'none')), { code: 'BrokerLost' });
   });
 
-  it('the event stream and file hold each event once after a crash truncated a line', async () => {
+  it('reopening an event log whose last line a crash truncated neither loses nor duplicates events', async () => {
     const file = path.join(folder, 'events.jsonl');
     const first = await openEventStream(broker, 'CUT', file);
     await first.append(event(1));

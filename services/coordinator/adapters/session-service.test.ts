@@ -59,7 +59,7 @@ it('a closed trainer stream is reported exactly once, whatever closed it', () =>
   }
 });
 
-it('refuse sends the trainer a reason before closing its stream, unlike disconnect and closeAll', () => {
+it('the coordinator sends a reason when it refuses a trainer, but not when it only disconnects one', () => {
   const { sessions, open } = someSessions();
   const [refused, disconnected, nameless] = [open(hello(1)), open(hello(2)), open()];
   sessions.refuse(incarnationOf(1), 'JobInvalid', 'another job');

@@ -175,7 +175,7 @@ describe('training stages', () => {
     assert.match(play.state.stages[0]?.ended ?? '', /accuracy has not improved/);
   });
 
-  it("skip restoreBest if the previous stage's last epoch was its best", () => {
+  it("reload no weights for restoreBest if the previous stage's last epoch was its best", () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 8 }), aStage({ onEnter: 'restoreBest' })] })).gather(2);
     while (play.state.cursor.stage === 0) play.reportAll([5, 8]);
     assert.equal(play.work('train').train.restoreDigest, '');

@@ -138,7 +138,7 @@ for (const [metric, right, isUndone] of [
   ['loss', 7, false],
   ['loss', 8, false],
 ] as const) {
-  it(`onWorse: rollback on ${metric}: a stage that goes from 7 to ${right} of 10 correct is ${isUndone ? 'rolled back' : 'kept'}`, () => {
+  it(`with onWorse: rollback on ${metric}, a stage that goes from 7 to ${right} of 10 correct predictions is ${isUndone ? 'rolled back' : 'kept'}`, () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, metric, onWorse: 'rollback' })];
     const { state } = new JobDriver(aPlan({ stages })).gather(2).runToEnd([7, right]);
     assert.deepEqual([state.stages[1]?.rolledBack !== undefined, state.test?.stage], [isUndone, isUndone ? 0 : 1]);

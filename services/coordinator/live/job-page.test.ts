@@ -75,7 +75,7 @@ const beat = (waitingFor: string) => ({
   ...{ ownSeconds: 0, exchangeSeconds: 0, gradientBytes: 0, activitySeconds: {} },
 });
 
-it('the live page names the straggler after enough observations', async () => {
+it('the live page names a straggling trainer only after observing it for long enough', async () => {
   const { page, play, beats } = showRun(path.join(folder, 'slow.jsonl'));
   play.gather(2);
   for (let second = 0; second < 20; second++) {
@@ -109,7 +109,7 @@ it('the live page plots retention of the previous task, and marks the exported e
   assert.match(shown, /epoch 2: .*exported/);
 });
 
-it('the live page is rendered at most once a second for plain page loads', async () => {
+it("the live page's HTML is cached for one second between page loads", async () => {
   const { page, play } = showRun(path.join(folder, 'loaded.jsonl'));
   const first = await page.recent();
   play.now += 999;

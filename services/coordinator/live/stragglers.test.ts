@@ -17,7 +17,7 @@ test('a straggler is reported after 15 seconds, with the fraction of time that o
   assert.equal(waits.longest(), null);
 });
 
-test('a trainer is a straggler once others wait for it 15% of the time, but never if it trains alone', () => {
+test('a trainer counts as a straggler if other trainers wait for it 15% of the time', () => {
   const [two, alone] = [createStragglerDetector(), createStragglerDetector()];
   for (let second = 0; second < 20; second++) {
     two.note([

@@ -88,7 +88,7 @@ test('the report includes the baseline test result and the serving decision', ()
   assert.deepEqual([baseline?.accuracy, tested.accuracy, serving?.isServed], [0.2, 0.9, true]);
 });
 
-test('a cross-validation fold stores its test metric sums, but no example samples', () => {
+test('the saved result of a cross-validation fold has aggregate test metrics, but no individual samples', () => {
   const { state } = new JobDriver(aPlan()).gather(2).runToEnd([7]);
   const { version, task, names, sums } = testedFold(state, facts.classes);
   assert.deepEqual([version, task, names, sums.count, sums.kept], [1, 'imageClassification', ['no', 'yes'], 30, {}]);

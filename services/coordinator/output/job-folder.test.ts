@@ -7,7 +7,7 @@ import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temp
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { jobFolder, withMovedHint } from './job-folder.ts';
 
-test("a run's sources are found after its project folder was moved", async (context) => {
+test("a run's model and data files are found after its project folder was moved", async (context) => {
   const folder = await temporaryFolder(context);
   const [old, moved] = [path.join(folder, 'old'), path.join(folder, 'disk', 'new')];
   await mkdir(path.join(old, 'out', 'small'), { recursive: true });
@@ -24,7 +24,7 @@ test("a run's sources are found after its project folder was moved", async (cont
   assert.equal(jobFolder(given, path.join(folder, 'out')), old);
 });
 
-test('only a SourceNotFound error gets the hint about moved sources', () => {
+test('the hint on resuming a moved project is appended only to SourceNotFound errors', () => {
   const { code, message } = withMovedHint(new ThawError('SourceNotFound', 'no photos'), '/out/a b') as ThawError;
   assert.equal(code, 'SourceNotFound');
   assert.match(message, /^no photos; .*`thaw run JOB --resume '\/out\/a b'`/);
@@ -32,7 +32,7 @@ test('only a SourceNotFound error gets the hint about moved sources', () => {
     assert.equal(withMovedHint(other, '/out'), other);
 });
 
-test("a moved project folder is found as the output's nearest ancestor that contains all source files", async (context) => {
+test("a moved project is located by searching upward from the output folder for the job's input files", async (context) => {
   const folder = await folderWith(context, {
     model: '',
     'set.csv': '',

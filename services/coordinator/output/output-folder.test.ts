@@ -75,7 +75,7 @@ it('overwriting a run deletes its result files', async () => {
   assert.deepEqual(left.sort(), ['.thaw', '.thaw/blobs', '.thaw/job.json']);
 });
 
-it('claimOutput ignores and removes the address file of a killed run', async () => {
+it('claimOutput deletes the stale coordinator address file that a killed run left behind', async () => {
   await claimOutput(out, claim);
   await writeRunAddress(out, { address: '127.0.0.1:1', pid: 1, uid: claim.uid });
   await writeJobMarker(out, { ...claim, pid: null, state: 'Failed' });

@@ -8,7 +8,7 @@ import { readRunAddress, removeRunAddress, writeRunAddress } from './run-address
 
 const where = { address: '127.0.0.1:4711', pid: 7, uid: '01TEST' };
 
-it("a run's address file is readable until the process that wrote it removes it", async (context) => {
+it("a run's coordinator address file can be read until the process that wrote it removes it", async (context) => {
   const out = path.join(await temporaryFolder(context), 'out');
   assert.equal(await readRunAddress(out), null);
   await writeRunAddress(out, where);
@@ -19,7 +19,7 @@ it("a run's address file is readable until the process that wrote it removes it"
   assert.equal(await readRunAddress(out), null);
 });
 
-it("a run's address file with an unknown version is rejected", async (context) => {
+it('a coordinator address file with an unknown format version is rejected', async (context) => {
   const out = await temporaryFolder(context);
   const file = resultFiles(out).coordinator;
   await mkdir(path.dirname(file));

@@ -47,7 +47,7 @@ test('all environment variables are read, and relative paths resolve against the
   });
 });
 
-test('an environment variable counts as unset if it is empty, or if a flag\'s value is not "1"', () => {
+test('the coordinator ignores empty environment variables, and boolean ones that are not "1"', () => {
   const empty = Object.fromEntries(Object.keys(all).map((name) => [name, '']));
   const switches = { THAW_LAUNCHED: 'true', THAW_REPLACED: '0', THAW_INSECURE_PLAINTEXT: 'yes' };
   const env = { ...empty, ...least, ...switches, THAW_LOG_FILE: undefined, THAW_TOKEN: ' \n' };
@@ -68,7 +68,7 @@ test('the job file is optional for a run that is resumed or taken over', () => {
   }
 });
 
-test('a job outside a cluster can be given a uid and one trainer slot', () => {
+test("THAW_JOB_UID and THAW_TRAINER_PLACES set the job's id and its number of trainer slots", () => {
   const { uid, trainerSlots } = read({ THAW_JOB_UID: 'uid', THAW_TRAINER_PLACES: '1' });
   assert.deepEqual({ uid, trainerSlots }, { uid: 'uid', trainerSlots: 1 });
 });

@@ -79,7 +79,7 @@ test('the job file name is relative if the file is below the working directory, 
   });
 });
 
-test('a non-loopback address needs certificates or an explicit opt-out', async (context) => {
+test('the coordinator listens on a non-loopback address only with TLS certificates or an explicit opt-out', async (context) => {
   const { root, optionsWith } = await aCoordinator(context);
   const open = { THAW_LISTEN: '0.0.0.0:0' };
   await assert.rejects(optionsWith(open), { code: 'AccessDenied' });
@@ -89,7 +89,7 @@ test('a non-loopback address needs certificates or an explicit opt-out', async (
   assert.deepEqual(secured, { folder: root, certificates: { ca: 'ca', cert: 'cert', key: 'key' } });
 });
 
-test('progress is reported on stdout, and a signal stops the job', async (context) => {
+test('the coordinator reports progress on stdout, and stops the job on a signal', async (context) => {
   const { own, stdin, optionsWith, ways, happened } = await aCoordinator(context);
   const options = await optionsWith();
   options.fetching?.('a model');

@@ -25,7 +25,7 @@ it('the serving symlink resolves only to an existing run of the same job', async
   assert.deepEqual((await readdir(folder)).sort(), ['films', runOf(1), 'songs-300101-020000']);
 });
 
-it("an earlier one-off run at the serving symlink's path is renamed only when a new run is served", async (context) => {
+it("an old run's folder that occupies the serving symlink's path is moved aside only when a new run is served", async (context) => {
   const folder = await temporaryFolder(context);
   const link = await writeRun(path.join(folder, 'films'), once);
   await requireLinkPath(link);

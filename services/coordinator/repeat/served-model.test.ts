@@ -52,7 +52,7 @@ function scaledBy(scale: number, offset: number): PreparedJob {
   return { ...withModel({ head: [{ kind: 'rescaling', scale, offset }] }), graph };
 }
 
-it('the first run of a recurring job gets serving rules, but no served model to compare against', async (context) => {
+it('the first run of a recurring job has no served model to compare against', async (context) => {
   const folder = await temporaryFolder(context);
   const out = path.join(folder, runOf(1));
   assert.equal(await withServed(once, out), once);
@@ -68,7 +68,7 @@ it('the first run of a recurring job gets serving rules, but no served model to 
   await assert.rejects(withServed(nightly, out), { code: 'OutputConflict' });
 });
 
-it("a later run gets the served model's trained tensors, even if its source has moved", async (context) => {
+it("a recurring job loads the served model's weights for comparison, even if the base model's path changed", async (context) => {
   const { second } = await afterFirstRun(context);
   const { plan, servedState } = await second(withModel({ source: 'file:moved' }));
   assert.deepEqual(plan.repeat, { ...rules, served: { run: runOf(1) } });
@@ -125,7 +125,7 @@ it('a served model is tested with its own thresholds, and with 0.5 for labels th
   assert.deepEqual(plan.repeat?.served, { run: runOf(1), thresholds: [0.5, 0.25] });
 });
 
-it('trained tensors saved for serving keep only the format metadata and a "served" marker', async (context) => {
+it('the weights saved for later comparison with new runs drop training metadata such as the step', async (context) => {
   const out = await temporaryFolder(context);
   await saveTrainedTensors(out, writeSafetensors(new Map(), { kind: 'thaw-state', version: '3', step: '8' }));
   const { metadata } = readSafetensors(await readFile(resultFiles(out).trained), 'what was kept');

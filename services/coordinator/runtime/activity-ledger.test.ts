@@ -20,13 +20,13 @@ it('time per activity is averaged over the trainers, and unattributed wall time 
   assert.deepEqual(ledger.advance(state, 11_000), only({ steps: 5, exchange: 2, startup: 3 }));
 });
 
-it('out-of-order and NaN activity totals are not counted twice', () => {
+it("the job's time breakdown ignores a trainer's out-of-order and NaN time reports", () => {
   const ledger = aLedger();
   for (const steps of [6, 2, Number.NaN, 8]) ledger.observe(state, first, { steps });
   assert.equal(ledger.advance(state, 11_000).steps, 4);
 });
 
-it("a trainer's time counts only while it is a member", () => {
+it("the job's time breakdown includes a trainer's time only while that trainer is part of the job", () => {
   const ledger = aLedger();
   ledger.observe(state, stranger, { features: 4 });
   ledger.observe({ generation: null }, first, { features: 4 });
@@ -34,7 +34,7 @@ it("a trainer's time counts only while it is a member", () => {
   assert.equal(ledger.advance(state, 11_000).features, 1);
 });
 
-it('export time is counted, but not time while suspended or after the job ends', () => {
+it("the job's time breakdown includes the export, but not time while suspended or after the job ends", () => {
   const ledger = aLedger();
   ledger.advance({ phase: 'Gathering' }, 2000);
   ledger.advance({ phase: 'Suspended' }, 60_000);
@@ -55,7 +55,7 @@ it('time per activity is not counted twice after a coordinator failover', () => 
   assert.deepEqual(ledger.advance(state, 3000), only({ steps: 102, startup: 6 }));
 });
 
-it('the coordinator stores the activity totals from heartbeats and reports in the job state', async () => {
+it('the coordinator saves the time per activity that trainers report in the job state', async () => {
   const { coordinator } = aWorld({ ...state, outbox: [] }, { startedAt: -10_000 });
   const say = (message: object) => coordinator.message(first, message as TrainerMessage__Output);
   say({ heartbeat: { phase: 'compute', ticks: 1, step: 0, activitySeconds: {} } });

@@ -23,7 +23,7 @@ function holds(holders: BlobHolders, holder: Holder, now = 0): void {
   holders.hold(holder, { stored: [digest], fetching: [], now });
 }
 
-it('simultaneous downloads of a blob form a peer chain, and later ones are spread over all peers', () => {
+it('trainers that request a blob at the same time each download it from the previous requester', () => {
   const holders = createBlobHolders();
   const first = [1, 2, 3].map((index) => locate(holders, trainer(index)));
   assert.deepEqual(first, ['coordinator', 'trainer-1', 'trainer-2']);
@@ -49,7 +49,7 @@ it('locate never returns a peer that failed, expired or is unreachable', () => {
   }
 });
 
-it('locate ignores a downloading peer whose source is unknown after a restart', () => {
+it('after a coordinator restart, a peer with an untracked download in progress is not offered as a source', () => {
   const holders = createBlobHolders();
   holders.hold(trainer(1), { stored: [], fetching: [digest], now: 0 });
   assert.equal(locate(holders, trainer(2)), 'coordinator');

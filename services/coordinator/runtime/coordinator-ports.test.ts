@@ -25,7 +25,7 @@ async function afterMessages(coordinator: Coordinator, ...messages: readonly obj
   return state;
 }
 
-it('training continues after cached stages and epochs without counting their bad samples twice', async () => {
+it('a bad sample recorded in a cached stage is not counted again when a trainer reports it', async () => {
   const planOf = (steps: number) =>
     aPlan({ replicas: 1, stages: [aStage(), aStage({ facts: `${steps} steps`, epochFacts: 'epochs', steps })] });
   const [first, shorter] = new JobDriver(planOf(8)).gather(1).runToEnd().cachedStages();
@@ -75,7 +75,7 @@ it('the command that releases a trainer carries the leader term, a new revision 
   assert.deepEqual(sent, [{ directive: { term: 3, revision: state.directivesIssued + 1, finish } }]);
 });
 
-it('job state writes are counted and timed, without writes for messages that change nothing', async () => {
+it('the coordinator counts and times its state writes, and skips the write if a message changes nothing', async () => {
   let now = 100_000;
   const save = async (): Promise<void> => {
     now += 250;

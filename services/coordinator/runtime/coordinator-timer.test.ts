@@ -68,7 +68,7 @@ it('the checkpoint age metric counts from the first unsaved training step, not f
   assert.equal(await ageAfter(3, { phase: 'compute', step: 1 }), 2);
 });
 
-it('the state is written every second, with the newest step of any heartbeat', async (context) => {
+it('the coordinator saves the job state every second, with the highest step that any trainer reported', async (context) => {
   const { coordinator, saved, pass, says } = await takenOver(context);
   const written = () => saved.splice(0).map(({ reachedStep }) => reachedStep);
   written();
@@ -126,7 +126,7 @@ it('after the job ends, the coordinator waits at most 1.5 seconds for trainers t
   }
 });
 
-it('a stall of the coordinator does not count against trainers', async (context) => {
+it('trainers are not marked as lost because the coordinator itself stalled', async (context) => {
   const { coordinator, pass, stall } = await takenOver(context);
   stall(60_000);
   await pass(500);

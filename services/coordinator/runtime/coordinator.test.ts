@@ -131,7 +131,7 @@ describe("the coordinator's event loop", () => {
 });
 
 describe('a coordinator that loses its broker', () => {
-  it('reports the failure to the trainers and the event file, but not to the store or the stream', async () => {
+  it('reports the failure to the trainers and the event file, without writing to the broker', async () => {
     const { coordinator, journal } = aWorld(freshState());
     const run = coordinator.run();
     coordinator.post({ kind: 'hello', hello: aHello(0) });
@@ -206,7 +206,7 @@ describe('the export', () => {
     assert.deepEqual(steps, ['store Exporting', 'export', 'store Succeeded']);
   });
 
-  it('ignores a cancel request that arrives in the same event batch', async () => {
+  it('completes even if a cancel request arrives together with the last training report', async () => {
     const { state, last } = aJobNearItsEnd();
     const { coordinator, journal } = aWorld(state);
     const run = coordinator.run();

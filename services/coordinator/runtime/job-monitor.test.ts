@@ -118,7 +118,7 @@ it('the progress ratio does not jump when a slow stage follows a fast one', () =
   assertAbout(monitor.measured(play.state, play.state).progress?.ratio, ratio, 0.05);
 });
 
-it('the time left counts down during a long step, but not beyond that step', () => {
+it("during a long step, the remaining time decreases by at most that step's expected duration", () => {
   const play = new JobDriver(aPlan({ replicas: 1 })).gather(1);
   const monitor = jobMonitor(play.state, { clock: { wall: () => play.now, monotonic: () => 0 } } as never);
   const leftAt = (compute: number) => {

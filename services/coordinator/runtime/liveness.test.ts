@@ -26,14 +26,14 @@ it('a trainer is lost after five seconds without a heartbeat', () => {
   assert.match(liveness.check(silenceMilliseconds, 0)[0]?.reason ?? '', /no heartbeat for 5 s/);
 });
 
-it("the heartbeat timeout is extended by the delay of the coordinator's own check", () => {
+it("a trainer's heartbeat timeout is extended by the time for which the coordinator was stalled", () => {
   const liveness = createLiveness();
   liveness.observe('a', 0);
   assert.deepEqual(liveness.check(8000, 4000), []);
   assert.equal(liveness.check(9000, 0).length, 1);
 });
 
-it("the reconnect timeout is extended by the delay of the coordinator's own check", () => {
+it("a trainer's reconnect timeout is extended by the time for which the coordinator was stalled", () => {
   const liveness = createLiveness();
   liveness.observe('a', 0);
   liveness.closed('a', 100);

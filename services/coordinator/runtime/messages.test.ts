@@ -12,7 +12,7 @@ const extraction = { secondsLeft: 10_000, limit: null };
 
 const bad = (split: string, id: string) => ({ split, id, reason: 'torn' });
 
-test('an unreadable sample counts once per split, even across a resume', () => {
+test('the coordinator counts an unreadable sample once per split, even across a resume', () => {
   const seen = createSeenSamples([bad('train', 'a')]);
   const met = [bad('train', 'a'), bad('test', 'a'), bad('test', 'a')];
   assert.deepEqual(seen.firstSeen(met), [bad('test', 'a')]);
@@ -74,7 +74,7 @@ test('a command is resent only to trainers that have not acknowledged it', () =>
   assert.equal(directives.resent, 1);
 });
 
-test("an open checkpoint request is resent to the job's trainers even after they acknowledge their command", () => {
+test('the coordinator resends a pending checkpoint request even to trainers that acknowledged their last command', () => {
   const play = new JobDriver(aPlan({ replicas: 1 })).gather(1);
   play.dispatch({ kind: 'checkpointDue' });
   const sent: string[] = [];

@@ -30,7 +30,7 @@ it('the advised number of trainers is capped by the shards or the available trai
   assert.deepEqual(adviceOn(aJob(), beats(), 4), { trainers: 4, savedSeconds: 900 * (4 - 2) - 4, limit: 'computing' });
 });
 
-it('without trainers.max, scaling advice stays within the autoscaling limit or the current number', () => {
+it('without trainers.max, the advised number of trainers is capped by the autoscaling limit', () => {
   assert.equal(adviceOn(aJob({ trainersMax: 4096, autoscaleMax: 4 }), beats())?.trainers, 4);
   assert.equal(adviceOn(aJob({ autoscaleMax: 1 }), beats()), null);
 });
@@ -95,7 +95,7 @@ it('feature extraction counts as running while any trainer is still extracting',
   });
 });
 
-it('a number of trainers that was faster before is advised again', () => {
+it('the advisor recommends returning to an earlier number of trainers that was measured to be faster', () => {
   const advisor = scaleAdvisor(4);
   advisor.observe(aJob().state, beats(), 0, extraction);
   const four = new JobDriver({ ...aJob().state.plan, replicas: 4 }).gather(4);
@@ -156,7 +156,7 @@ function observing(play: JobDriver) {
   return { play, advisor, train };
 }
 
-it('an idle trainer is added to the training group on trial only after two minutes', () => {
+it('the advisor waits two minutes before testing whether adding an idle trainer speeds up training', () => {
   const { play, advisor, train } = observing(aJob({ stageSeconds: [[10, 100]] }).reportAll());
   const generation = play.state.generation?.number ?? 0;
   assert.deepEqual([train(1, 120, { generation }), advisor.advice], [null, null]);

@@ -62,7 +62,7 @@ test('an invalid tracking URI causes a warning that hides its password', async (
   assert.doesNotMatch(warnings.join(), /secret/);
 });
 
-test('an HTTP tracking URI opens a server store without sending a request', async () => {
+test('opening an HTTP tracking URI does not contact the MLflow server', async () => {
   for (const trackingUri of ['http://127.0.0.1:5000', 'https://127.0.0.1:5000'])
     await assert.doesNotReject(openStore({ trackingUri, credentialsFile: '' }, systemClock));
 });

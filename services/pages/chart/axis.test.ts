@@ -56,7 +56,7 @@ it('an epoch axis has integer ticks that start at the first epoch', () => {
   );
 });
 
-it('a scale maps a zero-width domain to the middle of its range', () => {
+it('a chart scale whose minimum equals its maximum places values at the middle of the axis', () => {
   assert.equal(scaleOf([2, 2], [0, 10])(2), 5);
   assert.equal(scaleOf([0, 4], [100, 0])(1), 75);
 });

@@ -67,7 +67,7 @@ test('a narrow stage band is labeled with a truncated name, the stage number, or
   assert.deepEqual(textsOf(chart, 'band-name'), ['head', 'blo…', '3', '4', '', 'all']);
 });
 
-test('a line passes through its points, and draws a dot for each if there are at most 60', () => {
+test('a line chart draws point markers only for a series of at most 60 points', () => {
   const chart = (length: number, isFaint = false) => {
     const points = Array.from({ length }, (_, x) => ({ x, y: x }));
     const series = [{ name: 'loss', style: 1, points, highlights: [1], isFaint }] as const;
@@ -164,7 +164,7 @@ test('each confidence bin has an accuracy bar and a sample count bar', () => {
   );
 });
 
-test('runs are plotted on a categorical or logarithmic axis', () => {
+test('a dot chart of runs supports a categorical or logarithmic x axis', () => {
   const dot = (x: number, y: number, isBest = false) => ({ x, y, title: `${x}`, isBest });
   const xs = (given: object, ...dots: ReturnType<typeof dot>[]) =>
     shapes(dotChart({ ...frame, dots, columns: null, yText: String, ...given }), 'circle', 'cx').flat();

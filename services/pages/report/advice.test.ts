@@ -28,7 +28,7 @@ function trained(
   return { stages: [stage as unknown as StageReport], samples: { train: 800, validation: 100, test: 100 } };
 }
 
-test('overfitting suggests augmentation, or more data if already augmented', () => {
+test('the report suggests augmentation for overfitting, or more data if augmentation is already on', () => {
   const figures = trained([[0.6, 1, 0.6], [0.99, 0.9, 0.7]]); // biome-ignore format: a table
   const advice = adviceFor(job('**'), figures);
   assert.match(advice?.reason ?? '', /overfitting.* 29 points/);
@@ -51,7 +51,7 @@ test('more epochs are suggested for a stage that is still improving', () => {
   assert.equal(adviceFor(job('**'), settled), null);
 });
 
-test('suggests unfreezing the last blocks after the head, unless the model is perfect', () => {
+test('the report suggests unfreezing the last blocks after head-only training, unless the model is perfect', () => {
   const settled = trained([[0.8, 0.5, 0.8], [0.8, 0.5, 0.8]]); // biome-ignore format: a table
   assert.deepEqual(adviceFor(job('head/**'), settled)?.set, ['train.schedule={preset: last-blocks}']);
   const perfect = trained([[1, 0.01, 1], [1, 0.01, 1]]); // biome-ignore format: a table
@@ -76,7 +76,7 @@ test('perfect accuracy on only 20 held-out samples is reported as possibly due t
   assert.equal(after(50), null);
 });
 
-test('suspected label errors take priority over overfitting', () => {
+test("the report's advice mentions suspected label errors in preference to overfitting", () => {
   const byHeart = trained([[0.6, 1, 0.6], [0.99, 0.9, 0.7]]); // biome-ignore format: a table
   const confusedPairs = [{ truth: '4', prediction: '9', count: 6, share: 0.3 }, { truth: '1', prediction: '7', count: 2, share: 0.1 }]; // biome-ignore format: a table
   const test = { classes: [...'0123456789'], confusedPairs };
@@ -100,7 +100,7 @@ test('if no other advice applies, the two most confused classes are named', () =
   );
 });
 
-test('suggests more epochs for the last stage, unless it stopped early', () => {
+test('the report suggests more epochs for the last stage, unless that stage stopped early', () => {
   const rising = trained([[0.5, 2, 0.5], [0.6, 1.5, 0.6], [0.7, 1, 0.7]]); // biome-ignore format: a table
   const figures = { ...rising, stages: [...rising.stages, ...rising.stages] };
   const twoStages = (epochs: number) =>
@@ -179,7 +179,7 @@ for (const [what, given, figures, reason] of [
   });
 }
 
-test('with fewer classes, two confused classes must cause more of the errors to suggest label noise', () => {
+test("the fewer the classes, the larger a class pair's share of errors must be to be reported as label noise", () => {
   const isNamed = (figures: ReturnType<typeof level>, classes: number, count: number, total: number) => {
     const others = Array.from({ length: total - count }, (_, i) => ({
       truth: `${i}`,

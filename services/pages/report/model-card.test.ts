@@ -20,7 +20,7 @@ function paragraph(card: string, beginning: string): string[] {
   return (card.split('\n\n').find((text) => text.startsWith(beginning)) ?? '').trimEnd().split('\n');
 }
 
-it('the model card counts only retained stages, and marks a rolled-back stage', () => {
+it('the model card marks a rolled-back stage and excludes it from the number of stages', () => {
   const { job, report } = someData();
   assert.match(modelCard(job, report, { origin: 'made up' }), /fine-tuned in 2 stages by Thaw/);
   const [head, block] = report.stages;

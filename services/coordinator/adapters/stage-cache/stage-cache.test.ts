@@ -89,7 +89,7 @@ describe('cached stages', () => {
     await other.blobs.verify(shorter.latestState.digest);
   });
 
-  it('round-trip all optional record fields, and may omit the accuracy', async () => {
+  it('are read back with all optional fields intact, even without an accuracy', async () => {
     const job = aJob('job');
     const stage = await withStates(first, job, 'first');
     const retention = { accuracy: 0.5, loss: 2, drop: 0.25 };
@@ -140,7 +140,7 @@ describe('cached stages', () => {
     assert.deepEqual(warnings, []);
   });
 
-  it('are not used after the first cache miss', async () => {
+  it('are not reused if an earlier stage is missing from the cache', async () => {
     const kept = await keepBoth();
     await rm(fileOf(kept[0]));
     assert.deepEqual(await search(aJob('other'), kept), { results: [], badSamples: [] });
@@ -188,7 +188,7 @@ describe('cached stages', () => {
     assert.deepEqual((await search(aJob('other'), [kept])).results, [kept]);
   });
 
-  it('are ignored by a fresh run if they were trained before that run started', async () => {
+  it('are ignored by a run with --fresh, unless they were trained after that run started', async () => {
     const [kept] = await keepBoth();
     const endedAt = kept.record.endedAt as number;
     const fresh = aJob('job', { since: endedAt + 1 });

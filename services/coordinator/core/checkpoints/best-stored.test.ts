@@ -122,7 +122,7 @@ describe("a checkpoint taken before the best epoch's weights are uploaded", () =
     assert.ok(play.state.restorePoints[0]?.states.some((digest) => digest === stateOfEpoch(0)));
   });
 
-  it('is completed by that upload even if a better epoch has finished since', () => {
+  it('is written once that upload finishes, even if a later epoch has become the best', () => {
     const play = uploading();
     takeCheckpoint(play, 6);
     const report = aBestReport(play.state, 0);
@@ -132,7 +132,7 @@ describe("a checkpoint taken before the best epoch's weights are uploaded", () =
     assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 1, member: 0, isTested: true }, undefined]);
   });
 
-  it('is deleted after the next stored checkpoint if that upload is skipped', () => {
+  it('is discarded if a better epoch makes that upload unnecessary', () => {
     const play = uploading();
     takeCheckpoint(play, 6);
     assert.deepEqual(upload(play.reportAll().reportAll(rising), 1), []);
@@ -198,7 +198,7 @@ describe("the best epoch's weights, held in trainer memory", () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 6]);
   });
 
-  it('are still awaited by checkpoints after a coordinator failover', () => {
+  it('must still be uploaded before a checkpoint is written, even after a coordinator failover', () => {
     const play = takeOver(uploading());
     assert.deepEqual([instruction(play)?.member, takeCheckpoint(play, 6)], [0, []]);
     assert.equal(upload(play, 0)[0]?.step, 6);
@@ -243,7 +243,7 @@ describe('the last stage', () => {
     assert.equal(play.reportAll().state.phase, 'Exporting');
   });
 
-  it('survives a coordinator failover during the test, but loses unsaved test metrics in a later failover', () => {
+  it('is completed and cached despite a coordinator failover during the test evaluation', () => {
     const play = takeOver(untilTest(uploading().storeBest()));
     assert.equal(isLostWithProcess(play.state), false);
     assert.equal(isLostWithProcess(play.reportAll().state), true);

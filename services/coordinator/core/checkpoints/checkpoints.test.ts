@@ -88,7 +88,7 @@ describe('a checkpoint', () => {
     assert.equal(play.kinds().at(-1), 'snapshotStored');
   });
 
-  it('taken after cached stages references no training state that is missing from the blob store', () => {
+  it('of a job that reused cached stages references only training states that are in the blob store', () => {
     const stages = ['a', 'b', 'c'].map((digit) => aStage({ name: digit, facts: `sha256:${digit.repeat(64)}` }));
     const kept = new JobDriver(aPlan({ stages })).gather(2).runToEnd([6, 5, 7, 8, 9, 7]).cachedStages().slice(0, 2);
     const play = new JobDriver(aPlan({ stages }), kept).gather(2);
@@ -223,7 +223,7 @@ describe('a checkpoint reported by the trainers', () => {
     assert.equal(play.state.failure?.code, 'StateDiverged');
   });
 
-  it('does not close a checkpoint request that is newer than the one it answers', () => {
+  it('for an earlier request leaves the current checkpoint request open', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.dispatch({ kind: 'checkpointDue' });
     takeSnapshot(play, 10, { syncPoint: 0 });
@@ -369,7 +369,7 @@ describe('a graceful shutdown', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('during evaluation does not settle for an older mid-epoch checkpoint', () => {
+  it('during evaluation keeps waiting if only an older mid-epoch checkpoint has been stored', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const { checkpoint } = answerAll(play, 10);
     assert.ok(checkpoint);
@@ -398,7 +398,7 @@ describe('a graceful shutdown', () => {
     assert.deepEqual([play.state.phase, play.state.failure?.message], ['Cancelled', 'SIGINT']);
   });
 
-  it('waits for the write in progress if that checkpoint is of the step at which training halted', () => {
+  it('waits until the checkpoint of the last trained step has been written', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const taken = [0, 1].map((member) => aCheckpointReport(play.state, { step: 10, member, syncPoint: 1 }));
     const [keep] = taken.flatMap((one, member) => say(play, one, member));

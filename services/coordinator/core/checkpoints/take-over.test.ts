@@ -84,7 +84,7 @@ describe('a replacement coordinator', () => {
     );
   });
 
-  it('logs the failover and welcomes the known trainers', () => {
+  it('logs the failover and accepts trainers that reconnect', () => {
     const play = new JobDriver(plan).gather(members);
     assert.deepEqual(replaced(play), []);
     const entry = play.state.outbox.at(-1)?.entry;
@@ -135,7 +135,7 @@ describe('a replacement coordinator', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it("cannot recover test metrics or a checkpoint load that existed only in its predecessor's memory", () => {
+  it('detects that unsaved test metrics or a pending checkpoint load were lost in the failover', () => {
     const play = new JobDriver(plan).gather(members);
     assert.equal(isLostWithProcess(play.state), false);
     const tested = new JobDriver(plan).gather(members).runToEnd(script);

@@ -124,7 +124,7 @@ describe('feature extraction', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['rankBlocks', [0]]);
   });
 
-  it("keeps all trainers for training only if the current stage's features do not fit the shared cache", () => {
+  it('is followed by training on all trainers, not the fastest subset, if features exceed the shared cache', () => {
     const membersAfter = (room: string) =>
       membersOf(report(gathered(2, { shards: 2, stageSeconds: [[10, 50]] }), 0, allChunks, { room }));
     assert.deepEqual(['job', 'stage', 'none'].map(membersAfter), [[0], [0], [0, 1]]);

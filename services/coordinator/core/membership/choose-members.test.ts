@@ -13,7 +13,7 @@ function greet(play: JobDriver, index: number, changes: Parameters<typeof aHello
   play.dispatch({ kind: 'ready', from: incarnationOf(index), ready: aReady() });
 }
 
-it('scaling down keeps the lowest-numbered trainers and all guest trainers', () => {
+it('scaling down keeps the lowest-numbered trainers and all manually joined (guest) trainers', () => {
   const play = new JobDriver(aPlan({ replicas: 4 })).gather(0);
   for (const [index, name] of ['trainer-10', 'trainer-2', 'trainer-1'].entries()) greet(play, index, { name });
   greet(play, 3, { name: 'a-guest', isGuest: true });

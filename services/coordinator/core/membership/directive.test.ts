@@ -4,7 +4,7 @@ import { aHello, aPlan, aStage, incarnationOf, JobDriver } from '../../testing/b
 import { lose, training } from '../../testing/driver-actions.ts';
 import { directiveFor, directiveMessage, issueDirective } from './directive.ts';
 
-it('a training command identifies the trainers that must reload a state by their rank', () => {
+it('a training command lists the ranks of the trainers that must reload the training state', () => {
   const play = new JobDriver(aPlan({ replicas: 3 })).gather(3);
   const restoring = (...indices: number[]) => {
     const train = { ...play.work('train').train, restoring: indices.map(incarnationOf) };

@@ -52,7 +52,7 @@ for (const [what, changes] of Object.entries(differing)) {
       assert.deepEqual(logged(play, 'engineChanged'), [{ kind: 'engineChanged', ...play.state.engineChange }]);
     });
 
-    it("cannot switch the job's engine if it is a guest trainer", () => {
+    it("cannot switch the job's engine if it joined manually as a guest", () => {
       assert.equal(joins(abandoned({ allowsEngineChange: true }), 1, changes, true), false);
     });
   });

@@ -77,7 +77,7 @@ describe('a joining trainer', () => {
     assert.deepEqual(play.state.failure, { code: failure.code, message: 'trainer-0: no addon', trainer: 'trainer-0' });
   });
 
-  it('that is a guest trains from the first step if ready, but never delays the start', () => {
+  it('that was started manually (a guest) is included if ready, but never delays the start of training', () => {
     const play = new JobDriver(aPlan()).gather(1);
     for (const index of [7, 8]) play.dispatch({ kind: 'hello', hello: aHello(index, { isGuest: true }) });
     play.dispatch({ kind: 'ready', from: incarnationOf(7), ready: aReady() });

@@ -39,7 +39,7 @@ it('a gradient exchange is not reported as slow if it waits for a straggler or t
   assert.equal(remedies([beat(0.25, 0.25), beat(0.25, 0.25)]), null);
 });
 
-it('slow-exchange advice suggests local steps only if the stage currently uses fewer', () => {
+it('advice for a slow gradient exchange suggests more local steps only if that raises the current setting', () => {
   assert.deepEqual(remedies(slow, { exchangesPerStep: 1 / 2 }), [64, 0]);
   assert.deepEqual(remedies([beat(0.25, 0.75), beat(0.25, 0.75)], { exchangesPerStep: 1 / 64 }), [0, 1]);
   assert.equal(remedies(slow, { exchangesPerStep: 1 / 64 }), null);

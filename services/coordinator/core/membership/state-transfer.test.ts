@@ -58,7 +58,7 @@ describe('a training state transfer to joining trainers', () => {
     assert.deepEqual(membersOf(play), [0, 6]);
   });
 
-  it('admits no replacement for the leaving sender while every shard is assigned', () => {
+  it('admits no further trainer while there are as many trainers as shards, even if the sender is leaving', () => {
     const play = joined(1, { shards: 2 });
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.deepEqual(membersOf(play.join(1, 7).prepared()), [0, 5]);

@@ -42,7 +42,7 @@ it('a graceful shutdown saves no checkpoint if no halted trainer holds the curre
   assert.deepEqual([phase, restorePoints], ['Cancelled', []]);
 });
 
-it('training restarts at step 1 if a paused trainer reports step 1 without metric sums', () => {
+it('step 1 is repeated if the only trainer that applied it reports no metrics for it', () => {
   const play = setSteps(lose(training(3), 1), { 0: 0 });
   play.positions.set(incarnationOf(2), { appliedStep: 1, sums: null });
   assert.equal(play.reportAll().work('train').train.firstStep, 1);
@@ -56,7 +56,7 @@ it('in a graceful shutdown, the trainer that is furthest ahead stores the state'
   assert.deepEqual([keep?.step, keep?.state.bytes, keep?.sums], [3, 10, sumsAfter(3)]);
 });
 
-it('a checkpoint in progress is completed during a pause if the trainers are unchanged', () => {
+it('a checkpoint in progress is still written when the job is suspended', () => {
   const play = training(2);
   const [first, second] = [0, 1].map((member) => ({
     kind: 'checkpointTaken' as const,

@@ -67,7 +67,7 @@ describe('a run that is set to pause after some epochs', () => {
     });
   }
 
-  it('counts epochs from the given stage, and trains earlier stages in full', () => {
+  it('counts only the epochs of the specified stage, and trains earlier stages in full', () => {
     const play = paused({ stage: 1, epochs: 1 });
     for (const step of [4, 8]) {
       assert.equal(play.work('train').train.lastStep, step);
@@ -83,7 +83,7 @@ describe('a run that is set to pause after some epochs', () => {
     );
   });
 
-  it('is not tested before it is resumed', () => {
+  it('skips the test evaluation until it is resumed', () => {
     const play = paused({ stage: 0, epochs: 100 });
     while (play.kind() === 'train') trainEpoch(play);
     assert.equal(play.state.phase, 'Cancelled');
@@ -200,7 +200,7 @@ describe('a sweep trial that finishes validation before its pause checkpoint is 
     assert.deepEqual([play.state.phase, scoreAtPause(play.state)?.epochs], ['Suspended', 1]);
   });
 
-  it('still writes the checkpoint if the coordinator was replaced earlier in the epoch', () => {
+  it('still gets its checkpoint written if a coordinator failover happened earlier in the epoch', () => {
     const play = paused(pause);
     replaced(play);
     const taken = trained(play);
@@ -261,7 +261,7 @@ describe('a sweep trial that is compared with other trials in its second stage',
     assert.deepEqual(displayedState(state).stages, state.stages);
   });
 
-  it('has no score unless it is suspended at its currently configured pause epoch', () => {
+  it('has a score only while it is suspended at the epoch where trials are compared', () => {
     const state = atPause();
     const others = [{ ...pause, stage: 0 }, { ...pause, epochs: 2 }, undefined].map((one) => withPause(state, one));
     for (const other of [{ ...state, suspended: null }, ...others]) {

@@ -48,7 +48,7 @@ describe('trainers that join while others train', () => {
     assert.equal(directiveFor(play.state, incarnationOf(2)), null);
   });
 
-  it('count as warmed up only after a `prepared` reply to a cache warm-up request', () => {
+  it('count as ready only once they confirm that their feature caches are warmed up', () => {
     const play = growing(3)
       .join(2, 1)
       .prepared(...[1, 1, 7].map(incarnationOf));

@@ -69,7 +69,7 @@ describe('losing a trainer during training', () => {
     assert.deepEqual([member, receiving, bytes], [1, [0], 300], 'trainer-2 is the second member');
   });
 
-  it('reissues the same work if no trainer has applied a step', () => {
+  it('resends the same training command if no trainer has completed a step', () => {
     const play = training(2);
     const { train } = play.work('train');
     setSteps(lose(play, 0), { 1: 0 }).reportAll();
@@ -264,7 +264,7 @@ describe('a trainer that joins', () => {
     assert.deepEqual([member, receiving, play.work('train').train.firstStep], [0, [1], 4]);
   });
 
-  it('receives the state even if it claims to be a step ahead', () => {
+  it('receives the training state even if it reports a later step than the other trainers', () => {
     const play = lose(training(2), 1);
     setSteps(play, { 0: 2 }).reportAll();
     play.join(1, 5).prepared();
@@ -445,7 +445,7 @@ describe('scaling a job', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
   });
 
-  it('admits guest trainers up to trainers.max, and never releases them when scaling down', () => {
+  it('admits manually joined (guest) trainers up to trainers.max, and keeps them when scaling down', () => {
     const play = training(1, { trainersMax: 3 });
     const greet = (index: number): void => {
       const guest = { name: `a-guest-${index}`, isGuest: true };

@@ -329,7 +329,7 @@ describe('a job that is resumed', () => {
     });
   });
 
-  it("logs its position, its stages' results and the corrupt checkpoints", () => {
+  it('logs the step at which it resumes, the results of earlier stages and any corrupt checkpoints', () => {
     const play = new JobDriver(plan).gather(2);
     while (play.state.cursor.stage === 0) play.reportAll(script);
     const state = { digest: 'sha256:state', bytes: 10 } as const;

@@ -36,7 +36,7 @@ describe('the estimated step time', () => {
     near(stepOf([ended, stage()]), 8);
   });
 
-  it('comes from the most recent steps, unless the stage has ended or its epochs are short', () => {
+  it('is measured on the most recent steps in the first epoch and in long epochs', () => {
     near(stepOf([stage({ epochs: [epoch(20)] })], 7), 7);
     near(stepOf([stage({ epochs: [epoch(3000), epoch(3000)] })], 7), 7);
     near(stepOf([stage({ epochs: [epoch(20), epoch(10)] })], 7), 1);
@@ -123,7 +123,7 @@ describe("the remaining time from the plan's estimates", () => {
   });
 });
 
-it('a stage with early stopping is estimated between its earliest and latest end', () => {
+it('the time estimate for a stage with early stopping is between its shortest and longest possible duration', () => {
   const advanceOn = { metric: 'loss', mode: 'min', patience: 3, minDelta: 0 } as const;
   const early = aPlan({ stages: [aStage({ steps: 160, stepsPerEpoch: 10, advanceOn })] });
   const at = (record: StageRecord, stepShare: number, plan = early): number =>

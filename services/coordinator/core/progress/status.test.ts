@@ -60,7 +60,7 @@ describe('before the first training step', () => {
     assertNear([remainingSeconds, phaseRemainingSeconds], [60 + 8 * 0.02 + 2 * 0.1 + 1, 60]);
   });
 
-  it('the phase is feature extraction even if one trainer already waits in the gradient exchange', () => {
+  it('the status shows feature extraction while any trainer is still extracting features', () => {
     const waiting = beat({ phase: 'exchange', total: 0 });
     assert.equal(received(state, [waiting, beat({ done: 100 })]).phase, 'features');
   });

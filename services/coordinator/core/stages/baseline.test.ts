@@ -33,7 +33,7 @@ it('a language model is tested with its pretrained weights before the first stag
   assert.ok(play.kinds().indexOf('sourceTested') < play.kinds().indexOf('stageStarted'));
 });
 
-it('a language model completes each prompt once before and once after training, on any trainer', () => {
+it("a language model's completions before and after training are collected from all trainers", () => {
   const play = writing(new JobDriver(plan).gather(2));
   while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll();
   writing(play);
@@ -42,7 +42,7 @@ it('a language model completes each prompt once before and once after training, 
   assert.deepEqual([play.kind(), play.reportAll().kind()], ['store', 'finish']);
 });
 
-it("a language model's baseline is tested before cached stages are reused", () => {
+it('a pretrained language model is evaluated for a baseline even if the job reuses cached stages', () => {
   const first = writing(new JobDriver(plan).gather(2)).runToEnd();
   const again = new JobDriver(plan, first.cachedStages()).gather(2);
   assert.equal(again.work('evaluate').restoreDigest, 'source');

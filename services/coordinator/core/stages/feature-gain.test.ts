@@ -35,7 +35,7 @@ test('feature cache statistics are summed over trainers, with memory reported as
   });
 });
 
-test("repeated decisions to read or recompute a layer's features merge into one entry with mean timings", () => {
+test('feature cache statistics merge identical read-or-recompute decisions, averaging their timings', () => {
   const reading = { level: 'pool', reads: true, otherBits: false, readSeconds: 1, computeSeconds: 10 };
   const computing = { ...reading, reads: false, readSeconds: 4 };
   const first = addFeatureWork(noFeatureGain, [

@@ -189,7 +189,7 @@ describe('a new stage', () => {
     assert.equal(play.state.test?.epoch, 5);
   });
 
-  it("with restoreBest starts from the previous stage's best epoch, choosing the earlier of two ties", () => {
+  it("with restoreBest starts from the previous stage's best epoch, or the earlier epoch in a tie", () => {
     const play = new JobDriver(aPlan({ stages })).gather(2);
     while (play.state.cursor.stage === 0) play.reportAll(script);
     assert.equal(play.work('train').train.restoreDigest, `sha256:${(1).toString(16).padStart(64, 'e')}`);

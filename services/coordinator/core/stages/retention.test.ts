@@ -76,7 +76,7 @@ describe('the previous task (retention set)', () => {
     assert.deepEqual(again.state.stages[0]?.epochs, first.state.stages[0]?.epochs);
   });
 
-  it('affects the stage cache key through its classifier', () => {
+  it('changes the stage cache key if its classifier changes', () => {
     const { state } = new JobDriver(aWatchedPlan(null)).gather(2);
     const { plan } = state;
     const other = { ...plan, artifacts: { ...plan.artifacts, previousGraph: `sha256:${'8'.repeat(64)}` } };
@@ -98,7 +98,7 @@ const rules: readonly (readonly [
   ['a limit of 0 allows an accuracy at or above the baseline', 0, [[5, 10], [6, 9]], null, 1], // biome-ignore format: a table
 ];
 
-describe('retention.maxDrop', () => {
+describe('retention.maxDrop (the allowed accuracy drop on the previous task)', () => {
   for (const [what, maxDrop, epochs, ended, best] of rules) {
     for (const replicas of [1, 3]) {
       it(`${what}, with ${replicas} trainers`, () => {

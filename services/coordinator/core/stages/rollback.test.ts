@@ -52,7 +52,7 @@ const sourceState = stateOf(0);
 const good: Epochs = [[6, 9], [5, 9]]; // biome-ignore format: a table
 const bad: Epochs = [[8, 8], [9, 3]]; // biome-ignore format: a table
 
-describe('retention rollback', () => {
+describe('rolling back a stage that forgets too much of the previous task', () => {
   for (const { what, stages, epochs, tests } of [
     {
       what: 'the best earlier weights (onEnter: restoreBest)',
@@ -171,14 +171,14 @@ describe('a cached stage that was rolled back', () => {
     });
   }
 
-  it('needs the best state of the last accepted stage as well as the current state', () => {
+  it('also requires the best weights of the last stage that was not rolled back', () => {
     const { latestState, record } = cached([head, all], [...good, ...bad])[1] as StageResult;
     assert.deepEqual([latestState.digest, record.best?.stored], [stateOf(1), null]);
     assert.deepEqual(statesAfter(cached([head, all], [...good, ...bad])), [stateOf(1), stateOf(0)]);
     assert.deepEqual(statesAfter(cached([head], good)), [stateOf(1), stateOf(0)]);
   });
 
-  it('is logged as rolled back in the second run', () => {
+  it('is logged as rolled back by the run that reuses it', () => {
     const again = play([head, block, all], [...good, ...bad, ...good], { kept });
     const told = again.state.outbox.flatMap(({ entry }) => (entry.kind === 'stageReused' ? [entry.rolledBack] : []));
     assert.deepEqual(told.map((one) => one?.toEpoch), [undefined, 0, undefined]); // biome-ignore format: short

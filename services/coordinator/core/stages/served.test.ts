@@ -25,7 +25,7 @@ function tested(play: JobDriver, right: number): JobDriver {
   return play;
 }
 
-it('a recurring run restores its own weights after testing the served model', () => {
+it('a recurring job evaluates the currently served model on the test set, and then the new model', () => {
   const play = atTest();
   assert.equal(play.work('evaluate').restoreDigest, 'sha256:served');
   assert.equal(tested(play, 7).work('evaluate').restoreDigest, play.state.latestState?.digest);
@@ -36,7 +36,7 @@ for (const [right, isServed] of [
   [8, true],
   [6, false],
 ] as const) {
-  it(`a new model with ${right} of 10 correct against the served model's 7 is ${isServed ? '' : 'not '}served`, () => {
+  it(`a new model with ${right} of 10 correct predictions is ${isServed ? '' : 'not '}promoted over a served model with 7`, () => {
     const play = tested(tested(atTest(), 7), right);
     assert.deepEqual([play.kind(), servingOf(play.state)?.isServed], ['finish', isServed]);
   });
@@ -56,7 +56,7 @@ it("a run's serving decision appears in its status only after the run has succee
   assertMatches(jobStatus(play.state, [], 0).serving, { isServed: false, reason, before: 'last-night' });
 });
 
-it('the served model is tested in the last accepted stage, and logged with the name of its run', () => {
+it('the served model is evaluated with the configuration of the last stage that was not rolled back', () => {
   const stages = [...plan.stages, aStage({ name: 'block', steps: 4, onWorse: 'rollback' })];
   const play = new JobDriver({ ...plan, stages }).gather(2);
   while (play.kind() !== 'evaluate' || !play.work('evaluate').isOfServed) play.reportAll([8, 5]);

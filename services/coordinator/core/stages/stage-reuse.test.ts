@@ -71,7 +71,7 @@ describe('a job whose first stages are cached', () => {
     });
   }
 
-  it("logs each stage's metrics, job and training time", () => {
+  it('logs each reused stage with its metrics, its training time and the job that trained it', () => {
     const play = new JobDriver(aPlan({ name: 'fork', stages }), kept.slice(0, 1)).gather(2);
     const event = play.state.outbox.find(({ entry }) => entry.kind === 'stageReused');
     assert.deepEqual(event?.entry, {
@@ -187,7 +187,7 @@ describe('a job that uses the stage cache', () => {
     assert.deepEqual(play.dispatch({ kind: 'started' }), []);
   });
 
-  it('ignores the lookup result once it has ended', () => {
+  it('ignores a cache lookup result that arrives after the job was cancelled', () => {
     const play = new JobDriver(plan, null).gather(2);
     play.dispatch({ kind: 'cancel', reason: 'enough' });
     assertIgnored(play, { kind: 'stagesFound', results: kept, badSamples: [] });
@@ -247,7 +247,7 @@ it("a job's epoch and step counters continue from the end of the last reused sta
   assert.deepEqual(cursor, { stage: 2, epochInStage: 1, epoch: 5, step: 24, stageFirstStep: 17, epochStartedAt: 0 });
 });
 
-it('a cached stage that does not follow from the preceding stage is rejected', () => {
+it('a cache lookup result that skips a stage is rejected', () => {
   const results = kept.filter((_, stage) => stage !== 1);
   const play = new JobDriver(plan, null).gather(2);
   assert.throws(() => play.dispatch({ kind: 'stagesFound', results, badSamples: [] }), /stage 1 does not follow/);

@@ -40,7 +40,7 @@ test('the next stage and the exported weights build on the last stage that was n
   assert.equal(inputAfter([aRecord(0, undone)], latestState).best, 'sha256:held');
 });
 
-test('a cached stage references its last and best states, without duplicates', () => {
+test('the training states needed to reuse a cached stage are its last and its best, each listed once', () => {
   const result = (stage: number, latestState: string, given = {}) =>
     ({ record: aRecord(stage, given), latestState: stored(latestState, 1) }) as StageResult;
   assert.deepEqual(statesOf(result(1, 'held')), ['sha256:held', 'sha256:best1']);

@@ -87,7 +87,7 @@ const aBlock = (i: number) => ({
   weights: i + 1,
 });
 
-it('block norms may be zero for the maximum number of blocks, but may not be infinite', () => {
+it('a block ranking report may contain zero gradient norms, but not infinite ones', () => {
   const blocks = Array.from({ length: rankedBlocksMax }, (_, i) => ({ ...aBlock(i), gradient: 0 }));
   assert.equal(normsProblem({ count: 1, blocks }), null);
   const infinite = [{ block: 'a', gradient: Number.POSITIVE_INFINITY, weights: 1 }];
@@ -184,7 +184,7 @@ describe('a job that unfreezes blocks by gradient-to-weight ratio', () => {
     [{ count: 1, blocks: [{ block: 'a', gradient: Number.NaN, weights: 1 }] }, / a: NaN and 1/],
     [{ count: 1, blocks: [{ block: 'a', gradient: 1, weights: -1 }] }, / a: 1 and -1/],
   ] as const) {
-    it(`fails on an invalid ranking report with ${String(said)}`, () => {
+    it(`fails on an invalid block ranking report, with an error that matches ${String(said)}`, () => {
       const play = measured();
       for (const [from, report] of play.reports()) {
         play.dispatch({ kind: 'report', from, report: { ...report, ranked } as typeof report });

@@ -31,6 +31,6 @@ test('a stage cached by the older float64 optimizer update on a GPU is not reuse
   assert.notEqual(stageKey(onGpu, 1, input), digestOfJson({ ...decisive, kind: 'thaw-stage', stage: 'of the stage' }));
 });
 
-test('a stage that depends on its total epoch count has no cache key for extending it with more epochs', () => {
+test('a cached stage cannot be extended with more epochs if its training depends on the total epoch count', () => {
   assert.equal(epochsKey(state, 0, null), null);
 });

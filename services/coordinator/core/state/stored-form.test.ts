@@ -4,7 +4,7 @@ import { training } from '../../testing/driver-actions.ts';
 import { jobStateVersion } from './state.ts';
 import { decodeState, encodeState, sameStored, stateBytesMax } from './stored-form.ts';
 
-test('a version 8 job state is read with the equivalent current engine class', () => {
+test('reading a version 8 job state converts its engine description to the current format', () => {
   const engineClass = {
     engine: 'tensorflow',
     version: 'tfjs-node 4.22.0, tensorflow 2.21.0, node 20.20.2, sharp 0.35.5, libvips 8.18.7',

@@ -24,7 +24,7 @@ const textOf = (part: unknown): string =>
     .replace(/\s+/g, ' ')
     .trim();
 
-test('consecutive numbers are shown as ranges', () => {
+test('the live page abbreviates consecutive numbers as ranges, such as "0–2, 5"', () => {
   assert.deepEqual([[], [4], [0, 1, 2, 5, 7, 8]].map(rangesText), ['none', '4', '0–2, 5, 7–8']);
 });
 

@@ -259,7 +259,7 @@ it('the confusion matrix shades correct cells linearly and error cells on a squa
   assert.deepEqual(cells, ['nil', 'hit-5', 'hit-9', 'miss-1', 'nil']);
 });
 
-it('computes the expected calibration error', () => {
+it('calibrationMetrics computes the expected calibration error from confidence bins', () => {
   const cells = [
     { count: 4, correct: 1, confidence: 0.5 },
     { count: 6, correct: 6, confidence: 0.9 },
@@ -312,7 +312,7 @@ it('the report page quotes the texts that a language model predicted worst, with
   );
 });
 
-it("shows a language model's completions before and after training", () => {
+it("the report page shows a language model's completions before and after training", () => {
   const completions = [{ prompt: 'Dear <Ann>,', before: ' the the', after: ' thank you' }];
   const baseline = { loss: 3.5, perplexity: 33.1, count: 20 };
   const data = someData({ report: { task: 'languageModeling', completions, baseline } });

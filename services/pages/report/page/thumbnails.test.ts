@@ -96,7 +96,7 @@ it('an answer is highlighted at its labeled position, not at an earlier occurren
   assert.deepEqual(await marked('came', 8), ['In 1998 ', 'there', text.slice(13)], 'the label goes before the letters');
 });
 
-it('reads a remote image by byte range and skips oversized files', async () => {
+it('thumbnail creation reads a remote image by byte range and skips oversized files', async () => {
   await write('far.png', 5, 3);
   const asked: object[] = [];
   const read = (index: object) => {
@@ -125,7 +125,7 @@ it("annotations are drawn on an image's thumbnail", async () => {
   assert.notDeepEqual(drawn.jpeg, plain.jpeg);
 });
 
-it('thumbnail creation passes a modality either a file path, or bytes and class names', async () => {
+it("a thumbnail renderer receives a file path if it opens files itself, and the file's bytes otherwise", async () => {
   await writeFile(path.join(folder, 'any'), 'abc');
   const given: unknown[] = [];
   const thumbnail = async (sample: unknown) => {

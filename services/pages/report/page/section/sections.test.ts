@@ -52,7 +52,7 @@ test('skipped samples are counted per split, and the first ones are listed', () 
   assert.match(wordsOf(badSamplesSection({ ...data({ badSamples }), job })), /allows 7 %/);
 });
 
-test('calibration compares confidence with accuracy', () => {
+test('the calibration section compares confidence with accuracy', () => {
   const verdict = (confidence: number, correct: number) => {
     const calibration = [{ count: 100, correct, confidence }];
     const [section] = calibrationSection(data({}, { calibration } as never));
@@ -98,7 +98,7 @@ test('the cache section shows its savings and omits zero counts', () => {
   assert.match(wordsOf(featureCacheSection(data())), /^This run cached no/);
 });
 
-test("forgetting is shown with the job's retention rule", () => {
+test("the forgetting section shows the previous task's accuracy and what happens if it drops too far", () => {
   const figures = { accuracy: 0.9, count: 50, loss: 1 };
   const words = (maxDrop: number | null, onExceed: 'stop' | 'rollback') => {
     const oldTask = { before: figures, after: { ...figures, accuracy: 0.8 }, maxDrop, onExceed };
@@ -122,7 +122,7 @@ test('the mistakes section states how many mistakes there are and how many are s
   assert.match(words(4, 0), /^[^.]*no mistake[^.]*\.$/);
 });
 
-test('near-duplicates are reported with how many samples were compared', () => {
+test('the near-duplicates section shows the similar pairs and the number of samples compared', () => {
   const pair = { set: 'test', id: 'a', other: { set: 'train', id: 'b' }, likeness: 0.9987 };
   const check = { compared: { train: 100, test: 10 }, found: { test: 1, validation: 2 }, listed: [pair] };
   const none = { kind: 'none', reason: 'x' } as const;
@@ -144,7 +144,7 @@ test('the ranking section lists blocks with the gradient-to-weight ratio that de
   assert.deepEqual(shownSelection(job, {}, 1), []);
 });
 
-test('each class shows the class it is most confused with', () => {
+test('the per-class table shows which other class each class is most often confused with', () => {
   const words = wordsOf(testResultsSection(data({}, { ...someTest(['cat', 'dog', 'cow']), badSamples: 1 })));
   assert.match(words, / epoch 4, .* 30 held-out .* 1 unreadable /);
   assert.match(words, / cat 90\.0 % 90\.0 % 0\.9000 10 dog \(1\) dog 90\.0 % 90\.0 % 0\.9000 10 cow \(1\)/);
@@ -277,7 +277,7 @@ test('the feature cache section reports corrupt entries and features recomputed 
   assert.match(wordsOf(featureCacheSection(data({ featureCache: undefined } as never))), /^This run cached no/);
 });
 
-test('a near-duplicate check that compared nothing counts as not run', () => {
+test('the near-duplicate check is reported as not run if it compared no samples', () => {
   const nearDuplicates = {
     compared: { train: 0, validation: 0, test: 0 },
     found: { validation: 0, test: 0 },
@@ -303,7 +303,7 @@ test('the reproducibility section lists the digests, engine, seed and shard coun
   assert.match(wordsOf(reproduceSection(data({ engineClass }))), / on T4 \(no CPU features.*\), 4 threads /);
 });
 
-test("each stage's card shows its trainable layers, settings and time, with the time split by activity", () => {
+test("each stage's summary shows its trainable layers, settings and time breakdown", () => {
   const words = wordsOf(stagesSection(data()));
   const facts =
     'trainable head/** optimizer sgd, learning rate 0.1, constant schedule epochs 2, best: epoch 2 steps 8 time ';
@@ -313,7 +313,7 @@ test("each stage's card shows its trainable layers, settings and time, with the 
   assert.match(words, / block 0\.0 s 2\.0 s 4\.0 s 1\.0 s 0\.2 s 1\.8 s 9\.0 s$/);
 });
 
-test("a rolled-back stage's card shows its metric drop and the state that was restored", () => {
+test("a rolled-back stage's summary shows its metric drop and the state that was restored", () => {
   const [head, block] = usual.report.stages as [StageReport, StageReport];
   const card = (epoch: number, toEpoch: number | null) => {
     const undone = {
@@ -354,7 +354,7 @@ test("a detector's test section has a precision-recall curve that marks its conf
   assert.match(words, /precision 80\.0 %, recall 50\.0 %.* marks confidence 0\.31.* validation set/);
 });
 
-test('with more than twenty classes, the thirty most confused pairs are listed', () => {
+test('with more than twenty classes, the report lists the thirty most confused class pairs', () => {
   const section = (classes: number, changes = {}) =>
     testResultsSection(data({}, { ...someTest(Array.from({ length: classes }, (_, i) => `c${i}`)), ...changes }));
   assert.match(wordsOf(section(31)), / 31 classes .* 30 most .* of 31;/);
@@ -382,7 +382,7 @@ test('missing and unreadable samples are reported separately', () => {
   golden('missing and unreadable samples', wordsOf(badSamplesSection(both)));
 });
 
-test('regression, text and localization errors each have their own presentation', () => {
+test('the mistakes section uses different layouts for regression, text and localization errors', () => {
   const { accuracy: _accuracy, ...figures } = usual.report.test;
   const section = (mistake: object) => {
     const report = { ...usual.report, test: { ...figures, worstMistakes: [{ id: 'a', ...mistake }] } };
