@@ -37,7 +37,7 @@ async function checked(context: TestContext, files: Readonly<Record<string, stri
 
 const setOf = (i: number): string => (i < 12 ? 'train' : i < 16 ? 'validation' : 'test');
 
-test('a clean dataset passes, and each sample is read once', async (context) => {
+test('the data check passes a clean dataset and reads each sample once', async (context) => {
   const { told, ...found } = await checked(context, {});
   assert.deepEqual(found, {
     samples: 20,
@@ -74,7 +74,7 @@ test('a split fails as soon as its bad samples exceed the allowed fraction', asy
   );
 });
 
-test('missing files are counted against the bad sample limit of the whole dataset, not per split', async (context) => {
+test('missing files count toward data.maxBadSamples for the whole dataset, not per split', async (context) => {
   const { samples, missing, isEnough, over } = await checked(context, { '3.txt': '' }, 0.04);
   assert.deepEqual([samples, missing], [20, [{ id: '3.txt', set: null, reason: 'is missing' }]]);
   assert.deepEqual([isEnough, over], [false, [{ of: 'listed', bad: 1, samples: 20, allowed: 0 }]]);
@@ -118,7 +118,7 @@ test('a duplicate with a different label reports both labels', async (context) =
   );
 });
 
-test('the bad sample limit for action detection applies to segments, not to videos', async (context) => {
+test('in action detection, data.maxBadSamples limits the fraction of bad segments, not of bad videos', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = ['a.mp4,1,2,run,9', 'a.mp4,3,4,run,9', 'a.mp4,5,4,run,9', 'a.mp4,7,,run,9'];
   await writeFiles(folder, { 'a.mp4': '', 'list.csv': ['path,start,end,label,video_duration', ...rows].join('\n') });

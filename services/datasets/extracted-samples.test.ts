@@ -62,7 +62,7 @@ test('a failed or empty text extraction leaves no cache file', async (context) =
   assert.deepEqual(await readdir(path.join(folder, writtenFolder)), []);
 });
 
-test('an unwritable cache folder is reported with the failed operation', async (context) => {
+test('caching texts from table cells fails with a storage error if the cache folder is unwritable', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFile(path.join(folder, writtenFolder), 'a file where the folder would be');
   await assert.rejects(

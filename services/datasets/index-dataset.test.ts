@@ -111,7 +111,7 @@ test('files of a dataset too large to hash are identified by name, size and modi
   assert.notEqual((await unread()).manifest.digest, manifest.digest);
 });
 
-test('three folders define three splits, and each id includes its split', async (context) => {
+test('separately configured train, validation and test folders give sample ids prefixed with the split', async (context) => {
   const files = {
     ...classFolders('train', ['a', 'b']),
     ...classFolders('val', ['a'], 2),
@@ -127,7 +127,7 @@ test('three folders define three splits, and each id includes its split', async 
   assert.deepEqual([...manifest.sets.test.labels], [1, 1, 1]);
 });
 
-test('a sample in two splits is rejected, however its folder is written', async (context) => {
+test('using one folder for two splits is rejected, even through a symlink or a different path spelling', async (context) => {
   const folder = await folderWith(context, classFolders('train', ['a', 'b']));
   await symlink('train', path.join(folder, 'linked'));
   for (const validation of ['file:train/', 'file:./train', 'file:linked']) {
@@ -139,7 +139,7 @@ test('a sample in two splits is rejected, however its folder is written', async 
   }
 });
 
-test('three CSV files are three splits', async (context) => {
+test('the train, validation and test splits can each be read from their own CSV file', async (context) => {
   const images = classFolders('images', ['a', 'b'], 3);
   const csv = (i: number): string => `path,label\nimages/a/${i}.png,a\nimages/b/${i}.png,b\n`;
   const folder = await folderWith(context, { ...images, '0.csv': csv(0), '1.csv': csv(1), '2.csv': csv(2) });
@@ -261,7 +261,7 @@ for (const [what, files, spec, code, message] of refused) {
   });
 }
 
-test('no group is in two splits', async (context) => {
+test('splitting by a patient column keeps all samples of a patient in one split', async (context) => {
   const rows = Array.from({ length: 60 }, (_, i) => `${i}.png,${i % 2 ? 'a' : 'b'},patient${i % 20}`);
   const folder = await folderWith(context, {
     'set.csv': `path,label,patient\n${rows.join('\n')}\n`,
@@ -350,7 +350,7 @@ test('missing files and rows with empty cells count toward the same bad sample l
   });
 });
 
-test('an error mentions previously skipped samples as a possible cause', async (context) => {
+test('the error for a single-class dataset mentions the samples that were skipped as missing', async (context) => {
   const folder = await folderWith(context, { '1.png': '', 'set.csv': 'path,label\n1.png,a\ngone.png,b' });
   await assert.rejects(indexed(folder, { source: 'file:set.csv', missingMax: 0.5 }), {
     code: 'DataInvalid',
@@ -423,7 +423,7 @@ test('a multi-label class that is absent from the test set causes a warning', as
   assertMessages(warnings, [/^no test sample has fly: /]);
 });
 
-test('a dataset reports whether its samples are text pairs', async (context) => {
+test('an indexed dataset is flagged as text pairs if its table has a text_pair column', async (context) => {
   const rows = splitNames.flatMap((set) => ['a', 'b'].map((label) => `It is ${label}.,So ${set}.,${label},${set}`));
   const arePairsWith = async (second: string) => {
     const folder = await folderWith(context, { 'set.csv': [`text,${second},label,split`, ...rows].join('\n') });
@@ -465,7 +465,7 @@ test('runs of older releases parse the label 1.500 as 1.5, even if other labels 
   assert.deepEqual([numberOf(false), numberOf(true)], [1500, 1.5]);
 });
 
-test('classes that differ by their case alone cause a warning', () => {
+test('class names that differ only in letter case cause a warning', () => {
   const classes = ['Cat', 'cat'];
   const { warnings } = readLabels(column(...classes), { labels: 'classes', classes, parsesIndependently: false });
   assert.match(warnings.join(), /Cat.*cat/);

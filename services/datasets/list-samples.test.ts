@@ -112,7 +112,7 @@ test('conversation groups are detected when each split is a separate file', asyn
   assert.match(samples.likelyGroupSource ?? '', /^of conversations .*group/);
 });
 
-test('merged splits keep the line numbers, label format and groups of their tables', async (context) => {
+test('line numbers and group columns are preserved when per-split tables are merged into one dataset', async (context) => {
   const list = (label: string) => `text,label,group\nHi,ham,1\nHo,${label},1`;
   const { samples, areParts } = await listed(context, 'csv', [list('ham'), list('spam'), list('ham')], {});
   assert.deepEqual(
@@ -127,7 +127,7 @@ test('merged splits keep the line numbers, label format and groups of their tabl
   );
 });
 
-test('the segments of all splits are counted together', async (context) => {
+test("the dataset's count of action segments is the sum over all splits", async (context) => {
   const list = (video: number) => `path,start,end,label,video_duration\n${video}.mp4,1,2,run,9\n${video}.mp4,3,4,run,9`;
   const of = { ...clipModality, secondsOf: async () => null };
   const { samples } = await listed(context, 'csv', [list(1), list(2), list(3)], { of, labels: 'moments' });

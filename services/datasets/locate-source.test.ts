@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { folderWith } from '../../test/support/fixtures/temporary-folder.ts';
 import { locate } from './locate-source.ts';
 
-test('a source is relative to the job file, unless its path is absolute', async (context) => {
+test('a relative data source path is resolved against the folder of the job file', async (context) => {
   const folder = await folderWith(context, { 'data/a.csv': '', 'jobs/b.csv': '' });
   const directories = { baseDirectory: path.join(folder, 'jobs'), cacheDirectory: folder };
   assert.equal(await locate('file:b.csv', 'x', directories), path.join(folder, 'jobs/b.csv'));

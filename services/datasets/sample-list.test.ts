@@ -8,7 +8,7 @@ const samples: ListedSample[] = [
   { id: 'a/1.png', file: '/data/a/1.png', label: 'e\u0301', group: 'patient 1 ' },
 ];
 
-test('samples are returned as they were added', () => {
+test('a SampleList returns its samples unchanged and in insertion order', () => {
   const list = new SampleList('/data', samples);
   assert.deepEqual([...list], samples);
   assert.deepEqual(
@@ -45,7 +45,7 @@ test('Unicode variants of inferred group names and annotation class names are me
   );
 });
 
-test('a label is traced to the first table line that contains it', () => {
+test('a SampleList reports the table file and line where a label first occurs', () => {
   const lines = (...numbers: readonly number[]) => numbers;
   const list = new SampleList('/data', samples);
   assert.equal(list.locationOf('é'), '/elsewhere/7.png');
@@ -61,7 +61,7 @@ test('a label is traced to the first table line that contains it', () => {
   assert.equal(list.separator, undefined);
 });
 
-test('time ranges are stored in milliseconds, and byte ranges by offset', () => {
+test('a SampleList rounds time ranges to milliseconds and preserves byte offsets', () => {
   const piece = { id: 'a', file: '/data/a.mp4', label: 'x' };
   const list = new SampleList('/data', [
     { ...piece, timeRange: { start: 0.0014, end: 2.5 }, offset: 0, bytes: 9 },

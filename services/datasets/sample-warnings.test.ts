@@ -38,7 +38,7 @@ test('a split whose inspected images are all black causes a warning', async (con
   assert.deepEqual(others, []);
 });
 
-test('unreadable samples are reported with the reason', async (context) => {
+test('the data sanity check warns about undecodable images and gives the reason', async (context) => {
   const warnings = await warningsOf(context, [10, 200, Buffer.from('a text')]);
   assertMessages(warnings, [/^1 of 3 .*train.*2\.png: .*unsupported image format$/]);
 });
@@ -56,7 +56,7 @@ test('the data sanity check inspects eight evenly spaced samples per split, skip
   assert.deepEqual(found, ['train 0.png 1.png 3.png 4.png 6.png 7.png 9.png 10.png', 'validation 1.png', 'test']);
 });
 
-test('a sample is inspected with its id, time range and byte range', async () => {
+test('the data sanity check reads a sample from its byte range and passes on its time range', async () => {
   const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
   const train = {
     ids: ['a'],

@@ -87,7 +87,7 @@ async function left(): Promise<string[]> {
 }
 
 describe('a file from an HTTP URL', () => {
-  it('is downloaded once if pinned, and cached by digest under its own name', async () => {
+  it('is downloaded only once if its checksum is pinned, and cached under that checksum', async () => {
     answers = [file(content)];
     const first = await fetchIt(pin);
     assert.deepEqual(await fetchIt(pin), first);
@@ -319,7 +319,7 @@ describe("a download fails, with an error that hides the URL's secrets", () => {
     });
   }
 
-  it('an unconsumed response releases its connection', async () => {
+  it('a download that gets a 404 closes the connection without waiting for the response body', async () => {
     let closed: Promise<unknown> = Promise.resolve();
     answers = [
       (response) => {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { folderWith, temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { limitInstanceRole, mayQueryMetadata } from './instance-role.ts';
 
-test('EC2 metadata is queried only on Amazon firmware or if the environment enables it', async (context) => {
+test('the EC2 metadata service is queried only on an EC2 machine or if an environment variable enables it', async (context) => {
   const firmware = await temporaryFolder(context);
   const may = (variables: NodeJS.ProcessEnv) => mayQueryMetadata(variables, firmware);
   assert.deepEqual([await may({}), await may({ AWS_EC2_METADATA_SERVICE_ENDPOINT: 'http://own' })], [false, true]);

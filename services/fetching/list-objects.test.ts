@@ -26,7 +26,7 @@ for (const [what, written, name] of [
   });
 }
 
-it('keys are taken literally from a server that ignores encoding-type', async (context) => {
+it('S3 keys are not URL-decoded if the server ignores the encoding-type parameter', async (context) => {
   const keys = ['100% fun.mp4', 'c++/a.mp4'];
   const contents = keys.map((key) => `<Contents><Key>${key}</Key><Size>7</Size></Contents>`).join('');
   const server = createServer((_request, response) => response.end(`<ListBucketResult>${contents}</ListBucketResult>`));
@@ -40,7 +40,7 @@ it('keys are taken literally from a server that ignores encoding-type', async (c
   );
 });
 
-it('rejects a response that is not an object listing', async (context) => {
+it('listing a bucket fails if the server returns an HTML page instead of an S3 object listing', async (context) => {
   const server = createServer((_request, response) => response.end('<html>Sign in</html>'));
   const root = bucketRoot('s3://pictures', 'data', {
     endpoint: `http://127.0.0.1:${await listeningPort(context, server)}`,

@@ -17,7 +17,7 @@ const answering =
   (_, response) =>
     response.writeHead(status, headers).end(body);
 
-test('a remote file at the size limit is read, and a range read also returns the total size', async (context) => {
+test('a remote file whose size equals the limit can be read, whole or by byte range', async (context) => {
   assert.deepEqual(await read(context, answering(200, { etag: '"e"' }, '12345')), {
     bytes: Buffer.from('12345'),
     etag: '"e"',
@@ -31,7 +31,7 @@ test('a remote file at the size limit is read, and a range read also returns the
   });
 });
 
-test('a compressed object is read although Content-Length is its compressed size', async (context) => {
+test('a compressed remote file is read in full although Content-Length gives only its compressed size', async (context) => {
   const packed = gzipSync('12345');
   const { bytes } = await read(context, (_, response) =>
     response.writeHead(200, { 'content-encoding': 'gzip', 'content-length': packed.length }).end(packed),
@@ -39,7 +39,7 @@ test('a compressed object is read although Content-Length is its compressed size
   assert.equal(bytes.toString(), '12345');
 });
 
-test('an unconsumed response releases its connection', async (context) => {
+test('a remote read that gets a 404 closes the connection without waiting for the response body', async (context) => {
   let closed: Promise<unknown> = Promise.resolve();
   const unfinished: RequestListener = (_, response) => {
     closed = once(response, 'close');

@@ -71,7 +71,7 @@ const cases: readonly (readonly [what: string, answer: Answer, message: RegExp, 
 ];
 
 for (const [what, given, message, mayPass = false] of cases) {
-  test(`explains an S3 error: ${what}`, async () => {
+  test(`an S3 error response is explained to the user: ${what}`, async () => {
     answer = given;
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
     const response = await fetch(url, { redirect: 'manual' });
@@ -105,7 +105,7 @@ for (const [what, environment, message] of [
   ],
   ['an endpoint with a password', { endpoint: 'https://me:secret@minio' }, /^AWS_ENDPOINT_URL: found a URL/],
 ] as const) {
-  test(`rejects an invalid S3 setting: ${what}`, () => {
+  test(`an invalid S3 setting is rejected: ${what}`, () => {
     assert.throws(
       () => s3Bucket('models', environment),
       (thrown: Error & { code?: string }) => {

@@ -25,7 +25,7 @@ test('a transient HTTP error is retryable after the delay given in the response 
   assert.ok(soon > 55 && soon <= 60, `${soon}`);
 });
 
-test('a Retry-After date is rounded up', (context) => {
+test('an HTTP date in Retry-After is converted to a delay rounded up to whole seconds', (context) => {
   context.mock.method(Date, 'now', () => 900);
   assert.equal(refusalOf(answer(503, { 'retry-after': new Date(2000).toUTCString() }), 'busy').afterSeconds, 2);
 });
@@ -112,7 +112,7 @@ test('AWS buckets use virtual-hosted URLs, and dotted names and custom endpoints
   }
 });
 
-test('a presigned URL is limited to one method and a duration', async () => {
+test('a presigned S3 URL is signed for one HTTP method and has an expiry time', async () => {
   const keys = { accessKeyId: 'id', secretAccessKey: 'secret', sessionToken: 'session' };
   const { server, url } = s3Bucket('photos', keys);
   const object = new URL('a%20b.png', url);

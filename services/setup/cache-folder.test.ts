@@ -15,7 +15,7 @@ test('the cache folder comes from THAW_CACHE, XDG_CACHE_HOME or the home folder,
   }
 });
 
-test('a user without a passwd entry has / as the home folder', (context) => {
+test('the home folder falls back to / for a user without a passwd entry', (context) => {
   context.mock.method(os, 'homedir', () => assert.fail('no such user'));
   assert.equal(cacheDirectory({}), '/.cache/thaw');
 });

@@ -5,7 +5,7 @@ import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts
 import { gpuProblem, listGpus } from './gpus.mjs';
 import { shellPrograms } from './testing/shell-programs.ts';
 
-test('GPUs are listed even if the driver does not report compute capabilities', async (context) => {
+test('GPU detection lists the GPUs even if the driver does not report compute capabilities', async (context) => {
   const old = { name: 'Tesla K80', driver: '470.1', capability: null };
   assert.deepEqual(listGpus({ PATH: await scriptGpus(await temporaryFolder(context), [old]) }), [
     { uuid: 'GPU-0', ...old, memoryBytes: null },

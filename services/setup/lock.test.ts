@@ -40,7 +40,7 @@ const stale: Readonly<Record<string, (lock: string) => Promise<unknown>>> = {
 };
 
 for (const [what, leave] of Object.entries(stale)) {
-  test(`a lock ${what} is taken over`, { timeout: 60_000 }, async (context) => {
+  test(`setup takes over a lock ${what}`, { timeout: 60_000 }, async (context) => {
     const { folder, lock } = await aFolder(context);
     await leave(lock);
     let owner = '';
@@ -81,7 +81,7 @@ test('setup waits for a lock held on another host, and times out after an hour',
   assert.equal(await readlink(lock), owner);
 });
 
-test('a lock that another process has taken over is not removed on release', async (context) => {
+test('setup does not delete its lock on release if another process has taken the lock over', async (context) => {
   const { folder, lock } = await aFolder(context);
   await withLock(folder, () => rm(lock).then(() => symlink(gone, lock)));
   assert.equal(await readlink(lock), gone);

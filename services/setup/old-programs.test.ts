@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { dropOldPrograms } from './old-programs.mjs';
 
-test('old program builds are deleted a week after their last use, and the current build is kept', async (context) => {
+test('setup deletes old program builds a week after their last use, but keeps the current build', async (context) => {
   const directory = await temporaryFolder(context);
   for (const [name, days] of Object.entries({ current: 30, recent: 6.9, unused: 7.1 })) {
     await writeFiles(directory, { [`${name}/cli.cjs`]: '' });

@@ -88,7 +88,7 @@ test('THAW_WITHOUT_TENSORFLOW=1 skips the TensorFlow download and is reported as
 
 const pin = { package: 'decoder', version: '1.0', wheels: { [platformName()]: { platform: 'any_9', sha256: 'ab' } } };
 
-test('pip is asked for the wheel of this platform, by its hash', async (context) => {
+test("setup downloads a dependency's wheel with pip, pinned to the current platform and a hash", async (context) => {
   const { env, calls } = await aMachine(context);
   const wheel = await fetchWheel({ ...pin, pipTarget: ['--abi', 'cp311'] }, env.THAW_CACHE);
   assert.equal(await readFile(wheel, 'utf8'), 'decoder==1.0 --hash=sha256:ab\n');
@@ -98,7 +98,7 @@ test('pip is asked for the wheel of this platform, by its hash', async (context)
   );
 });
 
-test('a download fails with a clear error if the platform has no wheel or pip is missing', async (context) => {
+test("setup's wheel download fails with a specific error if the platform is unsupported or pip is missing", async (context) => {
   const { folder } = await programsOnPath(context, { python3: 'exit 1' });
   await assert.rejects(fetchWheel({ ...pin, wheels: { 'aix-ppc64': { platform: '', sha256: '' } } }, folder), {
     message: `there is no decoder 1.0 wheel for ${platformName()}; there is one for aix-ppc64`,
@@ -112,7 +112,7 @@ for (const [said, status, message] of [
   ['No matching distribution', 1, /^python3 -m failed \(exit 1\):\nNo matching distribution$/],
   ['Done', 0, /^pip downloaded nothing for decoder 1\.0$/],
 ] as const) {
-  test(`a pip run that prints "${said}" and downloads nothing gets a specific error`, async (context) => {
+  test(`setup gives a specific error if pip prints "${said}" and downloads nothing`, async (context) => {
     const { folder } = await programsOnPath(context, { python3: `echo '${said}' >&2; exit ${status}` });
     const file = { name: 'decoder', version: '1.0', sha256: 'ab' };
     await assert.rejects(downloadWithPip(file, path.join(folder, 'wheel')), { message });

@@ -13,7 +13,7 @@ function complaintsOf(context: TestContext): string[] {
   return said;
 }
 
-test('a program runs in the given folder and environment, and its stdout alone is the result', async (context) => {
+test('setup runs a child program in the given folder and environment and returns only its stdout', async (context) => {
   const cwd = await temporaryFolder(context);
   assert.equal(await shell('echo "$PWD $WORD"; echo aside >&2', { cwd, env: { WORD: 'here' } }), `${cwd} here\n`);
 });
@@ -72,12 +72,12 @@ test('a usually fast setup step prints its name only after three seconds', async
   );
 });
 
-test('the version of a tool is the first line that it prints', async () => {
+test("setup reads a tool's version from the first non-empty line of the tool's output", async () => {
   assert.equal(await toolVersion({ command: '/bin/sh', args: ['-c', 'echo; echo 10.2; echo more'] }, {}), '10.2');
   assert.equal(await toolVersion({ command: '/nowhere/npm', args: [] }, {}), null);
 });
 
-test('Node 20.19 or later is required', () => {
+test('setup requires Node 20.19 or later', () => {
   for (const version of ['20.19.0', '20.100.1', '21.0.0']) assert.doesNotThrow(() => checkNode(version));
   for (const version of ['20.18.9', '20.2.0', '19.20.0']) {
     assert.throws(() => checkNode(version), { message: new RegExp(`^found Node ${version}; Thaw needs 20.19 or`) });

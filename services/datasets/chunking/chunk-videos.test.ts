@@ -50,7 +50,7 @@ function partsOf(columns: SampleColumns) {
 
 const videos = videosOf({ seconds: 15, moments: [[1, 3], [7, 9]] }, { seconds: 5, moments: [] }); // biome-ignore format: one video after the other
 
-test('training chunks overlap, so that each segment is complete in one of them', () => {
+test('training chunks of a video overlap, so that each action fits entirely in some chunk', () => {
   assert.deepEqual(partsOf(chunksIn(videos, 'train', windowing)), [
     ['0.mp4 from 00:00:00', { start: 0, end: 8 }, [[0.5, 1.5], [3.5, 4.5]]],
     ['0.mp4 from 00:00:04', { start: 4, end: 12 }, [[1.5, 2.5]]],
@@ -67,7 +67,7 @@ test('evaluation chunks of a video do not overlap, and actions that cross a chun
   ]); // biome-ignore format: a part in a line
 });
 
-test('a time window shared by two overlapping video chunks is counted once', () => {
+test('the number of time windows in a split counts a window only once if two video chunks share it', () => {
   const sets = { train: videos, validation: videosOf({ seconds: 15, moments: [] }), test: videosOf() };
   const counts = windowCounts(chunkVideos({ classes: [], sets, digest: '' }, windowing), windowing);
   assert.deepEqual(counts, { train: 8 + 3, validation: 8, test: 0, ofSample: 4, seconds: 2 });
@@ -107,7 +107,7 @@ test('training chunks with an odd number of windows overlap by less than half', 
   );
 });
 
-test('the digest of chunked videos depends on the videos and on the window length and count', () => {
+test('the digest of a chunked video dataset changes with the videos, the window length or the window count', () => {
   const sets = { train: videosOf({ seconds: 2, moments: [] }), validation: videosOf(), test: videosOf() };
   const cut = (digest: string, changes = {}) =>
     chunkVideos({ classes: [], sets, digest }, { ...windowing, ...changes });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chunkingProgress } from './chunking-progress.ts';
 
-test('progress is reported every few seconds, and not at all for short work', () => {
+test('tokenization progress is reported every few seconds, and not at all if tokenization is quick', () => {
   const reported: string[] = [];
   let now = 0;
   const clock = { monotonic: () => now };

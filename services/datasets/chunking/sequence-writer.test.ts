@@ -45,7 +45,7 @@ test('token sequences of all splits are written to one file and located by their
   assert.equal(test.ids.length, 0);
 });
 
-test('labels of a regression keep their fractions and signs', async (context) => {
+test('the token sequence writer preserves fractional and negative regression labels', async (context) => {
   const rows = await openSequenceWriter(await temporaryFolder(context), digest);
   const labels = [-0.9, 2.55, 2 ** 40];
   for (const label of labels) await rows.add('train', { id: String(label), label, bytes: Buffer.from('text') });
@@ -54,7 +54,7 @@ test('labels of a regression keep their fractions and signs', async (context) =>
   assert.deepEqual([...train.labels], labels);
 });
 
-test('an unfinished writer leaves no file', async (context) => {
+test('a token sequence writer that is closed before finishing leaves no file', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = await openSequenceWriter(folder, digest);
   await rows.add('test', { id: 'a', label: 0, bytes: Buffer.from('half') });
@@ -82,7 +82,7 @@ test('cached token sequences are reused unless their file has the wrong size', a
   assert.equal(await findCachedChunks(folder, digest), null);
 });
 
-test('sequences larger than the write buffer are written once each', async (context) => {
+test('token sequences are written to disk exactly once, even if they exceed the write buffer', async (context) => {
   const folder = await temporaryFolder(context);
   const all = [Buffer.alloc(2 ** 20, 'a'), Buffer.from('last')];
   const rows = await openSequenceWriter(folder, digest);
@@ -94,7 +94,7 @@ test('sequences larger than the write buffer are written once each', async (cont
   assert.ok((await readFile(path.join(folder, rowsFile(digest)))).equals(Buffer.concat(all)));
 });
 
-test('an unwritable folder is reported with the failed operation', async (context) => {
+test('the token sequence writer fails with a storage error if its folder is unwritable', async (context) => {
   const file = path.join(await temporaryFolder(context), 'file');
   await writeFile(file, '');
   await assert.rejects(openSequenceWriter(path.join(file, 'cut'), digest), {

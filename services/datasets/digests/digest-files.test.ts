@@ -90,14 +90,14 @@ test('digests stay correct if the cache is outdated or unwritable', async (conte
   assert.deepEqual(await digested(), contents.map(factsOf));
 });
 
-test('a missing sample is reported', async (context) => {
+test('hashing a missing sample file fails with an error that names the file', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const file = path.join(cacheDirectory, 'gone.png');
   const digested = digestFiles([file], { source: cacheDirectory, cacheDirectory, now: later() });
   await assert.rejects(digested, { code: 'SourceNotFound', message: /gone\.png cannot be read: ENOENT/ });
 });
 
-test('a cache hit updates the timestamp of the cache file', async (context) => {
+test('reusing cached file digests updates the modification time of the cache file', async (context) => {
   const { digested, kept } = await begun(context);
   await digested();
   const tomorrow = 1000 * (Math.floor(Date.now() / 1000) + 86_400);

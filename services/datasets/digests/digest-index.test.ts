@@ -7,7 +7,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { readDigestCache, writeDigestCache } from './digest-index.ts';
 import { digestBytes, readFiles, stampFields, stampLength } from './file-stamps.ts';
 
-test('reads the size, timestamps and digest of a file larger than the read buffer', async (context) => {
+test('file hashing returns the size, timestamps and digest, even for a file larger than the read buffer', async (context) => {
   const folder = await temporaryFolder(context);
   const contents = ['', 'abc', 'x'.repeat(1024 * 1024 + 5)];
   await writeFiles(folder, Object.fromEntries(contents.map((content, i) => [String(i), content])));

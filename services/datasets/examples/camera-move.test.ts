@@ -66,7 +66,7 @@ test('a tilt moves the crop window up or down, and a roll rotates it in place', 
   }
 });
 
-test('the ffmpeg filters match the pinned digest of the camera-moves example, v1 and v2', () => {
+test('the ffmpeg filters that generate the camera-moves example match a pinned checksum', () => {
   const footage = { ...ramp, width: 720, height: 400 };
   const filters = moveNames.map((move, number) => cameraMove(footage, move, { frames, number }));
   assert.equal(digestOf(filters.join()), 'sha256:cef8b890f832f0c1e0866adbed771be21c99befe615fb95234d822b0766c2a46');

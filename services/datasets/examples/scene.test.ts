@@ -27,7 +27,7 @@ const parts = {
 };
 const scenes = Array.from({ length: 60 }, (_, i) => drawScene(parts, keyedStream(1, 'example', 'test', i)));
 
-test('object pixels have the color of their object, and other pixels keep the background color', () => {
+test('the per-pixel object labels of a synthetic scene agree with the colors in its image', () => {
   for (const { image, labels, owners } of scenes) {
     let blurred = 0;
     for (const [at, owner] of owners.entries()) {
@@ -39,7 +39,7 @@ test('object pixels have the color of their object, and other pixels keep the ba
   }
 });
 
-test('at least half of each object is visible, despite overlaps and image borders', () => {
+test('objects in a synthetic scene keep a minimum visible area despite occlusion and image borders', () => {
   const areas = scenes.flatMap(({ labels, owners }) => visiblePixels(owners, labels.length));
   const smallest = (0.2 * size.height * (18 / 24)) ** 2;
   assert.ok(Math.min(...areas) > 0.4 * smallest, `${Math.min(...areas)} pixels`);
@@ -48,7 +48,7 @@ test('at least half of each object is visible, despite overlaps and image border
   assert.ok(touching.length > 5 && touching.length < 50, `${touching.length} touch the upper edge`);
 });
 
-test('the same random stream generates the same scene', () => {
+test('the same random seed generates the same synthetic scene', () => {
   assert.deepEqual(drawScene(parts, keyedStream(1, 'example', 'test', 3)), scenes[3]);
   assert.notDeepEqual(scenes[4], scenes[3]);
 });

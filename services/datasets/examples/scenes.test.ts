@@ -27,7 +27,7 @@ test('the 20 emoji of a class are split into 13 for training, 2 for validation a
   }
 });
 
-test('a composed emoji is in the same split as its base emoji', () => {
+test('an emoji variant (ZWJ sequence) is assigned to the same split as its base emoji', () => {
   const joined = Array.from({ length: 20 }, (_, i) =>
     emoji('animal-mammal', 100 + i, `${(0x1f400 + i).toString(16)}-200d-2b1b`),
   );
@@ -39,7 +39,7 @@ test('a composed emoji is in the same split as its base emoji', () => {
   }
 });
 
-test('the split of the emoji does not depend on their input order', () => {
+test('the train/test assignment in the emoji example does not depend on the input order', () => {
   const ten = list.slice(0, 10);
   const mixed = [{ ...emoji('animal-bird', 30), has_img_google: false }, ...ten.toReversed()];
   for (const [set, count] of [

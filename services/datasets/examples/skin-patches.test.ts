@@ -7,7 +7,7 @@ import { bitmapFile } from '../../../test/support/fixtures/bitmap-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { pairsIn, sideBySide, writePairs } from './skin-patches.ts';
 
-test('the skin example selects two complete image pairs per photograph', () => {
+test('the skin-patches example selects two pairs of patches per photograph, skipping incomplete pairs', () => {
   const similar = [0, 1, 2, 3, 4, 10, 11, 12, 13, 14];
   const files = similar.flatMap((pair) => [`patch${pair}a.bmp`, `patch${pair}b.bmp`]);
   assert.deepEqual(pairsIn(files), [0, 1, 10, 11]);
@@ -16,7 +16,7 @@ test('the skin example selects two complete image pairs per photograph', () => {
   assert.deepEqual(pairsIn(different), [5, 6, 15, 16]);
 });
 
-test('the two images of a pair are concatenated side by side', () => {
+test('the skin-patches example joins the two patches of a pair side by side into one image', () => {
   const column = (upper: number, lower: number) => {
     return { width: 1, height: 2, pixels: Uint8Array.from([upper, upper, upper, lower, lower, lower]) };
   };

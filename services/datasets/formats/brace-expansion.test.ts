@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { expandPath } from './brace-expansion.ts';
 
-test('braces expand ranges and alternatives under the preceding folder', () => {
+test('a path pattern such as x-{08..10}.tar or {train,val} expands to a base folder and a file list', () => {
   for (const [location, folder, files] of [
     ['/data/x-{08..10}.tar', '/data', ['x-08.tar', 'x-09.tar', 'x-10.tar']],
     ['/data/{train,val}/{0..1}.tar', '/data', ['train/0.tar', 'train/1.tar', 'val/0.tar', 'val/1.tar']],

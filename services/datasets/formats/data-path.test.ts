@@ -30,7 +30,7 @@ test('a brace pattern such as {a,c} lists exactly the named files, which must al
   });
 });
 
-test('a broken symlink can optionally be listed as a file', async (context) => {
+test('a folder listing with the keepsLost option includes broken symlinks as files', async (context) => {
   const folder = await temporaryFolder(context);
   await symlink('gone', path.join(folder, 'lost'));
   assert.deepEqual(await namesIn(new DataPath(folder, { field: 'data', isFile: false, keepsLost: true })), [
@@ -53,7 +53,7 @@ test('system folders such as .git, __MACOSX and lost+found are recognized as non
   assert.deepEqual([...made, '#1', 'a.b'].filter(isSystemEntry), made);
 });
 
-test('a subfolder listing excludes siblings with the same prefix', () => {
+test('listing the subfolder train/ does not include files from the sibling folder training/', () => {
   const paths = ['old/train/a', 'train/b', 'train/c/d', 'training/e'];
   const { files, folders } = listingBelow({ files: paths, folders: ['train', ...paths] }, 'train');
   assert.deepEqual(

@@ -108,7 +108,7 @@ test('each label type declares which formats it can be read from and exported to
   );
 });
 
-test('language modeling rejects a source with split folders, to avoid training on the test set', async (context) => {
+test('language modeling rejects a source that contains train/ and test/ folders, to avoid test leakage', async (context) => {
   await assert.rejects(listed(context, 'languageModeling', { 'train/a.txt': '', 'test/b.txt': '', 'c.txt': '' }), {
     code: 'DataInvalid',
     message: /folders test, train are splits/,
@@ -143,7 +143,7 @@ test('each export format declares its file extension and whether it is only for 
   assert.deepEqual(reported('entities'), ['doccano.jsonl', 'conll.conll', 'labelstudio']);
 });
 
-test('NER and question files are found in a folder by their common extensions', async (context) => {
+test('NER and question answering files are found in a folder by their common extensions', async (context) => {
   const named = (text: string, ...endings: readonly string[]) =>
     Object.fromEntries(endings.map((one) => [`a.${one}`, text]));
   for (const [task, files] of [

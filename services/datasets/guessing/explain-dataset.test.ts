@@ -32,7 +32,7 @@ test('a folder of videos with tables of titles is inferred as video, not text, c
   assert.equal((await guessFiles(context, files, 'textClassification')).task, 'textClassification');
 });
 
-test('a few illustrations do not prevent a text job', async (context) => {
+test('a folder of text tables is inferred as text classification even if it contains a few images', async (context) => {
   const figures = mediaFiles(range(3).map((i) => `figures/${i}.png`));
   const tableOf = (split: string) =>
     csv(
@@ -121,7 +121,7 @@ test('the inferred job names the split column of a headerless table', async (con
   });
 });
 
-test('the error for a single folder of files mentions the table that does not list them', async (context) => {
+test('the task inference error for unlabeled videos mentions a nearby table that does not list them', async (context) => {
   const files = { ...mediaFiles(ids.map((i) => `videos/x${i}.mp4`)), 'all.json': '[{"a": 1, "b": 2}]' };
   await assert.rejects(guessFiles(context, files), { code: 'DataInvalid', message: /"videos".*all\.json/ });
 });

@@ -12,14 +12,14 @@ async function guessed(...lines: readonly string[]) {
   return guessJob(`${folder}/list.csv`);
 }
 
-test('a column of groups is suggested if every sample has a value in it', async () => {
+test('task inference suggests a group column for splitting only if every row has a value in it', async () => {
   const [first, ...rows] = images.map((name, i) => `${name},${i % 2},g${i >> 1}`);
   const withFirst = (row = '') => guessed('path,label,group', row, ...rows);
   assert.equal((await withFirst(first)).group, 'group');
   assert.equal((await withFirst('0.png,0,')).group, undefined);
 });
 
-test('files that are missing and rows without a label are reported', async () => {
+test('task inference warns about missing files and unlabeled rows in a table', async () => {
   const { warnings } = await guessed('path,label', '0.png,a', '1.png,b', 'gone.png,a', '2.png,');
   assert.match(warnings.join(), /^2 of 4 .*missing \(gone\.png; searched .*\).*\(2\.png has no "label" in line 5\); /);
 });

@@ -113,13 +113,13 @@ test('token classification is inferred from the first lines of a file of tagged 
   assert.match(await guessed(context, { 'a.txt': 'Act I-II\nIt was night.\n' }, 'a.txt'), /^languageModeling/);
 });
 
-test('JSON objects with a text and a class are treated like a table', async (context) => {
+test('a JSONL file with text and label fields is inferred as text classification', async (context) => {
   const texts = ['Hi there', 'Win now', 'How are you?', 'Buy this'];
   const list = texts.map((text, i) => `${JSON.stringify({ id: i, text, label: [i % 2 ? 'spam' : 'ham'] })}\n`).join('');
   assert.equal(await guessed(context, { 'a.jsonl': list }, 'a.jsonl'), 'textClassification: 4 texts in 2 classes');
 });
 
-test('a table may name images without their extensions', async (context) => {
+test('task inference finds the images of a table that omits their file extensions', async (context) => {
   const names = ['1', '2', '3', '4'];
   const files = Object.fromEntries(names.map((name) => [`in/${name}.jpg`, name]));
   const rows = names.map((name, i) => `in/${name},${i % 2 ? 'cat' : 'dog'}`);
@@ -244,7 +244,7 @@ test('task inference on a path without samples fails with a description of the f
     await assert.rejects(guessed(context, files, name), { code: 'DataInvalid', message });
 });
 
-test('images with masks are identified by their folders', async (context) => {
+test('a dataset with images/ and masks/ folders is inferred as semantic segmentation', async (context) => {
   const found = await guessed(context, { 'images/1.jpg': image, 'masks/1.png': image });
   assert.equal(found, 'semanticSegmentation: 1 image with masks');
 });

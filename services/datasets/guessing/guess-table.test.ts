@@ -59,7 +59,7 @@ test('a multi-label task is inferred only from unambiguous evidence', async (con
   assert.deepEqual(text, { task: 'textTagging' });
 });
 
-test('a mostly unique or constant column is not a label column', async (context) => {
+test('task inference does not choose a mostly unique or constant column as the label column', async (context) => {
   const message = /columns text, name; .*labels/;
   await assert.rejects(guessed(context, 'text,name', 'a text,1', 'more text,2', 'a last one,1'), message);
   await assert.rejects(guessed(context, 'text,name', 'a text,1', 'more text,1', 'a last one,1'), message);

@@ -82,14 +82,14 @@ test('reading a cached near-duplicate result updates its modification time', asy
   assert.equal(await readSplitCheck(folder, manifest), null);
 });
 
-test('an unwritable cache folder does not fail the job', async (context) => {
+test('caching a near-duplicate result does not fail if the cache folder is unwritable', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { lookalikes: 'a file where the folder would be' });
   await cacheSplitCheck(folder, manifest, check);
   assert.equal(await readSplitCheck(folder, manifest), null);
 });
 
-test('time ranges of one file are compared by their own content', async (context) => {
+test('the near-duplicate search compares clips of the same video file separately, by time range', async (context) => {
   const dataRoot = await folderWith(context, { 'a.mp4': '' });
   const from = (set: 'train' | 'test', start: number) => ({
     set,

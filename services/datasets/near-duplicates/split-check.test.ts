@@ -170,7 +170,7 @@ const numbers: CheckOptions['fingerprints'] = {
   },
 };
 
-it('the near-duplicate search reports the most similar sample of an earlier split, locally or remotely', async (context) => {
+it('the near-duplicate search reports the closest match for each sample, in local and remote files', async (context) => {
   const content = [13, 11, 19, 50, 10].join('');
   await writeFile(path.join(folder, 'pieces'), content);
   const address = `${await smallBucket(context, { pieces: content, whole: '52' })}/data`;

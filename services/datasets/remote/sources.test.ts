@@ -99,7 +99,7 @@ describe('a bucket', () => {
     });
   }
 
-  it('serves a table and its listed files, and rejects a changed file', async (test) => {
+  it('can hold a CSV dataset, whose sample files are rejected if they change after indexing', async (test) => {
     if (!server) return test.skip(why);
     const found = await indexed('s3://data/sets/one/set.csv', server.reader);
     assert.deepEqual([found.format, found.manifest.classes], ['csv', ['cat', 'odd, one']]);
@@ -134,7 +134,7 @@ describe('a bucket', () => {
     assert.ok(!address.href.includes(server.reader.secretAccessKey as string));
   });
 
-  it('reports why it cannot be listed', async (test) => {
+  it('that cannot be listed causes an error with the reason, such as denied access', async (test) => {
     if (!server) return test.skip(why);
     for (const [source, who, message] of [
       ['s3://data/sets/one', server.stranger, /spec\.data\.source: s3:\/\/data\/sets\/one\/ cannot be read: .*403/],
@@ -182,7 +182,7 @@ describe('a table on a web server', () => {
     assert.deepEqual(found.manifest.classes, ['cat', 'odd, one']);
   });
 
-  it('infers source groups for regression samples', async () => {
+  it('is split by an auto-detected group column in a regression job', async () => {
     const rows = Array.from({ length: 160 }, (_, i) => `${i}.png,${(7.31 * i) % 50},R${i >> 2}`);
     const address = await serving({ '/list.csv': `path,label,Durchgang\n${rows.join('\n')}\n` });
     const spec = {

@@ -99,7 +99,7 @@ test('a brace pattern may name the folders of tars on a web server', async (cont
   await requireSamples(found);
 });
 
-test('a server without range requests is reported', async (context) => {
+test('a tar on a web server is rejected if the server does not support range requests', async (context) => {
   const { address } = await serving(context, false);
   const found = indexed(`${address}/train-0.tar`, await temporaryFolder(context));
   await assert.rejects(found, { code: 'SourceNotFound', message: /range requests/ });

@@ -29,7 +29,7 @@ function tornOf({ sets }: AssignedSplits, groupOf: (i: number) => string): numbe
 
 const film = (i: number): string => `film ${i >> 2}`;
 
-test('a column named group is used automatically', () => {
+test('samples are split by group automatically if the table has a column named group', () => {
   const likely = samples(64, (i) => ({ likelyGroup: film(i) }));
   likely.groupColumn = 'Group';
   const divided = assignSplits(likely, { split, of: anySample });
@@ -114,7 +114,7 @@ for (const [other, counts, warning] of [
   });
 }
 
-test('a test set carved out of predefined splits keeps inferred groups whole', () => {
+test('a test set created from predefined splits never divides an auto-detected group', () => {
   const list = samples(120, (i) => ({ set: i < 40 ? 'validation' : 'train', likelyGroup: film(i) }));
   list.groupColumn = 'group';
   const divided = assignSplits(list, { split, of: anySample });
@@ -123,7 +123,7 @@ test('a test set carved out of predefined splits keeps inferred groups whole', (
   assert.deepEqual(countsOf(assignSplits(untrained, { split, of: anySample }).sets), [0, 4, 4]);
 });
 
-test('data with a training set alone is split by hash', () => {
+test('a dataset with only a training set is divided into train, validation and test by the split fractions', () => {
   const { sets, warnings } = assignSplits(
     samples(20, () => ({ set: 'train' })),
     { split, of: anySample },
@@ -131,7 +131,7 @@ test('data with a training set alone is split by hash', () => {
   assert.deepEqual([countsOf(sets), warnings], [[12, 4, 4], []]);
 });
 
-test('with a stable split, adding samples does not move samples out of a carved-out test set', () => {
+test('with a stable split, an automatically created test set keeps its samples when the dataset grows', () => {
   const setsOf = (count: number) => {
     const list = samples(count, (i) => ({ set: i === 0 ? 'train' : 'validation' }));
     return assignSplits(list, { split: { ...split, isStable: true }, of: anySample }).sets;

@@ -27,7 +27,7 @@ test('a dataset with a single class is rejected, with a hint if the class folder
   });
 });
 
-test('the first empty split is reported with its target size', () => {
+test('the error for an empty split states the split fraction and the number of samples', () => {
   assert.equal(emptySplit(['test', 'train', 'validation']), undefined);
   assert.equal(emptySplit(['train', 'test']), 'validation');
   const samples = listed(['1', 'a', 'g'], ['2', 'a', 'g'], ['3', 'b', 'h']);
@@ -71,7 +71,7 @@ test('the error for an empty split names its folder, or explains hash-based spli
   );
 });
 
-test('classes missing from validation or test cause warnings with the consequence', () => {
+test('a class that is absent from the validation or test set causes a warning that explains the effect', () => {
   const samples = listed(...[...'ababab'].map((label, i) => [`${i}`, label] as const));
   const warnings = (...others: SplitName[]) => requireTrainSamples(samples, ['train', 'train', ...others]);
   assert.deepEqual(warnings('validation', 'validation', 'test', 'test'), []);

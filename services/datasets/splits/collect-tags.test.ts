@@ -19,7 +19,7 @@ function listed(labels: readonly (readonly string[])[]): SampleList {
   return list;
 }
 
-test('each split gets a sample of a rare label, if there are enough', () => {
+test('a rare label in a multi-label dataset appears in all three splits if it has enough samples', () => {
   const labels = Array.from({ length: 200 }, (_, i) => [...(i % 2 ? ['run'] : []), ...(i % 60 === 7 ? ['fly'] : [])]);
   const samples = listed(labels);
   const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 } as const;
@@ -43,7 +43,7 @@ test('a label that is absent from the training or validation set causes a warnin
   });
 });
 
-test('the warning lists up to five labels that a split lacks', () => {
+test('the warning about labels that are absent from a split lists at most five of them', () => {
   const all = [...'abcdefg'];
   const { warnings } = collectTags(listed([all, all, []]), ['train', 'validation', 'test'], 'list.csv');
   assertMessages(warnings, [/^no test sample has a, b, c, d, e and 2 more: /]);
@@ -51,7 +51,7 @@ test('the warning lists up to five labels that a split lacks', () => {
   assertMessages(five.warnings, [/^no test sample has a, b, c, d, e: /]);
 });
 
-test('labels that differ by their case alone cause a warning', () => {
+test('labels that differ only in letter case cause a warning', () => {
   const both = ['Run', 'run'];
   const { warnings } = collectTags(listed([both, both, both]), ['train', 'validation', 'test'], 'list.csv');
   assert.match(warnings.join(), /^"Run" and "run": .*case/);

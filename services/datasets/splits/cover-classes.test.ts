@@ -76,7 +76,7 @@ for (const [what, before, after] of [
   });
 }
 
-test('a split that is too large gives up groups whose classes it already covers', () => {
+test('samples are swapped between splits to add missing classes without changing the split sizes', () => {
   const { sets, ...groups } = groupsOf('train:a train:b train:b validation:a validation:a train:c');
   coverClasses(sets, groups, { train: 4, validation: 2, test: 0 });
   assert.equal(sets.join(' '), 'train validation train train validation train');

@@ -36,7 +36,7 @@ describe('the leakage warning', () => {
   }
 });
 
-it('an image with two labels is reported once, in any split', () => {
+it('identical images with different labels cause a single warning, even within one split', () => {
   const both = [
     file('a/1', 'train', 'x'),
     { ...file('b/1', 'train', 'x'), label: 'b' },
@@ -47,7 +47,7 @@ it('an image with two labels is reported once, in any split', () => {
   assert.deepEqual(duplicateWarnings([file('a/1', 'train', 'x'), file('a/2', 'train', 'x')]), []);
 });
 
-it('the warning about duplicates with conflicting labels lists at most three', () => {
+it('the warning about duplicates with conflicting labels lists at most three examples', () => {
   const twice = [...'wxyz'].flatMap((id) => [file(id, 'train'), { ...file(`${id}2`, 'train', id), label: 'b' }]);
   assert.match(
     duplicateWarnings(twice, 'text').join(),

@@ -89,7 +89,7 @@ test('the number of folds may not exceed the number of samples or groups', () =>
   assert.equal(foldOfEach(together, 2), 'found 1 group for 2 folds; expected more groups');
 });
 
-test('the error names the first class, by name, that occurs in only one fold', () => {
+test('the cross-validation error names the alphabetically first class that occurs in only one fold', () => {
   for (const labels of ['abcde', 'edcba']) {
     assert.throws(() => setsOfAll(lettered(labels), 2), /"a" .*one fold; .*two samples/);
   }

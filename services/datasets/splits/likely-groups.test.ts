@@ -41,7 +41,7 @@ test('clips in a tar are grouped by the source video in their member names', () 
   );
 });
 
-test('groups that share a file are merged transitively', () => {
+test('sample groups that share a file are merged transitively before splitting', () => {
   const timeRange = { start: 0, end: 1 };
   const samples = inColumn(
     { file: '/1', likelyGroup: 'd', timeRange },

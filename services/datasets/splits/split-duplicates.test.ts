@@ -38,19 +38,19 @@ test('exact duplicates are assigned to the same split under every splitting meth
   }
 });
 
-test('the folds test each sample once', () => {
+test('cross-validation tests each sample exactly once, even if the dataset has duplicates', () => {
   const folds = [1, 2, 3].map((number) => splitOf(samples, { fold: { number, of: 3 } }, pairs));
   assert.ok(samples.every((_, i) => folds.filter((sets) => sets[i] === 'test').length === 1));
 });
 
-test('duplicates do not change the split if they are already together or cannot be kept together', () => {
+test('duplicates do not alter the split if they already share a split or are too many to keep together', () => {
   const plain = splitOf(samples, {});
   const together = samples.filter((_, i) => plain[i] === 'test').map(({ id }) => [id, 'same'] as const);
   assert.deepEqual(splitOf(samples, {}, new Map(together)), plain);
   assert.deepEqual(splitOf(samples, {}, new Map(samples.map(({ id, label }) => [id, label]))), plain);
 });
 
-test('identical texts are assigned to the same split, except with the behavior of older releases', async (context) => {
+test('identical texts are assigned to the same split, except in runs of older releases', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = samples.map(({ label }, i) => `text number ${i % 60},${label}`);
   await writeFile(path.join(folder, 'a.csv'), ['text,label', ...rows].join('\n'));

@@ -13,7 +13,7 @@ function setsOf(samples: readonly ListedSample[], shares: Fractions) {
   return new Map(samples.map(({ id }, index) => [id, sets[index]]));
 }
 
-test('each class is split in proportion', () => {
+test('a stratified split divides each class by the configured train, validation and test fractions', () => {
   const samples = ['a', 'b'].flatMap((label) =>
     Array.from({ length: 100 }, (_, i) => ({ id: `${label}/${i}`, file: '', label })),
   );
@@ -52,7 +52,7 @@ test('every class gets a training sample, even a class with a single sample', ()
   }
 });
 
-test('each class is split within one sample of its share', () => {
+test("a class's sample count in each split is within one sample of the configured fraction", () => {
   fc.assert(
     fc.property(fc.integer({ min: 8, max: 300 }), (count) => {
       const samples = Array.from({ length: count }, (_, i) => ({ id: `${i}`, file: '', label: 'a' }));
@@ -172,7 +172,7 @@ test('a test set too small for all classes is not enlarged to include them', () 
   assert.deepEqual(countsIn('test', [31, 3, 3, 3], { train: 0.65, validation: 0.3, test: 0.05 }), [2, 0, 0, 0]);
 });
 
-test('when split fractions fall exactly on half a sample, the later split gets that sample', () => {
+test('a rounding tie in split sizes (5.5 training, 2.5 test) gives the extra sample to the test set', () => {
   const counts = ['train', 'validation', 'test'].flatMap((set) =>
     countsIn(set, [10], { train: 11, validation: 4, test: 5 }),
   );

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { unitsOf } from './units.ts';
 
-test("a group's class is its majority class, with ties broken by name", () => {
+test('stratification labels a group of samples with its majority class, breaking ties by name', () => {
   const samples = ['b x', 'a x', 'c', 'b x', 'b y', 'a y'].map((line, i) => {
     const [label = '', group] = line.split(' ');
     return { id: `${i}`, label, ...(group && { group }) };
@@ -23,7 +23,7 @@ test("a group's class is its majority class, with ties broken by name", () => {
   assert.deepEqual([hasGroups, showSeveral], [true, false]);
 });
 
-test('a group has all classes of its samples', () => {
+test('stratification counts all classes that occur in a group of multi-label samples', () => {
   const samples = [
     ['run', 'jump'],
     ['run', 'fall'],

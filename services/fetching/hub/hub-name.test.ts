@@ -28,7 +28,7 @@ for (const [address, source] of [
   test(`the Hub page ${address} resolves to ${source}`, () => assert.equal(sourceOfPage(address), source));
 }
 
-test('a URL that is not a model page is unchanged', () => {
+test('a URL that is not a Hugging Face model page is not rewritten to an hf: source', () => {
   for (const source of [
     `${model}/resolve/main/model.h5`,
     'https://huggingface.co/datasets/mnist',

@@ -36,7 +36,7 @@ const bytesOf = async (snapshot: Snapshot): Promise<Buffer> =>
   readFile((await snapshot.fetch('model.safetensors'))?.file ?? '');
 
 describe('a Hub model', () => {
-  it('provides its commit, license and verified files', async () => {
+  it('is opened with its commit hash, its license and checksum-verified files', async () => {
     const snapshot = await open();
     assert.deepEqual([snapshot.repository, snapshot.commit, snapshot.licence], ['owner/net', hub.commit, 'mit']);
     const file = await snapshot.fetch('config.json');

@@ -32,7 +32,7 @@ test('a Hub model whose cached files are copied to another cache folder opens th
   assert.equal(packed.length, 3, 'one file and two notes');
 });
 
-test('the namesInstead callback selects which files of a Hub model are packed for copying', async (context) => {
+test('a caller can choose which files of a Hub model are copied to another cache', async (context) => {
   const { endpoint, close } = await smallHub({ 'config.json': Buffer.from('{}'), 'net.onnx': Buffer.from('graph') });
   context.after(close);
   const packed = await packSnapshot('hf:owner/net', {

@@ -15,7 +15,7 @@ test('an example dataset cannot be used while it is still being uploaded to the 
   assert.equal(await ensureExample('letters-v1', cache, make), path.join(cache, 'examples', 'letters-v1'));
 });
 
-test('concurrent buildOnce calls for the same folder both return the complete folder', async (context) => {
+test('two concurrent builds of the same example dataset both return the complete folder', async (context) => {
   const parent = await temporaryFolder(context);
   const folder = path.join(parent, 'pictures');
   let made = 0;
@@ -32,7 +32,7 @@ test('concurrent buildOnce calls for the same folder both return the complete fo
   assert.deepEqual(await readdir(parent), ['pictures']);
 });
 
-test('a failed buildOnce call leaves no files', async (context) => {
+test('a failed build of an example dataset leaves no files', async (context) => {
   const parent = await temporaryFolder(context);
   const failing = buildOnce(path.join(parent, 'pictures'), async (work) => {
     await writeFile(path.join(work, 'half'), '');
@@ -42,7 +42,7 @@ test('a failed buildOnce call leaves no files', async (context) => {
   assert.deepEqual(await readdir(parent), []);
 });
 
-test('buildOnce reports a failed rename of its work folder', async (context) => {
+test('building an example dataset fails if its temporary folder cannot be renamed', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'pictures');
   await assert.rejects(
     buildOnce(folder, (work) => rm(work, { recursive: true })),

@@ -22,7 +22,7 @@ const pin: PinnedPackage = {
   format: 'zip',
 };
 
-test('an archive with the pinned digest is unpacked', async (context) => {
+test('a downloaded package archive is unpacked if it matches its pinned checksum', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'lesions.whl');
   await writeFile(file, wheel);
@@ -30,7 +30,7 @@ test('an archive with the pinned digest is unpacked', async (context) => {
   assert.equal(await readFile(path.join(folder, 'lesions/models/one.onnx'), 'utf8'), 'weights');
 });
 
-test('an archive that does not match the pinned digest is rejected', async (context) => {
+test('a downloaded package archive is rejected if it does not match its pinned checksum', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'lesions.whl');
   await writeFile(file, zipBytes([{ name: 'lesions/models/one.onnx', content: 'other weights' }]));
@@ -97,7 +97,7 @@ for (const [registry, call] of [
   });
 }
 
-test('packages with platform-specific wheels pin the Python version and platform', () => {
+test('scikit-image and scikit-learn wheels are downloaded for a fixed Python version and platform', () => {
   for (const { name, chosenBy = [] } of [scikitImagePackage, scikitLearnPackage])
     assert.match(chosenBy.join(' '), /--python-version \S+ --platform \S+/, name);
 });

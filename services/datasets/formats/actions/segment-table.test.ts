@@ -25,7 +25,7 @@ async function folderWith(context: TestContext, seconds: Readonly<Record<string,
   };
 }
 
-test('a table yields one sample per video, with its segments', async (context) => {
+test('an action segment table yields one sample per video, containing all segments of that video', async (context) => {
   const { take } = await folderWith(context, { 'a.mp4': 20, 'b c.mp4': 90, 'none.mp4': 5 });
   const { lines, samples, column } = await take(
     'moments.csv',
@@ -93,7 +93,7 @@ test('class names that differ only in whitespace are merged', async (context) =>
   assertMessages(warnings, [/^"long run" and "Long-Run" .*2 classes/]);
 });
 
-test('a table in another unit than seconds is rejected', async (context) => {
+test('an action segment table is rejected if its times are in frames or milliseconds instead of seconds', async (context) => {
   const { take } = await folderWith(context, { 'a.mp4': 20 });
   const inUnit = (perSecond: number) =>
     take(

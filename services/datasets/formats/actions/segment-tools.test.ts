@@ -25,7 +25,7 @@ const range = (start: number, end: number, label = 'run') => {
   return { type: 'timelinelabels', value: { ranges: [{ start, end }], timelinelabels: [label] } };
 };
 
-test('Label Studio frames default to 24 fps, with a warning', async () => {
+test('Label Studio frame numbers are converted to seconds at a default of 24 fps, with a warning', async () => {
   const { lines, warnings, column } = await taken('export.json', [
     {
       id: 1,
@@ -53,7 +53,7 @@ test('Label Studio video rectangles are not read as segments', async () => {
   await assert.rejects(taken('none.json', [quiet]), /none\.json: found 1 Label Studio task /);
 });
 
-test('states of BORIS are segments, and its point events are skipped with a warning', async () => {
+test('BORIS state events become action segments, while point events are skipped with a warning', async () => {
   const header = 'Observation id,Media file,Behavior,Behavior type,Start (s),Stop (s)';
   const rows = ['one,a.mp4,groom,STATE,1.800,8.125', 'one,a.mp4,blink,POINT,3.000,3.000'];
   const { lines, warnings } = await taken('events.csv', [header, ...rows].join('\n'));
@@ -77,7 +77,7 @@ test("ActivityNet's unlabeled test set is skipped", async () => {
   assert.deepEqual(warnings, []);
 });
 
-test('THUMOS trains on its validation set, and ambiguous segments are ignored for all classes', async () => {
+test('the THUMOS validation subset is used as the training set, with a warning', async () => {
   const database = { a: entry('Validation', 'run', 'jump', 'Ambiguous'), b: entry('Test', 'run') };
   const { lines, samples, warnings } = await taken('thumos.json', { version: 'Thumos14-30fps', database });
   assert.deepEqual(lines, ['a.mp4 run 0-1', 'a.mp4 jump 1-2', 'a.mp4 ~run 2-3', 'a.mp4 ~jump 2-3', 'b.mp4 run 0-1']);
@@ -123,7 +123,7 @@ test('a segment with a negative start time or an unparsable end time is skipped'
   );
 });
 
-test('a duration column is used only if the video reports no duration', async () => {
+test("a table's duration column is used only if the video file itself has no readable duration", async () => {
   const rows = ['a.mp4,1,2,run,30', 'b.mp4,1,2,run,40', 'v_c.mp4,1,2,run,', 'gone.mp4,1,2,run,50'];
   await writeFiles(folder, { 'lengths.csv': ['path,start,end,label,video_duration', ...rows].join('\n') });
   const lasting = (seconds: number) => {
@@ -179,7 +179,7 @@ test('a table is rejected if more than half of its segments start after the end 
   await assert.rejects(startingAt(1, 200.5, 300), /2 of 3 segments .*each file$/);
 });
 
-test('the error for out-of-range integer times suggests whether they are frames or milliseconds', async () => {
+test("the error for segment times beyond the video's end suggests frames or milliseconds as their unit", async () => {
   for (const [start, end, remedy] of [
     [6000, 6200, 'like frames'],
     [6000, 6201, 'like milliseconds'],
@@ -329,7 +329,7 @@ test('an unlabeled validation subset in ActivityNet JSON is reported as unused',
   assert.deepEqual(column.lists, []);
 });
 
-test('Label Studio JSON-MIN segments are read only from objects inside arrays', async () => {
+test('in Label Studio JSON-MIN, an object with start and end is a segment only if it is inside an array', async () => {
   const task = { video: 'a.mp4', meta: { start: 1, end: 2, labels: ['note'] }, tricks: [null, sound.value] };
   assert.deepEqual((await taken('min.json', [task])).lines, ['a.mp4 call 3-4']);
 });

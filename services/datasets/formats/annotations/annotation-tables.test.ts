@@ -17,7 +17,7 @@ const features = {
   objects: { _type: 'Sequence', feature: { category: { _type: 'ClassLabel', names: ['cap', 'glove'] } } },
 };
 
-test('boxes in Parquet keep their embedded images across shards and row groups', async (context) => {
+test('a sharded Parquet detection dataset matches each embedded image with its own boxes', async (context) => {
   const shard = async (name: string, length: number) => {
     const rows = await rowsOf(length, async (i) => {
       const bytes = name === 'train' && i === 3 ? null : await noise(`data/${name}.parquet:${i + 1}`);
@@ -44,7 +44,7 @@ test('boxes in Parquet keep their embedded images across shards and row groups',
   assert.equal((await guessJob(folder)).task, 'objectDetection');
 });
 
-test('images that Parquet gives by path are found next to the table or above it', async (context) => {
+test("image paths in a Parquet file are resolved against the file's folder or its parent folder", async (context) => {
   const images = await drawFiles(30, (i) => ({ [`images/${i}.png`]: noise(`${i}`) }));
   const image = (i: number) => ({ bytes: null, path: `images/${i}.png` });
   for (const table of ['train.parquet', 'data/train.parquet']) {
@@ -60,7 +60,7 @@ test('images that Parquet gives by path are found next to the table or above it'
   }
 });
 
-test('a column may mix embedded images and paths', async (context) => {
+test('a Parquet image column may mix embedded images and file paths', async (context) => {
   const rows = await rowsOf(30, async (i) => ({
     image: i === 0 ? { bytes: null, path: 'a.png' } : { bytes: await noise(`${i}`), path: `${i}.png` },
     label: i % 2,

@@ -30,7 +30,7 @@ for (const [name, text, label = 'cat'] of [
     assert.deepEqual([boxLines(found), found.warnings], [[`photos/a.jpg ${label} 60 0 100 20`], []]);
   });
 
-test('each split may have its own table', async (context) => {
+test('each split of a detection dataset may have its own table of boxes', async (context) => {
   const folder = await temporaryFolder(context);
   const table = 'filename,class,xmin,ymin,xmax,ymax\na.jpg,cat,1,2,30,40';
   for (const set of ['train', 'valid'])

@@ -19,7 +19,7 @@ function fitted(objects: readonly object[], wanted: AnnotationType = 'boxes') {
   return { regions, names: classes.names, warnings: mistakes.warnings };
 }
 
-test('boxes are clipped and deduplicated, and empty ones are skipped', () => {
+test('annotation cleanup clips boxes to the image and drops duplicate or empty boxes', () => {
   const box = { name: 'cat', edges: [10, 10, 20, 20] };
   const { regions, names, warnings } = fitted([
     box,
@@ -53,7 +53,7 @@ test('annotation warnings give the count and the first affected image for each k
   assertMessages(mistakes.warnings, [/^3 images .*are rescaled.*\(first in a\)$/, /^1 object clipped .*\(in d\)$/]);
 });
 
-test('objects are not duplicates if an edge, their masks or their keypoints differ', () => {
+test('annotation deduplication keeps objects that differ in a box coordinate, mask or keypoint', () => {
   const box = { name: 'cat', edges: [0, 0, 9, 9] };
   for (const [wanted, one, other] of [
     ['boxes', {}, { edges: [0, 0, 9, 8] }],
@@ -72,7 +72,7 @@ test('objects are not duplicates if an edge, their masks or their keypoints diff
   }
 });
 
-test('a crowd needs neither keypoints nor a mask', () => {
+test('a crowd annotation causes no warning about missing keypoints or a missing mask', () => {
   const crowd = { name: 'cat', edges: [0, 0, 9, 9], points: [[0, 0, 0]], isIgnored: true };
   for (const wanted of ['points', 'outlines'] as const)
     assertMessages(fitted([crowd], wanted).warnings, [/^1 object .*crowd.*\(in a\.png\)$/]);

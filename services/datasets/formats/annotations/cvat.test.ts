@@ -77,7 +77,7 @@ for (const [what, written, lines] of shapes) {
   });
 }
 
-test('mask RLE is row-major within its box', async (context) => {
+test("the RLE of a CVAT mask is decoded in row-major order within the mask's bounding box", async (context) => {
   const root = await temporaryFolder(context);
   const mask = shape('mask', 'rle="1, 3, 2, 3" left="2" top="3" width="3" height="3"');
   await writeFiles(root, { 'annotations.xml': exported(['name="a.jpg"', mask]), 'images/a.jpg': image });
@@ -150,7 +150,7 @@ test('images with mask-like file names are still read as samples', async (contex
   }
 });
 
-test('each of several XML files defines the split that it is named after', async (context) => {
+test('CVAT files named train.xml and val.xml define the training and validation splits', async (context) => {
   const root = await folderWith(context, { 'images/a.jpg': image, 'images/b.jpg': image });
   await writeFiles(root, { 'train.xml': exported(['name="a.jpg"', box]), 'val.xml': exported(['name="b.jpg"', box]) });
   const setsOf = async (rules?: 3): Promise<unknown> =>
@@ -222,7 +222,7 @@ test('a malformed or unsupported CVAT export is rejected with the reason', async
   }
 });
 
-test('an ellipse is rotated clockwise', async (context) => {
+test('the rotation angle of a CVAT ellipse is applied clockwise', async (context) => {
   const root = await temporaryFolder(context);
   const ellipse = shape('ellipse', 'cx="5" cy="4" rx="3.8" ry="1" rotation="45"');
   await writeFiles(root, { 'annotations.xml': exported(['name="a.jpg"', ellipse]), 'images/a.jpg': image });
@@ -275,7 +275,7 @@ test('a truncated export is rejected instead of losing its last images', async (
   await assert.rejects(loadImages(root), { code: 'DataInvalid', message: /annotations\.xml: .*<\/annotations>/ });
 });
 
-test('an attribute may contain > and have spaces around =', async (context) => {
+test('a CVAT XML attribute is parsed even if its value contains ">" or its "=" has spaces around it', async (context) => {
   const root = await temporaryFolder(context);
   const list = exported(['name = "a.jpg"', box.replace('cat', 'age>5')]);
   await writeFiles(root, { 'annotations.xml': list, 'a.jpg': image });

@@ -26,7 +26,7 @@ const square = (label: string, left: number, right: number, more: object = {}): 
   ...more,
 });
 
-test('polygons, rectangles, circles and masks are objects; lines and points are skipped', async (context) => {
+test('LabelMe polygons, rectangles, circles and masks are read as objects, but lines and points are not', async (context) => {
   const root = await temporaryFolder(context);
   const pixels = { raw: { width: 2, height: 2, channels: 1 } } as const;
   const mask = (
@@ -120,7 +120,7 @@ test('a duplicate such as "a (copy).json" does not override the labels in a.json
   assertMessages(found.warnings, [/^not used: the file a \(copy\)\.json; .*another label file/]);
 });
 
-test('a malformed shape is rejected', async (context) => {
+test('a malformed LabelMe shape is rejected', async (context) => {
   const root = await folderWith(context, { 'a.json': drawn([{ label: 'cat', points: [[1]] }]), 'a.jpg': image });
   await assert.rejects(loadImages(root), { code: 'DataInvalid', message: /a\.json: shapes\.0\.points\.0/ });
 });

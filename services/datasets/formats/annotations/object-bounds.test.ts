@@ -28,7 +28,7 @@ test("an object's bounds come from its box, or else from its segmentation", () =
   assert.deepEqual([twice.edges, twice.polygons], [[2, 1, 6, 2], [[2, 1, 6, 2, 10, 3]]]);
 });
 
-test('an object may overshoot the border by one pixel plus 1% of the side', () => {
+test('a box counts as inside the image if it protrudes by at most one pixel plus 1% of the image size', () => {
   const within = (...edges: readonly [number, number, number, number]) => isWithin({ edges }, size);
   assert.deepEqual([within(-2, -1.5, 102, 51.5), within(-2.1, 0, 9, 9), within(0, 0, 9, 51.6)], [true, false, false]);
   assert.deepEqual([within(0, -1.6, 9, 9), within(0, 0, 102.1, 9)], [false, false]);
@@ -50,7 +50,7 @@ test('an object without a box gets the bounding box of its labeled keypoints', (
   assert.deepEqual([points?.flat(), area], [[12, 4, 1, 0, 0, 0, 30, 1, 1], 9]);
 });
 
-test('a box is rescaled independently along each axis', () => {
+test('a box is rescaled with separate factors for width and height', () => {
   const object = { name: 'a', edges: [1, 2, 3, 4] } as const;
   assert.deepEqual(scaled(object, size, { width: 200, height: 50 }), { name: 'a', edges: [2, 2, 6, 4] });
   assert.deepEqual(scaled(object, size, { width: 100, height: 150 }), { name: 'a', edges: [1, 6, 3, 12] });

@@ -22,7 +22,7 @@ for (const [image, labels, isPair] of cases) {
   });
 }
 
-test('a label file that matches several images is paired by folder, or stays unpaired', () => {
+test('a label file whose name matches several images is paired with the image in the same-named subfolder', () => {
   const images = ['images/a/1.jpg', 'images/b/1.jpg', 'images/c/1.jpg'];
   const { labelled, lost } = pairFiles(images, ['labels/b/1.txt', 'labels/d/1.txt', 'labels/b/2.txt']);
   assert.deepEqual(labelled, [{ image: 'images/b/1.jpg', labels: 'labels/b/1.txt' }]);
@@ -38,7 +38,7 @@ test('images in subfolders of JPEGImages are paired with the same subfolders of 
   ]);
 });
 
-test('splits are inferred from words in folder names', () => {
+test('the split of an annotated image is inferred from words such as train or val in its folder names', () => {
   const found = ['images/train2017/a.jpg', 'obj_valid_data/a.jpg', 'Test/a.jpg', 'test.jpg', 'trained/a.jpg'].map(
     (file) => splitOfPath(file),
   );

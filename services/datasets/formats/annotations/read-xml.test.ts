@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { readXml } from './read-xml.ts';
 
-test('XML is read in the encoding that it names, or rejected with its location', async (context) => {
+test('an XML annotation file is decoded with the encoding given in its XML declaration', async (context) => {
   const root = await temporaryFolder(context);
   const read = async (text: string): Promise<string> => {
     await writeFiles(root, { 'a.xml': Buffer.from(text, 'latin1') });

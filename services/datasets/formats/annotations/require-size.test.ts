@@ -49,7 +49,7 @@ for (const [what, list, expected, warned] of cases) {
   });
 }
 
-test('RLE for a smaller image is resized', async (context) => {
+test('a COCO RLE mask with a lower resolution than its image is upscaled to the image size', async (context) => {
   const root = await temporaryFolder(context);
   const runs = { segmentation: { size: [2, 1], counts: [1, 1] } };
   await writeFiles(root, {

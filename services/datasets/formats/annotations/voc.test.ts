@@ -50,7 +50,7 @@ for (const [what, object, lines] of objects) {
   });
 }
 
-test('polygons may be pt elements or numbered coordinates, and are rasterized to masks', async (context) => {
+test('Pascal VOC polygons are read from <pt> elements or from numbered <x1>, <y1> elements', async (context) => {
   const points =
     '<polygon><pt><x>0</x><y>0</y></pt><pt><x>4</x><y>0</y></pt><pt><x>4</x><y>2</y></pt><pt><x>0</x><y>2</y></pt></polygon>';
   const corners = '<polygon><x1>0</x1><y1>0</y1><x2>4</x2><y2>0</y2><x3>4</x3><y3>2</y3><x4>0</x4><y4>2</y4></polygon>';
@@ -65,7 +65,7 @@ test('polygons may be pt elements or numbered coordinates, and are rasterized to
   }
 });
 
-test('an object with several polygons covers all of them', async (context) => {
+test('the mask of a Pascal VOC object with several polygons is the union of those polygons', async (context) => {
   const root = await temporaryFolder(context);
   const corners = (left: number): string =>
     `<polygon><x1>${left}</x1><y1>1</y1><x2>${left + 2}</x2><y2>1</y2><x3>${left + 2}</x3><y3>3</y3><x4>${left}</x4><y4>3</y4></polygon>`;
@@ -162,7 +162,7 @@ test('boxes are rescaled only if the VOC or LabelMe XML gives both width and hei
   }
 });
 
-test('boxes without polygons yield no masks', async (context) => {
+test('semantic segmentation rejects a Pascal VOC dataset that has boxes but no polygons', async (context) => {
   const root = await folderWith(context, { 'a.xml': annotation(`<name>cat</name>${box(1, 2, 5, 6)}`), 'a.jpg': image });
   await assert.rejects(loadImages(root, 'masks'), {
     code: 'DataInvalid',

@@ -144,7 +144,7 @@ test('COCO output has 1-based ids, and the area and score of each box', () => {
   });
 });
 
-test('YOLO has normalized coordinates with six decimals, and an image list', () => {
+test('YOLO export writes an image list and normalized box coordinates with six decimals', () => {
   assert.deepEqual(writtenBy('yolo'), {
     'data.yaml': 'path: .\ntrain: train.txt\nnames:\n  0: cat\n  1: dog\n',
     'train.txt': 'images/train/in/a.jpg\n',

@@ -64,7 +64,7 @@ test('a YOLO split folder takes its class names from the data.yaml in its parent
   assert.deepEqual(boxLines(await loadImages(`${root}/data.yaml`)), [`train/images/a.jpg ${boxed}`]);
 });
 
-test('boxes and polygons may be mixed, and are rasterized to masks', async (context) => {
+test('a YOLO label file may contain both boxes and polygons', async (context) => {
   const root = await temporaryFolder(context);
   const text = `${box}0 0 0 0.2 0 0.2 0.25 0 0.25\n\n`;
   await writeFiles(root, { 'classes.txt': 'cat\ndog', 'images/a.jpg': image, 'labels/a.txt': text });
@@ -94,7 +94,7 @@ test('object detection reads only the boxes from YOLO pose labels', async (conte
   assert.deepEqual(boxLines(await loadImages(root)), [`images/a.jpg ${boxed}`]);
 });
 
-test('the image of a YOLO label file is reported as missing if it does not exist', async (context) => {
+test('a YOLO label file without a matching image is reported as a missing sample', async (context) => {
   const root = await temporaryFolder(context);
   const texts = {
     'labels/a.txt': box,
@@ -106,7 +106,7 @@ test('the image of a YOLO label file is reported as missing if it does not exist
   assert.deepEqual((await loadImages(root)).missing, ['the image of labels/gone.txt']);
 });
 
-test('an invalid line is rejected with its number', async (context) => {
+test('an invalid line in a YOLO label file is rejected with its line number', async (context) => {
   const cases: readonly (readonly [text: string, refused: RegExp, names?: string])[] = [
     [`${box}2 0.5 0.5 0.1 0.1`, /a\.txt:2: found "2 0\.5.*below 2, .*classes\.txt/],
     ['1 0.5 0.5 0.1 0.1 0.93', /a\.txt:1: .*fifth.*score/],
@@ -124,7 +124,7 @@ test('an invalid line is rejected with its number', async (context) => {
   }
 });
 
-test('extra whitespace, CRLF, boxes twice the image size and gaps in class indices are accepted', async (context) => {
+test('the YOLO reader tolerates extra whitespace, oversized boxes and gaps in class indices', async (context) => {
   const root = await temporaryFolder(context);
   const yaml = 'names: {1: dog, 3: a, 4: b, 5: c, 6: d, 7: e, 8: background, 9: __ignore__}';
   await writeFiles(root, { 'data.yaml': yaml, 'a.jpg': image, 'a.txt': ' 1 0.5 0.5 2 0.5 \r\n\r\n' });

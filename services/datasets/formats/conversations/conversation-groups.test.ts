@@ -82,7 +82,7 @@ it('explicit groups from the file are kept, however large they are', () => {
   assert.deepEqual(conversationGroups(named), [0, 0, 0, 0, 0, 0, undefined, 7, 7]);
 });
 
-it('a line of 100 characters counts as a long paragraph, with any line ending', () => {
+it('a shared paragraph needs at least 100 characters to be used for grouping conversations', () => {
   const keysOf = (content: string) =>
     longParagraphs(parseConversation({ prompt: content, completion: 'a' }) as readonly Turn[]);
   const line = 'x'.repeat(100);
@@ -90,7 +90,7 @@ it('a line of 100 characters counts as a long paragraph, with any line ending', 
   assert.deepEqual(keysOf(`${line}\r\rWhat?`), keysOf(line));
 });
 
-it('conversations are grouped by their rarest shared paragraphs first, up to a fifth of the dataset', () => {
+it('when the group size limit applies, conversations are grouped by their rarest shared paragraph', () => {
   const chain = [[1], [1], [1, 2], [2]];
   const groups = conversationGroups(Array.from({ length: 15 }, (_, i) => ({ paragraphs: chain[i] ?? [] })));
   assert.deepEqual(groups.slice(0, 5), [undefined, undefined, 2, 2, undefined]);

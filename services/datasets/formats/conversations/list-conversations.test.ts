@@ -39,7 +39,7 @@ async function divided(context: TestContext, files: Readonly<Record<string, stri
   };
 }
 
-test('conversations of one group are in one split, however the group is defined', async (context) => {
+test('conversations with the same value in the group field are assigned to the same split', async (context) => {
   for (const group of [(i: number) => i >> 2, (i: number) => `text ${i >> 2}`]) {
     const { torn, splits } = await divided(context, { 'chat.jsonl': lines(80, (i) => ({ group: group(i) })) });
     assert.equal(torn, 0);
@@ -82,7 +82,7 @@ test("the split field, or the field that the job names, defines each conversatio
   assert.deepEqual(await tested(context, usual, {}, 3), await tested(context, other, {}, 3), 'by earlier rules');
 });
 
-test('a split that is unknown, missing or inconsistent within a group is rejected with its line', async (context) => {
+test('a conversation with an invalid, missing or conflicting split value is rejected with its line number', async (context) => {
   for (const [fields, message] of [
     [{ split: 'spare' }, /chat\.jsonl:6: split: found "spare"; expected train, validation, test, or /],
     [{}, /chat\.jsonl:6: split: found none; expected train/],
@@ -114,7 +114,7 @@ async function listed(
   return samples.map(({ set = '-', group = '-' }) => `${set} ${group}`);
 }
 
-test('file names that match splits override split fields and groups', async (context) => {
+test('files named train.jsonl and test.jsonl override the split field of their conversations', async (context) => {
   const list = lines(1, () => ({ split: 'val', topic: 'a' }));
   assert.deepEqual(await listed(context, { 'test.jsonl': list, 'train.jsonl': list }, { group: 'topic' }), [
     'test a',
@@ -137,7 +137,7 @@ test("a conversation with an unknown role, or without the job's split field, is 
   });
 });
 
-test('conversations are read from CSV cells with lists, and from the columns that the job names', async (context) => {
+test('conversations are read from a CSV file as message lists or as prompt and answer columns', async (context) => {
   const cell = `"[{'role': 'user', 'content': 'Who?'}, {'role': 'assistant', 'content': 'Ada.'}]"`;
   for (const [table, columns] of [
     [`id,messages\n1,${cell}`, undefined],

@@ -114,7 +114,7 @@ it('the context is added to the prompt, and non-string values are serialized as 
     );
 });
 
-it('loss flags are honored, and a developer message is read as a system message', () => {
+it('a message flag such as weight: 0 or loss: false excludes that message from the loss', () => {
   for (const flag of [{ weight: '0' }, { loss: false }, { train: 'False' }, { training: 0 }, { masked: true }])
     assert.deepEqual(read({ messages: [asked, { ...said, ...flag }] }).turns[1], { ...said, isLearned: false });
   assert.deepEqual(
@@ -180,7 +180,7 @@ it('tools and tool calls are read identically in every notation', () => {
   assert.deepEqual(conversationReader()({ messages: [asked, filled] }, source)?.[1], turns[1]);
 });
 
-it('reasoning is read unless data.ignore lists its field', () => {
+it('an assistant message keeps its reasoning trace unless data.ignore lists that field', () => {
   for (const record of [
     { messages: [asked, { ...said, reasoning_content: 'Hm.', reasoning: 'Hm.' }] },
     { messages: [asked, { ...said, content: [{ type: 'thinking', thinking: 'Hm.' }, { text: 'Ada.' }] }] },

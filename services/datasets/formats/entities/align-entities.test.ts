@@ -21,7 +21,7 @@ function placed(texts: readonly Text[], counting: OffsetConvention = 'characters
   return { found, said: placer.warnings().join('\n') };
 }
 
-test('adjacent entities are both kept', () => {
+test('two directly adjacent entities are kept as separate entities', () => {
   assert.deepEqual(
     placed([
       ['北京市上海', [0, 3], [3, 5]],
@@ -31,7 +31,7 @@ test('adjacent entities are both kept', () => {
   );
 });
 
-test('a nested entity causes a warning, even with the same class', () => {
+test('an entity nested inside another entity causes a warning, even if both have the same class', () => {
   const { found, said } = placed([['New York City', [0, 8], [0, 13], [4, 13]]]);
   assert.deepEqual(found, ['New York City']);
   assert.match(said, /^2 entities overlap .*: 2 X, such as a:0 "York City", a:0 "New York"$/);
@@ -47,7 +47,7 @@ test('the warning about entities that end inside a word quotes at most three exa
   assert.match(said, /^4 entities .*inside a word, .*: 4 X, such as a:0 "x{40}", a:1 "y{40}…", a:2 "An"$/);
 });
 
-test('an entity is misaligned if it is out of range, reversed, or has other text', () => {
+test('an entity is reported as misaligned if its offsets are invalid or do not match its quoted text', () => {
   for (const [name, expected] of [
     [[-1, 3], / -1 to 3 .* 8 characters$/],
     [[0, 9], / 0 to 9 .* 8 characters$/],

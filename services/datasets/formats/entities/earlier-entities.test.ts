@@ -37,7 +37,7 @@ test('an I-, E- or L- tag continues an entity of the same class, unless an O tag
     );
 });
 
-test('entities are sorted by offset', () => {
+test('the legacy NER reader sorts entities by start offset', () => {
   const text = 'Ada saw Rome';
   const values = [
     { start: 8, end: 12, labels: ['LOC'] },
@@ -63,7 +63,7 @@ test('entities are sorted by offset', () => {
     assert.equal(reported(parseEarlierObject(object, 4)), '4: Ada saw Rome (PER Ada, LOC Rome)');
 });
 
-test('invalid input is rejected with its line', () => {
+test('the legacy NER reader rejects a malformed JSON record with its line number', () => {
   const names = [
     [-1, 2, 'X'],
     [1, 1, 'X'],

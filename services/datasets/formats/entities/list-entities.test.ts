@@ -63,7 +63,7 @@ const both = ['PER Ada Lovelace', 'LOC Rome'];
 const labels = [{ start: 0, end: 12, labels: ['PER'] }, { start: 17, end: 21, labels: ['LOC'] }]; // biome-ignore format: a table
 const result = labels.map((value) => ({ type: 'labels', value }));
 
-test("every tool's export of one text gives the same entities", async (context) => {
+test('the same annotated text yields the same entities in the export format of every supported tool', async (context) => {
   for (const object of [
     { text: ada, entities: [[17, 21, 'LOC'], [0, 12, 'PER']] }, // biome-ignore format: a table
     { text: ada, label: [[0, 12, 'PER'], [17, 21, 'LOC']] }, // biome-ignore format: a table
@@ -179,7 +179,7 @@ test('NER tables may have one row per word, or one row per sentence with pandas-
   for (const text of forms) assert.deepEqual((await named(context, text, { file: 'a.csv' })).names, [both, []], text);
 });
 
-test('offsets may count CRLF line endings that the CSV reader normalizes', async (context) => {
+test('entity offsets in a CSV file are aligned whether they count a line break as LF or as CRLF', async (context) => {
   for (const lineEnd of ['\n', '\r\n']) {
     const texts = ['a', 'b\nc', 'd\ne\n\n\n'].map((before) => `${before}\n${ada}`);
     const rows = texts.map((text) => {
@@ -291,7 +291,7 @@ test('a CoNLL-style file is detected from two tagged lines or from a Word,Tag he
     assert.equal(beginsWithTags(text), false, text);
 });
 
-test('words are joined with a space, unless both are in a script without spaces', async (context) => {
+test('NER tokens are joined with spaces, except between characters of scripts such as Chinese', async (context) => {
   const tagged = {
     tokens: ['北', '京', 'IBM', '京', 'a', 'b', 'c', 'd'],
     tags: ['X', 'X', 'X', 'X', 'o', '0', '_', ''],
@@ -299,7 +299,7 @@ test('words are joined with a space, unless both are in a script without spaces'
   assert.deepEqual((await named(context, [tagged])).names, [['X 北京 IBM 京']]);
 });
 
-test('classes that differ by their case alone cause a warning', async (context) => {
+test('entity classes that differ only in letter case, such as PER and per, cause a warning', async (context) => {
   const { warnings } = await named(context, [{ tokens: ['Ada', 'Bob'], tags: ['B-PER', 'B-per'] }]);
   assert.match(warnings.join(), /^"PER" and "per": .*case/);
 });

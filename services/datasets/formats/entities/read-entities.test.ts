@@ -4,7 +4,7 @@ import { hasEntities, parseEntityObject } from './read-entities.ts';
 
 const answered = (...result: readonly object[]) => ({ data: { text: 'Ada' }, annotations: [{ result }] });
 
-test('an object is NER data if it has an entity list and no other labels', () => {
+test('a JSON record is detected as NER data if it has tagged tokens or a text with entity spans', () => {
   for (const [object, expected] of [
     [{ tokens: ['Ada'], tags: ['O'] }, true],
     [{ tokens: ['Ada'] }, false],
@@ -24,7 +24,7 @@ test('an object is NER data if it has an entity list and no other labels', () =>
     assert.equal(hasEntities(object), expected, JSON.stringify(object));
 });
 
-test('Doccano offsets count UTF-16 code units, and others count code points', () => {
+test('entity offsets default to UTF-16 code units for Doccano and to code points for other formats', () => {
   for (const [names, counting] of [
     [{ label: [[0, 3, 'PER']] }, 'units'],
     [{ entities: [{ start_offset: 0, end_offset: 3, label: 'PER' }] }, 'units'],

@@ -4,7 +4,7 @@ import { textsOfTags } from './read-tags.ts';
 
 const read = (tags: string) => [...textsOfTags([{ line: 3, words: ['Ada', 'Lee'], tags: tags.split(' ') }], 'a.txt')];
 
-test('words become a text with entity offsets in UTF-16 code units', () => {
+test('BIO-tagged tokens are converted to a text with entity offsets in UTF-16 code units', () => {
   const names = [{ classes: ['PER'], start: 4, end: 7 }];
   assert.deepEqual(read('O B-PER'), [{ line: 3, text: 'Ada Lee', names, counting: 'units' }]);
 });

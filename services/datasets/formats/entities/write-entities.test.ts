@@ -17,11 +17,11 @@ function written(writer: LabelWriter, classes: readonly [string, string]): unkno
   return file?.content;
 }
 
-test('tags mark the start and the continuation of an entity', () => {
+test('CoNLL export tags the first word of an entity with B- and the following words with I-', () => {
   assert.equal(written(conllWriter, ['PER', 'LOC']), '🙂\tO\nAda\tB-PER\nLovelace\tI-PER\nRome\tB-LOC\n\n');
 });
 
-test('CoNLL rejects a class with a space; Doccano accepts it, with UTF-16 offsets', () => {
+test('an entity class that contains a space can be exported to Doccano but not to CoNLL', () => {
   const classes = ['PER', 'old town'] as const;
   assert.throws(() => written(conllWriter, classes), {
     code: 'NotSupported',

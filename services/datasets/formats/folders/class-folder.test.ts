@@ -42,7 +42,7 @@ test('an image is labeled by its top-level folder and identified by its relative
   assert.equal(samples[0]?.file, path.join(root, 'a', 'deep', 'er', '1.JPG'));
 });
 
-test('hidden files and other files are skipped', async (context) => {
+test('hidden files and non-image files in class folders are skipped', async (context) => {
   const root = await folderWith(context, {
     'a/1.png': '',
     'a/._1.png': '',
@@ -60,7 +60,7 @@ test('hidden files and other files are skipped', async (context) => {
   );
 });
 
-test('links to files and folders are followed', async (context) => {
+test('symlinks to files and folders are followed when reading class folders', async (context) => {
   const root = await folderWith(context, { 'store/x/1.png': '', 'store/2.png': '', 'set/a/own.png': '' });
   await symlink(path.join(root, 'store', 'x'), path.join(root, 'set', 'b'));
   await symlink(path.join(root, 'store', '2.png'), path.join(root, 'set', 'a', 'linked.png'));
@@ -74,7 +74,7 @@ test('links to files and folders are followed', async (context) => {
   );
 });
 
-test('a broken or cyclic link is rejected', async (context) => {
+test('a broken or cyclic symlink in a class folder is rejected', async (context) => {
   const root = await folderWith(context, { 'one/a/1.png': '', 'two/a/1.png': '' });
   await symlink(path.join(root, 'gone.png'), path.join(root, 'one', 'a', '2.png'));
   await assert.rejects(listed(path.join(root, 'one')), {
@@ -131,7 +131,7 @@ test('a class folder with 150,000 unrelated files is read', async () => {
   assert.deepEqual(ledger.reading.unused, [{ kind: 'file', name: '**.doc', count: 150_000, status: 'reported' }]);
 });
 
-test('split folders are not mistaken for classes', async (context) => {
+test('train, val and test folders are read as splits, not as classes', async (context) => {
   const root = await temporaryFolder(context);
   const sets = (folders: readonly string[], classes: readonly string[]): Record<string, string> =>
     Object.fromEntries(folders.flatMap((set) => classes.map((name) => [`${set}/${name}/1.png`, ''])));
@@ -191,7 +191,7 @@ test('a test/ folder next to the class folders is a split if it contains class f
   assert.match(mixed.warnings, /^the folder test .*as a class/);
 });
 
-test('a source that must be a single split is rejected if it contains train and val folders', async (context) => {
+test('a retention dataset (spec.retention.source) is rejected if it contains train and val folders', async (context) => {
   const root = await folderWith(context, {
     'train/a/1.png': '',
     'train/b/1.png': '',
@@ -250,7 +250,7 @@ test('the dataset summary names the folder that each split was read from', async
   assertMessages(await warned(), [/\["old\/1\.png", "test\/a\/2\.tga"\]$/]);
 });
 
-test('split folders next to class folders are recognized only in the main data source', async (context) => {
+test('in a retention dataset (spec.retention.source), a test/ folder is read as a class, not as a split', async (context) => {
   const root = await folderWith(context, { 'cat/1.png': '', 'test/cat/2.png': '' });
   const samples = await listed(root, 'spec.retention.source');
   assert.deepEqual(

@@ -16,7 +16,7 @@ for (const [joined, ...others] of [
   });
 }
 
-test('names that merely contain commas cause no warning', () => {
+test('ImageNet-style class names such as "tench, Tinca tinca" cause no multi-label warning', () => {
   assert.deepEqual(classNameWarnings(column, ['tench, Tinca tinca', 'goldfish, Carassius auratus', 'C#', 'C']), []);
 });
 
@@ -37,7 +37,7 @@ test('class names that differ only by a final period or full-width letters cause
   assert.deepEqual(classNameWarnings(column, ['1', '1.', 'ŁÃ©']), []);
 });
 
-test('suspicious class names are reported, three of each kind', () => {
+test('class names that look like duplicates, missing values or encoding errors cause warnings', () => {
   const warned = (...classes: readonly string[]) =>
     classNameWarnings({ locationOf: (name) => `line of ${name}` }, classes);
   assert.deepEqual(warned('a', 'A', 'cat', 'dog', '1', '2'), []);

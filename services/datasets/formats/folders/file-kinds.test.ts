@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileKinds } from './file-kinds.ts';
 
-test('files are counted by kind, the most frequent first', () => {
+test("the summary of a folder's contents counts files by extension, most frequent first", () => {
   assert.equal(
     fileKinds(['a.HEIC', 'b.heic', 'c', 'd.gif', 'e.gif', 'f.gif']),
     '3 .gif, 2 .HEIC, 1 without an extension',

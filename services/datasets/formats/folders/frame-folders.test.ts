@@ -58,14 +58,14 @@ test('class folders of photos are not mistaken for folders of video frames', asy
   });
 });
 
-test('the files to upload are the individual frames', async (context) => {
+test('uploading a dataset of video frame folders includes every frame file', async (context) => {
   const root = await folderWith(context, dataset(inFolders));
   const files = await (await findData(await DataPath.at(root, 'source'), { of: clipModality })).files();
   assert.deepEqual(new Set(files), new Set(Object.keys(dataset(inFolders)).map((name) => path.join(root, name))));
 });
 
 for (const name of [inFolders, inNames]) {
-  test(`an image job keeps each video in one split: ${name('wave', 1, 1)}`, async (context) => {
+  test(`image classification keeps all frames of a video in one split: ${name('wave', 1, 1)}`, async (context) => {
     const { manifest } = await indexFiles(context, 'imageClassification', dataset(name));
     const videos = splitNames.map((set) => new Set([...manifest.sets[set].ids].map((id) => /^.*take\d/.exec(id)?.[0])));
     assert.equal(
@@ -75,7 +75,7 @@ for (const name of [inFolders, inNames]) {
   });
 }
 
-test('numbered sequences that may be frames cause a warning, unless the job disables grouping', async (context) => {
+test('numbered images that look like video frames cause a warning, unless the job groups by path', async (context) => {
   const warningsOf = async (name: Naming, data = {}) =>
     (await indexFiles(context, 'imageClassification', dataset(name), data)).warnings;
   const flat: Naming = (kind, video, frame) => `${kind}/video${video}_000${frame}.jpg`;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { splitNamed } from '../shared/split-names.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 
-test('split folders are detected from their names and their class subfolders', () => {
+test('train/test folders are recognized by their names and by having class subfolders', () => {
   const among = (...ids: readonly string[]) => {
     const folders = [...new Set(ids.map((id) => id.split('/')[0] as string))];
     const sets = findSplitFolders(folders, {
@@ -37,7 +37,7 @@ test('split folders are detected from their names and their class subfolders', (
   );
 });
 
-test('unusable split folders are rejected with the job setting to use', () => {
+test('the error for train/test folders that cannot be used as given suggests the job setting to change', () => {
   const refuse =
     (...folders: readonly string[]) =>
     () =>

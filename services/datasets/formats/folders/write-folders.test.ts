@@ -5,7 +5,7 @@ import { folderWriter } from './write-folders.ts';
 const locationOf = (name: string) =>
   folderWriter.copyTo?.({ name: 'x/1.png', doubt: 0, label: { kind: 'classes', name, score: 1 } });
 
-test('a file is copied into the folder of its class, unless no folder can have that name', () => {
+test('export to class folders rejects a class name that is not a valid folder name', () => {
   assert.deepEqual(['cat', '...', '.22'].map(locationOf), ['cat/x/1.png', '.../x/1.png', '.22/x/1.png']);
   for (const name of ['a/b', 'a\\b', 'a\0', '', '.', '..'])
     assert.throws(() => locationOf(name), {

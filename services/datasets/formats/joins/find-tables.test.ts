@@ -39,7 +39,7 @@ test('a table next to class folders provides the labels only if the job names it
   assert.deepEqual(manifest.classes, ['left', 'right']);
 });
 
-test('an id column takes precedence over row numbers that also match numbered files', async (context) => {
+test('table rows are matched to numbered images by the id column rather than by the row index column', async (context) => {
   const files = {
     ...flat,
     'all.csv': csv(

@@ -170,7 +170,7 @@ test('EPIC-KITCHENS requires the job to choose between the verb and noun label c
   }
 });
 
-test('Charades is multi-label data whose classes do not include the times', async (context) => {
+test('Charades is read as multi-label video data, with the timestamps stripped from its action labels', async (context) => {
   const rowsOf = (from: number) =>
     range(20).map((i) => [`K${from + i}X`, `c00${i % 2} ${i}.10 25.20;c002 0.00 ${i + 1}.60`]);
   const files = {
@@ -209,7 +209,7 @@ for (const [what, name, lineOf] of [
   });
 }
 
-test('a test table without labels is skipped with a warning if the tables have no header', async (context) => {
+test('among headerless train, validation and test CSVs, an unlabeled test CSV is skipped with a warning', async (context) => {
   const rows = (from: number, count: number) => range(count).map((i) => `${from + i};${i % 2 ? 'Wave' : 'Clap'}`);
   const guessed = await guessFiles(context, {
     ...mediaFiles(range(180).map((i) => `frames/${100 + Math.floor(i / 4)}/0000${(i % 4) + 1}.jpg`)),

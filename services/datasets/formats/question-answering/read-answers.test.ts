@@ -19,7 +19,7 @@ const read = (text: string, needsAnswers = true): ListedQuestion[] => [
 const answersOf = ({ text, answers }: ListedQuestion): string[] =>
   answers.map(({ start, end }) => text.slice(start, end));
 
-test('every format of one question gives the same sample', () => {
+test('a question is parsed to the same sample from SQuAD JSON and from every other supported format', () => {
   const qas = [{ id: 'x1', question, answers: [{ text: 'London', answer_start: 15 }] }];
   for (const [position, text] of [
     ['x1', JSON.stringify({ version: '1.1', data: [{ title: 'Ada', paragraphs: [{ context, qas }] }] })],
@@ -37,7 +37,7 @@ test('every format of one question gives the same sample', () => {
   }
 });
 
-test('offsets count code points as in Python, and follow normalized line endings', () => {
+test('answer offsets stay correct in a context with emoji and CRLF line endings', () => {
   const windows = 'One.\r\nTwo. 🙂 Three.';
   const [found] = read(
     JSON.stringify({ question, context: windows, answers: { text: ['Three'], answer_start: [13] } }),

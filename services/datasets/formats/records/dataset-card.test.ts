@@ -20,7 +20,7 @@ const texts = rows((i) => ({ text: `Crate number ${i}`, label: i % 3 }));
 for (const [extension, write] of Object.entries(recordFiles)) {
   const file = `data/train.${extension}`;
 
-  test(`the dataset card names the classes, labels and tags of a ${extension} file`, async (context) => {
+  test(`a Hugging Face dataset card supplies the class names for integer labels in a ${extension} file`, async (context) => {
     const { manifest } = await indexFiles(context, 'textClassification', { [file]: write(texts), 'README.md': card });
     assert.deepEqual(manifest.classes, ['late', 'wet', 'whole']);
 
@@ -41,7 +41,7 @@ for (const [extension, write] of Object.entries(recordFiles)) {
   });
 }
 
-test('the dataset card names the classes of tar shards', async (context) => {
+test('a Hugging Face dataset card supplies the class names for integer labels in tar shards', async (context) => {
   const members = rows((i) => [[`${i}.png`, `image ${i}`], [`${i}.cls`, `${i % 3}`]]).flat(); // biome-ignore format: pairs
   const files = { 'all-0.tar': tarFile(Object.fromEntries(members)), 'README.md': card };
   assert.deepEqual((await indexFiles(context, 'imageClassification', files)).manifest.classes, [

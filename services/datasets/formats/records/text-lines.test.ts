@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { linesOf } from './text-lines.ts';
 
-test('blank lines are skipped but count toward line numbers', () => {
+test('the line reader skips blank lines but still counts them in line numbers', () => {
   assert.deepEqual(
     [...linesOf('a\n\n  \nb')],
     [

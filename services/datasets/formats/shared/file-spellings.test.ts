@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { folderWith, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { FileSpellings } from './file-spellings.ts';
 
-test('a file is found case-insensitively, unless that is ambiguous', async (context) => {
+test('a listed file name is matched case-insensitively, unless several files match', async (context) => {
   const folder = await folderWith(context, { 'Set/A.png': '', 'Set/b.png': '', 'Set/B.png': '' });
   const disk = new FileSpellings();
   const find = (name: string) => disk.find(path.join(folder, name));

@@ -15,12 +15,12 @@ test('strings in other notations are not parsed as times', () => {
     assert.equal(secondsFrom(text), Number.NaN, text);
 });
 
-test('the message for a timecode names its frame number', () => {
+test('the error for a timecode such as 00:00:01:12 mentions the frame rate', () => {
   for (const text of ['00:00:01:12', '00:00:01;12']) assert.match(expectedTime('0', text), /timecode .* frame rate/);
   assert.doesNotMatch(expectedTime('soon'), /timecode/);
 });
 
-test('the likely unit is inferred for times that exceed the video duration', () => {
+test('times that exceed the video duration are diagnosed as frame numbers or milliseconds', () => {
   const found = (...ranges: [number, number][]) => {
     const segments = ranges.map(([start, end]) => ({ start, end, location: 'list.csv:2' }));
     const problem = unitProblem([{ id: 'a.mp4', seconds: 20, segments }]);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { columnKey, timeKey } from './column-names.ts';
 
-test('column names ignore case, spaces, punctuation and time units', () => {
+test('column name matching ignores case, spaces, punctuation and unit suffixes such as "(s)"', () => {
   assert.deepEqual(['File Name', 'file_name', 'FILE-NAME'].map(columnKey), ['filename', 'filename', 'filename']);
   assert.deepEqual(['start (s)', 'start_seconds', 'End in sec', 'start'].map(timeKey), [
     'start',

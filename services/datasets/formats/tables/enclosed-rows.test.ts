@@ -16,7 +16,7 @@ const speech = [
   'Bob cried.,angry',
 ];
 
-test('quotation marks of dialogue that spans several CSV rows do not merge those rows', () => {
+test('CSV rows stay separate if a quotation in the text opens in one row and closes in a later row', () => {
   const tabs = speech.map((line) => line.replace(/,(?=\w+$)/, '\t')).join('\n');
   const expected = [
     [1, 'text', 'label'],
@@ -41,7 +41,7 @@ test('a quoted multi-line text stays one value even if its lines have as many co
   assert.deepEqual(rowsOf(text, ',')[2], [3, letter, 'ham']);
 });
 
-test('stray CSV quotes are detected only if the label column has at most 1,000 distinct values', () => {
+test('unescaped CSV quotes are read as literal text only if the table has at most 1,000 distinct labels', () => {
   const lastOf = (values: number) => {
     const others = Array.from({ length: values }, (_, i) => `${i},Hello`);
     return rowsOf(['label,text', ...others, '1,"Go', '2,away"'].join('\n'), ',').slice(values + 1);
@@ -53,7 +53,7 @@ test('stray CSV quotes are detected only if the label column has at most 1,000 d
   assert.deepEqual(lastOf(1001), [[1003, '1', 'Go\n2,away']]);
 });
 
-test('stray quotes are not detected in a single-column TSV file or in CSV rows with an empty label', () => {
+test('a quoted multi-line value stays one value in a single-column TSV or in a CSV with empty labels', () => {
   assert.deepEqual(rowsOf('text\tlabel\n"Go \t x\naway"\ty', '\t').slice(1), [
     [2, '"Go', 'x'],
     [3, 'away"', 'y'],

@@ -16,7 +16,7 @@ test('JSON objects are read after blank lines, including empty and all-null obje
   }
 });
 
-test('a line that is not an object is rejected, quoting its first forty characters', () => {
+test('a JSONL line that is not an object is rejected, quoting its first 40 characters', () => {
   for (const [line, shown] of [
     ['[1]', '[1]'],
     ['null', 'null'],
@@ -29,7 +29,7 @@ test('a line that is not an object is rejected, quoting its first forty characte
   }
 });
 
-test('numbers and booleans are values, and null is empty', () => {
+test('JSON numbers and booleans are converted to string cells, and null to an empty cell', () => {
   const { header, rows, labelForm } = objectRows('{"a": 1.5, "b": false, "c": null}', { file: 'a' });
   assert.deepEqual(
     [header, [...rows], labelForm],

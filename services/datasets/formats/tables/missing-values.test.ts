@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mayBeMissingValue, whyNoValue } from './missing-values.ts';
 
-test('values such as #REF! are invalid, while words such as None are only possibly missing', () => {
+test('a spreadsheet error such as #REF! is always a missing value, but a word such as None may be a label', () => {
   for (const text of ['#REF!', '#NAME?', '#¡VALOR!', '#N/A', '#NV', 'Err:502', '###']) {
     assert.equal(whyNoValue(text), 'a spreadsheet error', text);
   }

@@ -41,7 +41,7 @@ for (const [what, task, header, rowOf, odd] of cases) {
 const rows = ids.map((i) => [i, `v/${i}.mp4`, action(i)]);
 const table = (...extra: readonly unknown[][]) => ({ ...clips, 'all.csv': csv('id,path,label', [...rows, ...extra]) });
 
-test('repeated rows are counted, and leave the manifest unchanged', async (context) => {
+test('exact duplicate rows in a table are dropped and counted as unused', async (context) => {
   const plain = await indexFiles(context, 'videoClassification', table());
   const repeated = await indexFiles(
     context,
@@ -52,7 +52,7 @@ test('repeated rows are counted, and leave the manifest unchanged', async (conte
   assert.equal(repeated.reading.unused.find(({ name }) => name === 'repeated')?.count, 2);
 });
 
-test('a row that contradicts an earlier one is a bad sample', async (context) => {
+test('a row that gives an already listed file a different label is skipped as a bad sample', async (context) => {
   const files = table([3, 'v/3.mp4', 'jump']);
   const { manifest, missing } = await indexFiles(context, 'videoClassification', files);
   assert.deepEqual([labelsByFile(manifest)['v/3.mp4'], missing], ['run', ['all.csv:42']]);

@@ -29,7 +29,7 @@ test('relative sample paths are resolved against the folder of the CSV file', as
   ]);
 });
 
-test('the id, split and group columns are read', async (context) => {
+test("a sample's id, split and group are read from the corresponding CSV columns", async (context) => {
   const { samples } = await listed(
     context,
     'split,patient,label,id,path,other\ntest,p1,cat,one,1.png,x\ntrain,p2,dog,two,2.png,\n',
@@ -44,7 +44,7 @@ test('the id, split and group columns are read', async (context) => {
   );
 });
 
-test('a BOM, CRLF, quotes, whitespace and empty lines are handled', async (context) => {
+test('a CSV file with a BOM, CRLF, quoted values and blank lines is parsed correctly', async (context) => {
   const text = '\uFEFFpath,label\r\n"a, ""b"".png",cat\r\n\r\n  c.png , dog \r\n';
   assert.deepEqual(
     (await listed(context, text)).samples.map(({ id, label }) => [id, label]),
@@ -229,7 +229,7 @@ for (const [what, text] of [
   });
 }
 
-test('a line without a label, or with invalid JSON, is rejected', async (context) => {
+test('a video list is rejected if a line has no label or contains invalid JSON', async (context) => {
   await assert.rejects(listed(context, 'a.mp4 1\nb.mp4\n', undefined, clipModality), {
     message: /set\.csv:2: found "b\.mp4"; .*label$/,
   });
@@ -262,7 +262,7 @@ for (const [what, text, message] of [
   });
 }
 
-test('samples with a duplicate id are identified by their paths and grouped by that id', async (context) => {
+test('if table rows share an id, their file paths become the sample ids and the shared id their group', async (context) => {
   const named = async (text: string, of: SampleFiles) =>
     (await listed(context, text, undefined, of)).samples.map(({ id, likelyGroup }) => `${id} of ${likelyGroup}`);
   assert.deepEqual(await named('id,path,label\n7,in/a.png,cat\n7,b.png,dog\n', imageModality), [
@@ -342,7 +342,7 @@ test('a Windows-style path in a table is resolved to its file', async (context) 
   );
 });
 
-test('multi-label tasks are suggested only for an array of labels', async (context) => {
+test('the error for an array-valued cell suggests a multi-label task only if the cell is the label', async (context) => {
   for (const [fields, message] of [
     [{ label: ['a', 'b'] }, /one value; .*imageTagging/],
     [{ label: { a: 1 } }, /"label" contains an object with a; expected one value$/],
@@ -360,7 +360,7 @@ test('video durations are read for a local table, but not for a remote table', a
   assert.deepEqual(asked, ['A.MP4']);
 });
 
-test('a group column is inferred only for the table in spec.data.source', async (context) => {
+test("a group column for splitting is auto-detected only in the job's main dataset (spec.data.source)", async (context) => {
   const files = {
     'set.csv': ['path,label,patient', ...Array.from({ length: 12 }, (_, i) => `${i}.png,${i % 2},${i >> 2}`)].join(
       '\n',

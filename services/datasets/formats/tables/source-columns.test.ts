@@ -113,7 +113,7 @@ test('a column of video file names defines groups, even with few videos in any o
   assert.equal(samples.groupColumn, 'Vorlage');
 });
 
-test('a column with recurring values is used for grouping only if no splits or better columns exist', async () => {
+test('an unknown column with repeated values is used for grouped splitting only as a last resort', async () => {
   const Ort = (i: number): string => `O${mixed(i, 23)}`;
   const split = (i: number): string => (i < 120 ? 'train' : 'test');
   for (const [columns, expected] of [
@@ -153,7 +153,7 @@ function isGroup(name: string, changes: Partial<TableColumns>, ofFile = 1): bool
   );
 }
 
-test('inline texts are grouped only by known column names', () => {
+test('a text table is grouped for splitting only by well-known columns such as patient or speaker', () => {
   const things =
     'patient subject person participant speaker session recording match game athlete player movie film'.split(' ');
   const known = [
@@ -171,7 +171,7 @@ test('inline texts are grouped only by known column names', () => {
   );
 });
 
-test('time ranges of one file count as a single sample when inferring a group column', () => {
+test('a column is not used for grouped splitting if each value covers the clips of only one video file', () => {
   const timeRange = { start: 2, end: 3, isCertain: true };
   assert.deepEqual(
     [2, 4].map((ofFile) => isGroup('session', { timeRange }, ofFile)),

@@ -64,7 +64,7 @@ test('two label columns are rejected, unless the job chooses one', async (contex
   });
 });
 
-test('optional column names fall back to the default names if the table lacks them', async (context) => {
+test('if the configured column names are optional and absent, the default path and label columns are used', async (context) => {
   const options = { columns: { path: 'clip', label: 'kind' }, mayLackNamed: true };
   const own = 'kind,class,clip\nrun,1,a.mp4\n';
   assert.deepEqual(listed(await read(context, own, options)), [['a.mp4', 'run']]);
@@ -98,7 +98,7 @@ for (const [start, end] of [
   });
 }
 
-test('files that were already trimmed to the listed times are used whole', async (context) => {
+test("a table's time ranges are ignored with a warning if the videos are already trimmed to them", async (context) => {
   const text = 'path,label,time_start,time_end\na.mp4,run,20,30\nb.mp4,jump,3,13\n';
   assert.deepEqual(timeRanges(await read(context, text, { seconds: 60 })), [
     { start: 20, end: 30 },
@@ -136,13 +136,13 @@ for (const [what, text, message] of [
   });
 }
 
-test('an empty start is rejected with the name of its column', async (context) => {
+test('a row with an empty start time is rejected, naming the start time column', async (context) => {
   await assert.rejects(read(context, 'path,label,begin,end\na.mp4,run,,2\n'), {
     message: /list\.csv:2: column "begin" is empty/,
   });
 });
 
-test('the error for a duplicate file mentions unreadable time columns', async (context) => {
+test('the error for a video listed twice mentions that the start_frame column was not used', async (context) => {
   await assert.rejects(read(context, 'path,label,start_frame,end_frame\na.mp4,run,0,20\na.mp4,run,20,40\n'), {
     message: /list\.csv:3: .*"a\.mp4" .*line 2, .*whole files.*"start_frame"/,
   });

@@ -64,7 +64,7 @@ test('a Hugging Face dataset with several configurations or a corrupt Parquet fi
   );
 });
 
-test('embedded images keep their bytes and labels across row groups', async (context) => {
+test('images embedded in a Parquet file keep their bytes and labels across row groups', async (context) => {
   const records = rows(30, (i) => ({ image: i === 9 ? null : Uint8Array.of(0xff, i), label: i % 2 }));
   const { manifest, root, missing } = await indexFiles(
     context,
@@ -107,7 +107,7 @@ test('the first line of a table without a header is a sample', async (context) =
   assertMessages(warnings, [/"column 2" \(40 values/]);
 });
 
-test('one invalid row among many is skipped and named', async (context) => {
+test('a single malformed row in a large table is skipped with a warning that gives its line number', async (context) => {
   for (const [name, text] of [
     ['a.csv', `${csv(texts(199))}Well, yes,1`],
     ['a.csv', `${csv(texts(199))}Yes,#N/A`],
@@ -119,7 +119,7 @@ test('one invalid row among many is skipped and named', async (context) => {
   }
 });
 
-test('multi-hot vectors, flags and Python collections are lists of labels', async (context) => {
+test('multi-label cells give the same dataset as multi-hot vectors, Python tuples or label lists', async (context) => {
   const flags = (i: number) => rows(3, (bit) => (((i % 7) + 1) >> bit) & 1);
   const names = (i: number) => flags(i).flatMap((flag, bit) => (flag ? [String(bit)] : []));
   const digestWith = async (label: (i: number) => unknown) =>
@@ -137,7 +137,7 @@ test('multi-hot vectors, flags and Python collections are lists of labels', asyn
   for (const notation of notations) assert.equal(await digestWith(notation), expected, String(notation));
 });
 
-test('implausible labels are reported with their column', async (context) => {
+test('a label column with nearly all-distinct, fractional or constant values is reported as suspicious', async (context) => {
   const labeled = (label: (i: number) => unknown) => ({ 'a.csv': csv(texts(100, (i) => ({ label: label(i) }))) });
   await assert.rejects(
     indexFiles(
@@ -169,7 +169,7 @@ test('implausible labels are reported with their column', async (context) => {
   );
 });
 
-test('the split field of NER records, and the file names of plain texts, define the splits', async (context) => {
+test('splits come from the split field for NER data, and from file names for language modeling', async (context) => {
   const records = rows(30, (i) => ({
     tokens: ['Ada', `${i}`],
     tags: ['B-PER', 'O'],

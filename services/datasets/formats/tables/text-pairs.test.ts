@@ -48,7 +48,7 @@ for (const header of [
   });
 }
 
-test('a job that names its text columns gets no warning about them', async (context) => {
+test('text pair columns that the job configures explicitly are read without a warning', async (context) => {
   const named = await read(context, 'a,b,label', { columns: { text: 'b', textPair: 'a' } });
   assert.deepEqual(named, { written: rows.map(([a, b]) => `${b}\n${a}`), warnings: [], arePairs: true });
   const alone = await read(context, 'question,sentence,label', { columns: { text: 'sentence' } });
@@ -83,7 +83,7 @@ test('tables for a trained model are read with as many texts per row as the mode
   await assert.rejects(read(context, 'text,c,label', pairs, 'x.csv'), /expected a column "text_pair"/);
 });
 
-test('an array as the second text is rejected with its column', async (context) => {
+test('a text pair whose second text is an array is rejected, naming the column', async (context) => {
   const folder = await temporaryFolder(context);
   const pair = { question: 'Was there any rain?', answer: ['It rained.', 'Yes.'], label: 'yes' };
   await writeFiles(folder, { 'list.jsonl': JSON.stringify(pair) });

@@ -38,7 +38,7 @@ test('eight evenly spaced videos are probed to decide whether the files are alre
   assert.equal(asked.join(), '0,2,5,7,10,12,15,17');
 });
 
-test('one atypical row does not decide whether files were trimmed', async () => {
+test('a single outlier row does not change the detection of already trimmed videos', async () => {
   const columns = { path: 0, timeRange: { start: 1, end: 2, isCertain: false } } as never;
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: [`${line}.mp4`, '30', '40'], line }));
   const repeated = [...rows, { values: ['3.mp4', '50', '60'], line: 20 }];

@@ -67,7 +67,7 @@ test('0/1 indicator columns are combined into one label column, leaving other co
   );
 });
 
-test('the summary names the columns that are labels', () => {
+test('the dataset summary lists the 0/1 indicator columns that are used as labels', () => {
   const ledger = new InputLedger();
   withLabelColumn(listOf('a,b,c,d,e', '1,1,1,1,1'), { file, ledger });
   assert.match(ledger.reading.labels ?? '', /columns a, b, c, d, e$/);

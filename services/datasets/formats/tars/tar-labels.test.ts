@@ -41,7 +41,7 @@ test('tar member names may contain several dots, except in runs of older release
   await assert.rejects(list({ columns: { label: 'kind' } }), /found no labels/);
 });
 
-test('captions are not classes', async (context) => {
+test('image captions in a tar shard are not used as class labels', async (context) => {
   const files = (field: string) =>
     Object.fromEntries(
       [...'ababab'].flatMap((label, i) => {
@@ -59,7 +59,7 @@ test('captions are not classes', async (context) => {
   await assert.rejects((await tarWith(context, files('kind')))(), /found captions instead of labels/);
 });
 
-test('data.ignore excludes label sources and samples', async (context) => {
+test('data.ignore excludes tar members by extension or by folder', async (context) => {
   const list = await tarWith(context, { '1.jpg': '', '1.cls': '0', '1.json': '{"label": "a"}', 'old/2.jpg': '' });
   assertMessages((await list()).warnings, [/the field "json\.label"/]);
   assert.deepEqual(await list({ ledger: new InputLedger({ ignore: ['.cls', 'old'] }) }), { labels: 'a', warnings: [] });

@@ -72,7 +72,7 @@ for (const [what, entries, members] of tars) {
   });
 }
 
-test('one megabyte of consecutive zeros ends a tar', async () => {
+test('the tar reader treats one megabyte of consecutive zero bytes as the end of the archive', async () => {
   const zeros = Buffer.alloc(2 ** 20);
   assert.deepEqual((await membersOf([first(), zeros, second])).members, ['a one']);
   assert.deepEqual((await membersOf([zeros.subarray(0, 1024), first(), zeros.subarray(512), second])).members, [

@@ -67,7 +67,7 @@ test('labels come from .cls, .txt, JSON, folder names, or the source that the jo
   await assert.rejects(listed(root), refused(mixed));
 });
 
-test('a class list next to the tars names numeric classes', async (context) => {
+test('a classnames.txt next to tar shards maps their integer labels to class names', async (context) => {
   const tars = { '0.tar': { 'a.jpg': '', 'a.cls': '1', 'b.jpg': '', 'b.cls': '0' } };
   const root = await written(context, { ...tars, 'classnames.txt': 'tench\ngoldfish\n' });
   assert.deepEqual((await listed(root)).lines, ['0.tar/a.jpg goldfish', '0.tar/b.jpg tench']);
@@ -75,7 +75,7 @@ test('a class list next to the tars names numeric classes', async (context) => {
   await assert.rejects(listed(short), refused(/found class 1 in .*0\.tar, for which .*classes\.txt has no name/));
 });
 
-test('tar names define the splits', async (context) => {
+test('tar shards are assigned to splits by the words train, val and test in their paths', async (context) => {
   const tar = (label: string) => ({ 'a.jpg': '', 'a.cls': label });
   const root = await written(context, {
     'pets-train-0.tar': tar('cat'),
@@ -99,7 +99,7 @@ test('a brace pattern selects several tars, which must all exist', async (contex
   await assert.rejects(listed(path.join(root, 'x/{10..13}.tar')), missing);
 });
 
-test('incomplete samples are reported', async (context) => {
+test('tar samples that lack an image or a label are skipped and reported', async (context) => {
   const root = await written(context, {
     '0.tar': { 'a.jpg': '', 'a.cls': 'cat', 'b.jpg': '', 'c.cls': 'dog', 'd.heif2': '', 'e.jpg': '', 'e.cls': ' \n' },
   });
@@ -128,7 +128,7 @@ test('a truncated, compressed or otherwise invalid tar is rejected with the erro
   await assert.rejects(listed(packed), refused(/1\.tar\.gz; .*uncompressed/));
 });
 
-test('tars next to extracted samples are ignored', async (context) => {
+test('a tar archive is ignored if class folders with images exist next to it', async (context) => {
   const root = await written(context, { 'cat/1.jpg': '', 'dog/1.jpg': '', 'all.tar': { 'a.jpg': '', 'a.cls': 'x' } });
   assert.deepEqual((await listed(root)).lines, ['cat/1.jpg cat', 'dog/1.jpg dog']);
 });
@@ -148,13 +148,13 @@ test("a job can select one of a sample's images by its suffix, such as .right.jp
   assert.deepEqual([lines, lacking], [['0.tar/x/a.right.jpg '], []]);
 });
 
-test('a caption is not a label if other samples have a better label source', async (context) => {
+test('a .txt caption in a tar is not used as a label if other samples have .cls labels', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.txt': 'a caption', 'b.jpg': '', 'b.cls': 'cat' } });
   const { lines, lacking } = await listed(root);
   assert.deepEqual([lines, lacking], [['0.tar/b.jpg cat'], ['0.tar/a.jpg']]);
 });
 
-test('a label that cannot be read is rejected with its tar and its name', async (context) => {
+test('an unparsable label file in a tar is rejected, naming the tar and the member', async (context) => {
   for (const [label, message] of [
     [{ 'a.json': '{"label"' }, /0\.tar: a\.json .*JSON: /],
     [{ 'a.cls': Buffer.from('Käfer', 'latin1') }, /0\.tar: a\.cls: .*label in UTF-8$/],
@@ -168,7 +168,7 @@ test('the files to upload are exactly the tars and their class list', async (con
   assert.deepEqual(await found?.files(), [path.join(root, '0.tar'), path.join(root, 'classes.txt')]);
 });
 
-test('a class list renames neither regression targets nor word labels', async (context) => {
+test('classes.txt is not applied to tar labels that are regression targets or already class names', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.cls': '1' }, 'classes.txt': 'tench\ngoldfish' });
   assert.deepEqual((await listed(root, { labels: 'classes' })).lines, ['0.tar/a.jpg goldfish']);
   assert.deepEqual((await listed(root, { labels: 'numbers' })).lines, ['0.tar/a.jpg 1']);

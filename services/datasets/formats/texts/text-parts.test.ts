@@ -61,7 +61,7 @@ for (const [what, text, lengths] of [
   });
 }
 
-test('the size of the parts that a text is split into doubles for very long texts', async () => {
+test('a text file of 512 KiB is split into parts of about 4 kB instead of 2 kB', async () => {
   assert.match((await divided(ending(128 * 4096 - 1))).said, /paragraph.* 1 part .*2\.0 kB/);
   assert.match((await divided(ending(128 * 4096))).said, /about 4\.1 kB/);
 });

@@ -37,7 +37,7 @@ async function contentsOf({ manifest, root }: IndexedDataset): Promise<Record<st
 const countOf = ({ sets }: DataManifest): number => splitNames.reduce((sum, set) => sum + sets[set].ids.length, 0);
 const reviews = Array.from({ length: 10 }, (_, i) => `"Café, no. ${i}\nsecond line",${i % 2 === 0 ? 'good' : 'bad'}`);
 
-test('inline texts are found under common column names, and identified by line', async (context) => {
+test('texts in a CSV column such as Review are read as samples, with their line numbers as ids', async (context) => {
   const files = { 'reviews.csv': ['Review,Sentiment', ...reviews].join('\n') };
   const data = await indexed(context, files, { source: 'file:reviews.csv' });
   assert.deepEqual(data.manifest.classes, ['bad', 'good']);
@@ -64,7 +64,7 @@ test('a table may list text files instead of inline texts', async (context) => {
   assert.equal((await contentsOf(data))['3.txt'], 'in 3.txt');
 });
 
-test('a language model reads every text in a folder, and other files are reported', async (context) => {
+test('language modeling reads all text files under a folder and reports other files as unused', async (context) => {
   const files = { 'set/a.txt': 'a', 'set/b/c.txt': 'c', 'set/b/d/e.md': 'e', 'set/f.txt': 'f', 'set/page.html': 'g' };
   const data = await indexed(context, files, { labels: 'none' });
   assert.deepEqual(Object.keys(await contentsOf(data)).sort(), ['a.txt', 'b/c.txt', 'b/d/e.md', 'f.txt']);

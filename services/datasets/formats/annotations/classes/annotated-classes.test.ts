@@ -19,13 +19,13 @@ function listed(names: readonly string[], samples: readonly (readonly number[])[
 
 const asked = { labels: 'boxes', location: '/data' } as const;
 
-test('classes are the annotated ones, sorted by name with background first', () => {
+test('the class list contains only classes that have annotations, sorted by name with background first', () => {
   const list = listed(['zebra', 'unused', 'ant', 'background'], [[0, 3], [2], [0]]);
   assert.deepEqual(annotatedClasses(list, ['train', 'train', 'test'], asked), ['background', 'ant', 'zebra']);
   assert.deepEqual(annotatedClasses(list, ['train', 'train', 'test'], { ...asked, labels: 'classes' }), []);
 });
 
-test('an annotated dataset is rejected unless it has classes and each occurs in the training set', () => {
+test('an annotated dataset is rejected if it has no annotations or a class is absent from training', () => {
   const list = listed(['cat', 'dog'], [[0], [1]]);
   assert.throws(() => annotatedClasses(list, ['train', 'test'], asked), /no image with dog .*training/);
   assert.throws(() => annotatedClasses(listed([], [[], []]), ['train', 'test'], asked), /\/data has no annotations/);
@@ -34,7 +34,7 @@ test('an annotated dataset is rejected unless it has classes and each occurs in 
   assert.throws(() => annotatedClasses(one, ['train', 'test'], { ...asked, labels: 'masks' }), /one class \("road"\)/);
 });
 
-test('the error lists up to five classes missing from training, and names the sample type', () => {
+test('the error about classes missing from the training set lists at most five of them', () => {
   const list = listed([...'gfedcba'], [[0], [1, 2, 3, 4, 5, 6]]);
   assert.throws(() => annotatedClasses(list, ['train', 'validation'], { ...asked, labels: 'moments' }), {
     message: /^spec\.data\.split: .*no video with a, b, c, d, e in /,

@@ -5,7 +5,7 @@ import { classListIn, findClassList, isClassList } from './class-list.ts';
 
 const listIn = (text: string, file = 'data.yaml') => classListIn(Buffer.from(text, 'latin1'), file);
 
-test('a file without names is not a class list', () => {
+test('a blank classes.txt or a YAML file without a names key is not read as a class list', () => {
   assert.deepEqual([listIn('epochs: 3'), listIn('\n \n', 'classes.txt')], [null, null]);
 });
 
@@ -35,7 +35,7 @@ test('an unparsable class list file is rejected with the error location', () => 
   });
 });
 
-test('class indices come from the file, or else from line numbers', () => {
+test('a class list assigns class indices by line order, unless it gives explicit indices', () => {
   for (const [file, text, names] of [
     ['data.yml', 'names: {2: true, 0: 7}', ['7', undefined, 'true']],
     ['data.yaml', 'names: [cat]\nflip_idx: none\nkpt_oks_sigmas: none\nkpt_names: none', ['cat']],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { normalizeClassName } from './reserved-classes.ts';
 
-test('whitespace around reserved class names is ignored', () => {
+test('the special class names background and __ignore__ are recognized despite surrounding whitespace', () => {
   assert.deepEqual([' background ', ' __Ignore__ ', 'backgrounds'].map(normalizeClassName), [
     'background',
     null,

@@ -26,7 +26,7 @@ test('COCO keypoints are read only for categories that define keypoints', () => 
   assert.deepEqual(read({ keypoints: null, area: null }, withPoint), { ...cat, points: [[0, 0, 0]] });
 });
 
-test('the error for an unknown category lists ten known ones', () => {
+test('the error for an unknown COCO category_id lists at most ten valid ids', () => {
   const classes = new Map([...'abcdefghijk'].map((id) => [id, id]));
   assert.throws(() => read({}, { classes }), /category_id 7; .*: a, b, c, d, e, f, g, h, i, j$/);
 });
@@ -49,7 +49,7 @@ test('the box, polygons and RLE of a COCO annotation are parsed', () => {
   });
 });
 
-test('COCO allows an unnested polygon, and RLE as a string', () => {
+test('a COCO segmentation may be a flat coordinate list or an RLE with string-encoded counts', () => {
   assert.deepEqual(read({ segmentation: [1, 1, 2, 2, 3, 1] }).polygons, [[1, 1, 2, 2, 3, 1]]);
   assert.deepEqual(read({ segmentation: { size: [2, 3], counts: '15' } }).runs?.counts, [1, 5]);
 });

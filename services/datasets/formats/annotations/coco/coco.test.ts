@@ -21,7 +21,7 @@ const categories = [
 const dog = { id: 1, image_id: 0, category_id: 9, bbox: [1, 2, 3, 2], segmentation: [[1, 2, 4, 2, 4, 4, 1, 4]] };
 const list = (more: object = {}): string => JSON.stringify({ images, categories, annotations: [dog], ...more });
 
-test('boxes are labeled by class name, and an image without boxes is a sample too', async (context) => {
+test('the COCO reader labels boxes by category name and keeps images that have no boxes', async (context) => {
   const root = await folderWith(context, { '_annotations.coco.json': list(), 'a.jpg': image, 'b.jpg': image });
   const found = await loadImages(root);
   assert.deepEqual(boxLines(found), ['a.jpg dog 1 2 4 4']);
@@ -81,7 +81,7 @@ test('Label Studio polygons are corrected for EXIF rotation', async (context) =>
   assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg dog 1 2 3 6', 'a.jpg cat 0 5 2 8']);
 });
 
-test('images are found in the folders that tools use', async (context) => {
+test('COCO image paths are resolved in the folder layouts that common annotation tools export', async (context) => {
   const places: readonly (readonly [listed: string, file: string, list?: string])[] = [
     ['a.jpg', 'images/train2017/a.jpg', 'annotations/instances_train2017.json'],
     ['a.jpg', 'train2017/a.jpg', 'annotations/instances_train2017.json'],
@@ -119,7 +119,7 @@ test('a Roboflow COCO export keeps its train, valid and test folders as splits',
   assert.deepEqual(warnings, ['1 class never occurs: cat']);
 });
 
-test('predefined train and validation splits are kept only if they cover all images', async (context) => {
+test('COCO train and valid folders define the splits only if no images lie outside them', async (context) => {
   const root = await temporaryFolder(context);
   const setsOf = async (): Promise<unknown> => (await loadImages(root)).taken.map(({ set }) => set);
   for (const set of ['train', 'valid', 'more']) {
@@ -131,7 +131,7 @@ test('predefined train and validation splits are kept only if they cover all ima
   assert.match((await loadImages(root)).warnings.join('\n'), /train and validation .*outside.*split again/);
 });
 
-test('an image in two splits is rejected', async (context) => {
+test('a COCO dataset is rejected if the same image is listed in two splits', async (context) => {
   const root = await temporaryFolder(context);
   const files = { 'annotations/instances_train.json': list(), 'annotations/instances_val.json': list() };
   await writeFiles(root, { ...files, 'images/a.jpg': image, 'images/b.jpg': image });
@@ -139,7 +139,7 @@ test('an image in two splits is rejected', async (context) => {
   await assert.rejects(loadImages(root), { code: 'DataInvalid', message });
 });
 
-test('label problems are corrected or skipped, and counted', async (context) => {
+test('duplicate, empty or out-of-bounds COCO boxes are corrected or skipped with a warning', async (context) => {
   const root = await temporaryFolder(context);
   const box = (...bbox: number[]): object => ({ image_id: 0, category_id: 3, bbox });
   const annotations = [
@@ -182,7 +182,7 @@ test('a malformed COCO file is rejected with the error location and the expected
   }
 });
 
-test('an unreadable image does not fail the listing', async (context) => {
+test('a COCO dataset still loads if one of its image files is unreadable', async (context) => {
   const root = await folderWith(context, {
     'result.json': list({ annotations: [dog, { ...dog, image_id: 7 }] }),
     'a.jpg': '',
@@ -200,7 +200,7 @@ test('an unreadable image does not fail the listing', async (context) => {
   }
 });
 
-test('a file without any of its images is rejected', async (context) => {
+test('a COCO file is rejected if none of the images that it lists exist', async (context) => {
   const root = await folderWith(context, { 'result.json': list() });
   const message = /none of the 2 .*a\.jpg; .*CVAT/;
   await assert.rejects(loadImages(root), { code: 'SourceNotFound', message });
@@ -246,7 +246,7 @@ test('malformed optional fields in a COCO file are ignored', async (context) => 
   assertMessages(found.warnings, [/\["annotations\.attribution"\]$/]);
 });
 
-test('Label Studio boxes are rescaled only if the listed image size has the actual aspect ratio', async (context) => {
+test('Label Studio boxes are rescaled to the real image size only if the declared aspect ratio matches', async (context) => {
   const root = await temporaryFolder(context);
   for (const [width, height, line, warned] of [
     [16, 12, 'a.jpg dog 0.5 1 2 2', /are rescaled/],
@@ -275,7 +275,7 @@ test('a COCO file with a standard name takes precedence over other COCO files', 
   assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg dog 1 2 4 4']);
 });
 
-test('same-named images are resolved by the split in the name of their COCO file', async (context) => {
+test("a COCO file named after a split, such as instances_val.json, uses the images in that split's folder", async (context) => {
   const root = await folderWith(context, {
     'annotations/instances_train.json': list(),
     'Labels/instances_val.json': list(),

@@ -5,7 +5,7 @@ import { fc } from '../../../../../test/support/fast-check.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { JsonScanner, openJson } from './json-scanner.ts';
 
-test('scanned values equal those of JSON.parse, in any layout', () => {
+test('the JSON scanner returns the same values as JSON.parse, regardless of indentation', () => {
   const layouts = fc.constantFrom(undefined, 1, '\t', '\n\r ');
   fc.assert(
     fc.property(fc.dictionary(fc.string(), fc.array(fc.jsonValue())), layouts, (value, layout) => {
@@ -22,7 +22,7 @@ test('scanned values equal those of JSON.parse, in any layout', () => {
   );
 });
 
-test('truncated JSON is rejected, wherever it ends', () => {
+test('the JSON scanner rejects a file that is truncated at any position', () => {
   const whole = '{"images": [{"id": 1, "name": "a\\"b"}, 2.5], "more": null}';
   for (let length = 1; length < whole.length; length++) {
     const json = new JsonScanner(Buffer.from(whole.slice(0, length)), 'a.json');
@@ -30,7 +30,7 @@ test('truncated JSON is rejected, wherever it ends', () => {
   }
 });
 
-test('JSON may have a BOM or be UTF-16; other encodings are rejected with their line', async (context) => {
+test('the JSON scanner accepts UTF-8 with a BOM and UTF-16, but rejects Latin-1', async (context) => {
   const root = await temporaryFolder(context);
   const text = '{"name": "Zoë"}';
   await writeFiles(root, {
@@ -47,7 +47,7 @@ test('JSON may have a BOM or be UTF-16; other encodings are rejected with their 
   await assert.rejects(openJson(`${root}/latin.json`), { code: 'DataInvalid', message });
 });
 
-test('a missing key, value or file is rejected with its location', async (context) => {
+test('the JSON scanner reports a missing key or value with its byte offset', async (context) => {
   for (const [text, message] of [
     ['{"a": 1, b: 2}', 'a.json: found no key at byte 9'],
     ['{"a": , "b": 2}', 'a.json: found no value at byte 6'],

@@ -33,7 +33,7 @@ test('a dataset with only boxes is rejected, suggesting object detection', async
   await assert.rejects(loadImages(root, 'outlines'), /1 box .*task: objectDetection/);
 });
 
-test('RLE for a smaller image is resized to the actual image', () => {
+test('an RLE instance mask with a lower resolution than its image is upscaled to the image size', () => {
   const runs = { width: 5, height: 4, counts: [5, 2, 13] };
   assert.deepEqual(rasterizeInstance({ runs, edges: [2, 2, 4, 6] }, size).borders, [18, 22, 26, 30]);
 });
@@ -59,7 +59,7 @@ test('an instance mask is rasterized from polygons, else from RLE within the ima
     assert.deepEqual(rasterizeInstance(object, size), { height: 8, borders }, JSON.stringify(object));
 });
 
-test('a dataset with only crowds is rejected, suggesting another CVAT export', async (context) => {
+test('instance segmentation rejects a dataset with only crowd annotations, suggesting a CVAT export format', async (context) => {
   const root = await temporaryFolder(context);
   const list = {
     images: [{ id: 1, file_name: 'a.jpg' }],

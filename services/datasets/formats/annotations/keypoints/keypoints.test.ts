@@ -164,7 +164,7 @@ test('annotation files with different keypoint names are rejected', () => {
   assert.throws(() => resolveSkeleton([{ location: 'a', count: 257 }]), /found 257 keypoints; expected 1 to 256/);
 });
 
-test('flips without keypoint pairs cause a warning', () => {
+test('flip augmentation causes a warning if the skeleton has no left/right keypoint pairs', () => {
   const warned = (isFlipped: boolean, ...names: string[]) =>
     flipWarnings(resolveSkeleton([named(...names)]), isFlipped).length;
   assert.deepEqual([warned(true, 'a', 'b'), warned(false, 'a', 'b'), warned(true, 'left', 'right')], [1, 0, 0]);
@@ -195,7 +195,7 @@ test('annotation files with different numbers of keypoints are rejected', () => 
   assert.throws(() => resolveSkeleton([named('a'), { location: 'b', count: 1 }]), /"1" as keypoint 1; .*kpt_names/);
 });
 
-test('COCO: skeleton links that contain 0 are 0-based', () => {
+test('COCO: skeleton links are read as 0-based if any link uses the index 0', () => {
   assert.deepEqual(
     skeletonOfCategory(
       {

@@ -4,7 +4,7 @@ import { ClassIndices } from '../classes/class-indices.ts';
 import type { ListedMask } from '../listed-image.ts';
 import { classIndexMask, connectedComponents } from './convert-mask.ts';
 
-test('components are 8-connected, and their boxes are in image pixels', () => {
+test('a mask is converted to one bounding box per 8-connected region, in image coordinates', () => {
   const mask: ListedMask = {
     kind: 'mask',
     ...{ width: 4, height: 2, size: { width: 4, height: 2 } },

@@ -26,7 +26,7 @@ for (const [what, polygons, counts] of drawnByCoco) {
   });
 }
 
-test('RLE is rasterized exactly', () => {
+test('drawing an RLE object reproduces its mask pixel for pixel', () => {
   const places = fc.array(fc.integer({ min: 0, max: 1 }), { minLength: 12, maxLength: 12 });
   fc.assert(
     fc.property(places, (columns) => {
@@ -45,7 +45,7 @@ test('RLE is rasterized exactly', () => {
   );
 });
 
-test('the smaller of two objects is in front, whatever their order', () => {
+test('where two objects overlap in a mask, the smaller object is drawn on top', () => {
   const large = { value: 1, polygons: [[0, 0, 4, 0, 4, 1, 0, 1]] };
   const small = { value: 2, edges: [1, 0, 2, 1] as const };
   for (const objects of [
@@ -55,7 +55,7 @@ test('the smaller of two objects is in front, whatever their order', () => {
     assert.deepEqual([...drawMask({ width: 5, height: 1 }, objects, 0).classes], [1, 2, 1, 1, 0]);
 });
 
-test('masks have at most 1,024 pixels per side, and objects are scaled accordingly', () => {
+test('a mask for a large image is downscaled to at most 1,024 pixels per side', () => {
   const photograph = { width: 4000, height: 3000 };
   assert.deepEqual(maskSize(photograph), { width: 1024, height: 768 });
   assert.deepEqual(maskSize({ width: 2000, height: 3000 }), { width: 683, height: 1024 });

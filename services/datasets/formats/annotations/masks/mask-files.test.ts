@@ -59,7 +59,7 @@ for (const [what, filesOf, expected] of guesses) {
   });
 }
 
-test('masks that cannot be used are rejected instead of becoming a class', async (context) => {
+test('task inference rejects JPEG or unmatched masks instead of treating their folder as a class', async (context) => {
   const cases: readonly (readonly [Parameters<typeof drawFiles>[1], RegExp])[] = [
     [(i) => ({ [`a/${i}.png`]: noise(`${i}`), [`b/${i}.jpg`]: stripes([0, 255], 'jpeg') }), /b\/0\.jpg, .*JPEG/],
     [(i) => ({ [`a/x${i}.png`]: noise(`${i}`), [`gt/${i + 10}.png`]: stripes(binary) }), /gt\/10\.png and a\/x0\.png/],
@@ -120,7 +120,7 @@ test('with both semantic and instance masks, the semantic masks are used and the
   assert.deepEqual(other.manifest.classes, ['background', '1', '2', '3']);
 });
 
-test('unused masks with a different naming pattern are reported as masks', async (context) => {
+test('a second set of masks with a different naming pattern is reported as unused', async (context) => {
   const files = await drawFiles(20, (i) => ({
     [`images/${i}_training.png`]: noise(`${i}`),
     [`manual/${i}_manual1.png`]: stripes(binary),

@@ -163,7 +163,7 @@ for (const [what, files, lines, warned] of sets) {
   });
 }
 
-test('each connected component gets a bounding box', async (context) => {
+test('object detection derives one bounding box from each connected region of a mask', async (context) => {
   const root = await temporaryFolder(context);
   const mask = await gray(1, 0, 2, 0, 1, 0, 0, 2);
   await writeFiles(root, {
@@ -232,7 +232,7 @@ test('mask files are recognized by words such as mask, gt or seg in their file o
   assert.equal((await loadImages(root, 'masks')).taken.length, places.length);
 });
 
-test('if all images are named like masks, none is a mask', async (context) => {
+test('a segmentation dataset with only a masks/ folder and no images is rejected', async (context) => {
   const root = await folderWith(context, { 'masks/a.png': numbers });
   await assert.rejects(loadImages(root, 'masks'), /found 1 \.png; expected masks in/);
 });

@@ -64,7 +64,7 @@ for (const [what, base64, kind, valueAt] of written) {
   });
 }
 
-test('downsampling takes the center pixels', async () => {
+test('downsampling a PNG mask takes the center pixel of each block', async () => {
   const [, base64, , valueAt] = written[1] as (typeof written)[1];
   const { values, whole } = await pngValues(Buffer.from(base64, 'base64'), () => ({ width: 2, height: 1 }));
   assert.deepEqual([...values], [valueAt(1, 2), valueAt(4, 2)]);
@@ -129,7 +129,7 @@ test('an unreadable PNG is rejected with the reason', async () => {
     await assert.rejects(pngValues(png), { message });
 });
 
-test('the decoder reports the palette, the white value and the presence of alpha', async () => {
+test('the PNG decoder returns the palette, the maximum pixel value and whether there is an alpha channel', async () => {
   const all = await Promise.all(written.map(([, base64]) => pngValues(Buffer.from(base64, 'base64'))));
   assert.deepEqual(all[0]?.palette, [0x090909, 0xc80000, 0x090909, 0x00c800, 0xc80000]);
   assert.deepEqual(

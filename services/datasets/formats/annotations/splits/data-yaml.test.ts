@@ -164,7 +164,7 @@ test('relative split paths in data.yaml resolve against its own folder or the da
   }
 });
 
-test('splits that have no folder in common are rejected', async (context) => {
+test('a data.yaml is rejected if its splits have no common parent folder', async (context) => {
   const root = await folderWith(context, { 'a/1.jpg': '', 'data.yaml': 'path: .\ntrain: a\nval: /' });
   await assert.rejects(dataFolderOf(`${root}/data.yaml`, 'data'), {
     code: 'DataInvalid',

@@ -119,7 +119,7 @@ test('split files match images by path; runs of older releases match by file nam
   assert.deepEqual(await known(false), ['train', 'none', 'test', 'validation']);
 });
 
-test('unlisted images are skipped only if split files exist for training and for another split', async (context) => {
+test('images that no split file lists are skipped only if train.txt and another split file both exist', async (context) => {
   const root = await folderWith(context, { 'train.txt': ' a \n', 'valid.txt': 'b\n', 'test.txt': 'c\n' });
   const images = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
   const inNone = async (...files: readonly string[]) => {
@@ -131,7 +131,7 @@ test('unlisted images are skipped only if split files exist for training and for
   assert.deepEqual([await inNone('train.txt'), await inNone('valid.txt', 'test.txt')], [[], []]);
 });
 
-test('the source folder may be one split and contain another split as a subfolder', async () => {
+test('the test images may be in a subfolder of the training folder', async () => {
   const splitPaths = [
     { set: 'train', location: '/data', isFolder: true },
     { set: 'test', location: '/data/late', isFolder: true },

@@ -88,7 +88,7 @@ const numbered: readonly (readonly [what: string, mask: Buffer, names: readonly 
 ];
 
 for (const [what, mask, names] of numbered) {
-  test(`gray levels stay classes if ${what}`, async (context) => {
+  test(`the gray levels of a mask are read as separate classes if ${what}`, async (context) => {
     const root = await folderWith(context, { 'images/a.jpg': image, 'masks/a.png': mask });
     const found = await loadImages(root, 'masks');
     assert.deepEqual([...found.names].sort(), names);
@@ -170,7 +170,7 @@ test('nearly black or white areas in a mask with JPEG artifacts do not become cl
   }
 });
 
-test('the interpretation of gray in a mask depends on the other masks of the dataset', async () => {
+test("gray mask pixels are thresholded or kept as classes depending on the dataset's other masks", async () => {
   const [hard, soft] = [maskValues([0, 255]), maskValues([0, 100, 255])];
   const withArea = maskValues(Array(9).fill(100), { width: 3 });
   assert.deepEqual(await readAfter([soft, withArea], soft), [0, 100, 255]);

@@ -126,12 +126,12 @@ test('the dataset summary states whether mask value 255 is a class or unlabeled'
   assert.doesNotMatch((await legendOf(context, {}, [[0, 1, 2]])).text, /255/);
 });
 
-test('a mask may have 255 values and no more', async (context) => {
+test('a segmentation mask with more than 255 distinct values is rejected', async (context) => {
   assert.equal((await classesOf(context, {}, maskValues(upTo(255)))).at(-1), '254');
   await assert.rejects(classesOf(context, {}, maskValues(upTo(256))), /a\.png: found the value 255 at 255, 0;/);
 });
 
-test('a non-gray color requires a color map, and is reported with its position', async (context) => {
+test('a colored mask without a color map is rejected, naming the first colored pixel', async (context) => {
   const more = { kind: 'colour', width: 2, whole: { width: 6, height: 10 } } as const;
   const mask = maskValues([0, 0xffffff, 0, 0x010201], more);
   for (const files of [{}, listOf(3)])
@@ -141,7 +141,7 @@ test('a non-gray color requires a color map, and is reported with its position',
     });
 });
 
-test('class indices have the Pascal VOC colors', () => {
+test('class indices are mapped to the colors of the standard Pascal VOC palette', () => {
   const colors = [0x000000, 0x800000, 0x008000, 0x000080, 0x400000, 0xc08080, 0x004080, 0xe0e0c0];
   assert.deepEqual([0, 1, 2, 4, 8, 15, 20, 255].map(vocColor), colors);
 });
