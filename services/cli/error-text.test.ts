@@ -7,7 +7,7 @@ it('a user error is printed without a stack trace', () => {
   assert.equal(errorText(new ThawError('JobInvalid', 'line 3')), 'error [JobInvalid] line 3\n');
 });
 
-it('an error message spells suggested commands as the CLI was invoked', () => {
+it('commands suggested in an error message use the invoked program name, such as ./thaw', () => {
   const error = new ThawError('OutputConflict', 'go on with `thaw run --resume out`');
   assert.equal(errorText(error, './thaw'), 'error [OutputConflict] go on with `./thaw run --resume out`\n');
 });
@@ -25,7 +25,7 @@ for (const defect of [new TypeError('x is undefined'), new ThawError('Internal',
   });
 }
 
-it('only suggested commands get the invoked program name, not other mentions of thaw', () => {
+it('error messages replace "thaw" with the invoked program name only in suggested commands', () => {
   assert.equal(
     withCommandName('thaw says: `thaw plan`, `thaw run`', './thaw'),
     'thaw says: `./thaw plan`, `./thaw run`',

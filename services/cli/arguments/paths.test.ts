@@ -12,7 +12,7 @@ const golden = goldenFile(import.meta.url);
 
 const jobWith = (spec: object) => parseJobFile(aTinyJob({ spec: spec as never }), 'job.yaml');
 
-test('the output folder comes from --out, then output.uri, then the job name', () => {
+test("a run's output folder is taken from --out, or else output.uri, or else the job name", () => {
   const world = { cwd: '/home/a' };
   const named = jobWith({ output: { uri: 'file:results/x' } });
   assert.equal(outputFolder(world, named, 'other'), '/home/a/other');
@@ -36,7 +36,7 @@ test('a file named like "..out" is displayed as a path inside the working direct
   );
 });
 
-test('the resume hint offers --finish only once an epoch has been validated', async (context) => {
+test('the hint on resuming a run suggests --finish only after an epoch has been validated', async (context) => {
   const out = await temporaryFolder(context);
   const world = { cwd: out, command: 'thaw' };
   const { events } = resultFiles(out);
@@ -51,7 +51,7 @@ test('the resume hint offers --finish only once an epoch has been validated', as
   assert.equal(resumeHint(world, out), '`thaw run --resume .` resumes');
 });
 
-test('a run that reuses a cached training stage counts as having a validated epoch', async (context) => {
+test('a run that reuses a cached training stage counts as validated, so the run can be ended with --finish', async (context) => {
   const { events } = resultFiles(await temporaryFolder(context));
   assert.equal(hasValidatedEpoch(events), false);
   for (const kind of ['stageReused', 'stageContinued']) {

@@ -63,7 +63,7 @@ it('the cache size of an installed engine is the total size of its files', async
   ]);
 });
 
-it('unreadable cached stages and features are marked as unreadable and are removable', async (context) => {
+it('the cache listing marks corrupt stage results and features as removable', async (context) => {
   const key = 'a'.repeat(64);
   const folder = await aCache(context, { [`stages/results/sha256-${key}.json`]: 1, [`features/v1/${key}/1.pack`]: 2 });
   const { entries } = await readCache(folder, 0);
@@ -76,7 +76,7 @@ it('unreadable cached stages and features are marked as unreadable and are remov
   );
 });
 
-it('age-based cache eviction removes data left by runs, but not installed tools or downloads', async (context) => {
+it('age-based cache eviction removes the by-products of runs, but not installed tools or downloads', async (context) => {
   const left = ['compiled', 'cut', 'digests', 'lengths', 'lookalikes', 'proofs', 'tars', 'written'];
   const brought = ['engine', 'examples', 'ffmpeg', 'images', 'nats-server', 'sources', 'test-python', 'uploads'];
   const folder = await aCache(context, Object.fromEntries([...left, ...brought].map((kind) => [`${kind}/a`, 1])));
@@ -88,7 +88,7 @@ it('age-based cache eviction removes data left by runs, but not installed tools 
   assert.deepEqual((await readCache(folder, now)).entries, []);
 });
 
-it('all samples that were fetched from coordinators are listed as a single cache entry', async (context) => {
+it('the cache listing shows all samples downloaded from coordinators as a single entry', async (context) => {
   const folder = await aCache(context, { 'samples/v1/a': 2, 'samples/v1/b': 5, 'samples/v1/c': 3 });
   const { entries, remove } = await readCache(folder, 0);
   assert.deepEqual(entries, [

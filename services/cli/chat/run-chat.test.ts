@@ -60,7 +60,7 @@ test('chat sends pasted or backslash-continued lines as one message', async () =
   );
 });
 
-test('chat removes a rejected message, or turns beyond the context length, from the history', async () => {
+test('the chat history drops rejected messages and old turns that exceed the context length', async () => {
   const { isRequested, world } = await talked(['a\r', 'long\r', 'full\r', 'on\r']);
   assert.deepEqual(isRequested.slice(2), [
     ['a', 'A', 'full'],

@@ -16,12 +16,12 @@ async function decide(score: number, usualScore: number) {
   return { isBetter, isScored };
 }
 
-test('the alternative backbone must beat the default by more than five percentage points', async () => {
+test('an alternative backbone is chosen only if its probe score beats the default by over five points', async () => {
   assert.deepEqual(await decide(0.9, 0.8), { isBetter: true, isScored: true });
   assert.deepEqual(await decide(0.84, 0.8), { isBetter: false, isScored: true });
 });
 
-test('the default backbone is not evaluated if the alternative scores 100% or near chance level', async () => {
+test('backbone selection skips the default backbone if the alternative scores 100% or near chance level', async () => {
   assert.deepEqual(await decide(1, 1), { isBetter: true, isScored: false });
   assert.deepEqual(await decide(0.53, 0.3), { isBetter: false, isScored: false });
 });

@@ -103,7 +103,7 @@ test("error locations in the cluster's copy of the job file are mapped to the us
   assert.deepEqual([ending.code, ending.message], ['NonFinite', `${place}: no such layer`]);
 });
 
-test('the report is read from the running coordinator pod, without starting another pod', async () => {
+test("a cluster job's report is read from the running coordinator pod, without starting another pod", async () => {
   const { kubectl, calls } = fakeKubectl({
     'get pods': { items: [{ metadata: { name: 'coordinator' }, status: { phase: 'Running' } }] },
     'exec pod/coordinator --container=coordinator -- cat /workspace/jobs/team/digits/report.json': { name: 'digits' },

@@ -20,7 +20,7 @@ test("a running cluster job's status is converted to the status format of a loca
   assert.equal(jobFacts(aFineTuneJob({ status: null })).state, 'Pending');
 });
 
-test('a finished job reports its outcome and requests no trainers', () => {
+test('the status of a finished cluster job has its outcome and a desired trainer count of zero', () => {
   const ended = (type: string, reason: string) => {
     const result = { weightsDigest: 'sha256:9', metrics: { testMacroF1: '0.5', testLoss: '1', validationLoss: '2' } };
     const conditions = [condition('Running', 'False', 'Ended'), condition(type, 'True', reason, 'why')];
@@ -33,7 +33,7 @@ test('a finished job reports its outcome and requests no trainers', () => {
   assert.equal(ended('Failed', 'NonFinite').code, 'NonFinite');
 });
 
-test("a sweep's status lists its trials without the sampler's internal coordinates", () => {
+test("a sweep's status lists its trials without their normalized search-space coordinates", () => {
   const { metadata, apiVersion } = aFineTuneJob();
   const trial = { number: 1, state: 'running', standings: [], settings: 'rate 0.1' };
   const conditions = [condition('Running', 'False', 'Unschedulable', 'no room')];
@@ -43,7 +43,7 @@ test("a sweep's status lists its trials without the sampler's internal coordinat
   assert.deepEqual([facts.code, facts.message, facts.best], ['Unschedulable', 'no room', undefined]);
 });
 
-test("a cluster job's status gives its output path on the PVC and a command to reach its live page", () => {
+test("a cluster job's status includes its output path and a port-forward command for the live dashboard", () => {
   const job = aFineTuneJob({ spec: { workspace: { pvc: 'mine' } } as never });
   assert.equal(outputLocation(job), 'pvc/mine/jobs/team/digits');
   const { url, command } = pageOfJob({ flags: ' -n team' }, job);
@@ -51,7 +51,7 @@ test("a cluster job's status gives its output path on the PVC and a command to r
   assert.match(command, new RegExp(`^kubectl -n team port-forward deploy/\\S+-coordinator ${port}$`));
 });
 
-test('the most relevant job condition is shown while the coordinator is unreachable', () => {
+test('job status shows the most relevant Kubernetes condition while the coordinator is unreachable', () => {
   const wordsFor = (...conditions: readonly never[]) => waitingText(aFineTuneJob({ conditions }));
   assert.match(waitingText(aFineTuneJob({ status: null })), /^waiting .*operator/);
   assert.equal(wordsFor(condition('Running', 'True', 'Training')), 'connecting to the coordinator');
@@ -86,12 +86,12 @@ test("a Failed condition ends a job only if the condition's status is True", () 
   assert.match(suggestNames('abcdefgh', names(12)), /9999, and 2 more$/);
 });
 
-test('a recurring job requests trainers only during a run', () => {
+test("a recurring job's desired trainer count is zero between runs", () => {
   const wanted = (isUnderWay: boolean) => jobFacts(aFineTuneJob({ status: { repeat: { isUnderWay } } })).trainersWanted;
   assert.deepEqual([wanted(true), wanted(false)], [2, 0]);
 });
 
-test('job progress includes optional fields only if the job status has them', () => {
+test("a cluster job's progress includes the current activity and advice only if the operator reports them", () => {
   const progressOf = (more: object) => {
     const progress = { stage: 'head', epoch: 2, step: 7, percent: 50, ...more };
     return jobFacts(aFineTuneJob({ status: { progress } as never })).progress;
@@ -110,14 +110,14 @@ test('a sweep that has no status yet is reported as Pending with no trials', () 
   assert.deepEqual(sweepFacts({ ...sweep, status: { conditions: [], best } } as never), { ...pending, best });
 });
 
-test('a pending suspension or normal trainer scaling is not reported as a problem', () => {
+test('job status does not report a pending suspension or normal trainer scaling as a problem', () => {
   assert.equal(waitingText(aFineTuneJob({ spec: { suspend: true } })), 'connecting to the coordinator');
   for (const reason of ['TrainersLeaving', 'Starting', 'Preparing', 'Gathering', 'Suspended']) {
     assert.equal(trainerProblemText(aFineTuneJob({ conditions: [condition('Resizing', 'True', reason)] })), '', reason);
   }
 });
 
-test('the SlowExchange condition is shown as a warning', () => {
+test('job status shows the SlowExchange condition (slow gradient exchange) as a warning', () => {
   const conditions = [condition('SlowExchange', 'True', 'ExchangeDominates', 'the remedy')];
   assert.equal(jobFacts(aFineTuneJob({ conditions })).warning, 'the remedy');
 });

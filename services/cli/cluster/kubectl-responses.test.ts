@@ -63,7 +63,7 @@ test('resubmitting a job keeps its current replica count unless a trainer count 
   assert.deepEqual(await trainersFor(aFineTuneJob(), 4), { ...own, replicas: 4 });
 });
 
-test('an object created by kubectl apply is updated with client-side apply', async () => {
+test('resubmitting a job that was created with kubectl apply uses client-side apply', async () => {
   const argumentsFor = async (annotations: object): Promise<string> => {
     const held = aFineTuneJob();
     const { kubectl, calls } = answering({
@@ -148,7 +148,7 @@ test('logs of several pods are merged by timestamp, including the logs of a prev
   );
 });
 
-test('an upload retriggers a cluster job only if the job is waiting for its data', async () => {
+test('a data upload restarts a cluster job only if the job is waiting for that data', async () => {
   const woken = async (reason: string, status = 'False') => {
     const held = aFineTuneJob({ conditions: [{ type: 'Running', status: status as never, reason }] });
     const { kubectl, calls } = answering({ get: held, delete: '' });

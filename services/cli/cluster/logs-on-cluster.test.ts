@@ -109,7 +109,7 @@ async function keptLogs(context: TestContext, found: ClusterObject | null, files
   return printed.map(({ message }) => message);
 }
 
-it('the logs of a job without pods are read from the workspace, even after the job was deleted', async (context) => {
+it('thaw logs reads log files from the PVC if the job has no pods or was deleted', async (context) => {
   const entry = (second: number, msg: string) =>
     `${JSON.stringify({ level: 30, time: `2026-01-05T12:00:0${second}Z`, msg })}\n`;
   const files = { 'coordinator.jsonl': entry(2, 'second'), 'trainer-a.jsonl': entry(1, 'first') };
@@ -190,12 +190,12 @@ it("log lines from a sweep's pods are labeled with the trial number and the proc
   );
 });
 
-it('no pods are queried for a sweep without a running trial', async () => {
+it('thaw logs queries no pods for a sweep without a running trial', async () => {
   const sweep = { ...aFineTuneJob({ status: null }), kind: 'FineTuneSweep' } as never;
   assert.deepEqual(await podsOf(fakeKubectl({}).kubectl, sweep), []);
 });
 
-it('the log position is tracked per pod, so a lagging pod loses no lines', async () => {
+it('following several pods loses no log lines of a pod that lags behind the others', async () => {
   const { kubectl } = fakeKubectl({
     'logs pod/a': line('02.000', 'a', 'later'),
     'logs pod/b': line('01.000', 'b', 'earlier'),

@@ -46,7 +46,7 @@ test('manually triggering a suspended recurring job fails with the reason for th
   assert.equal(isUnlabeled(), false);
 });
 
-test('waiting for a run fails once the job is deleted or replaced by a job with the same name', async () => {
+test('waiting for a manually triggered run fails if the recurring job is deleted or replaced', async () => {
   const other = { ...begun, metadata: { ...begun.metadata, uid: 'another' } };
   for (const { named } of [aCluster('DELETED', begun), aCluster('ADDED', other)]) {
     const error = { code: 'NotRunning', message: 'the FineTuneJob digits was deleted' };
@@ -65,7 +65,7 @@ test('a failed recurring job starts no run, and the error gives the reason', asy
   await assert.rejects(runNow(named, failed), { message: /^digits .*: no such time zone$/ });
 });
 
-test('each run request overwrites the run-now annotation with a new value', async () => {
+test('each manual trigger of a recurring job sets the run-now annotation to a new value', async () => {
   const { kubectl, calls } = fakeKubectl({
     [`get ${resource} digits --watch`]: { type: 'MODIFIED', object: begun },
     get: begun,

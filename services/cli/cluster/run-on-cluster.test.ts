@@ -91,7 +91,7 @@ it('thaw run --kube prints each event once across a coordinator failover, then t
   );
 });
 
-it('Ctrl-C leaves the job running and no child process behind', async (context) => {
+it('Ctrl-C in thaw run --kube stops all local child processes, but leaves the cluster job running', async (context) => {
   const coordinator = await aCoordinator(context, 5, false);
   // These calls are real processes, which could be left behind.
   const { world, calls } = await scriptedCluster(context, {
@@ -168,7 +168,7 @@ async function endingWith(context: TestContext, view: Partial<RunView> = {}) {
   return trainOnCluster(world, 'digits.yaml', { namespace: 'team', overwrite: false, set: [] }, () => view as RunView);
 }
 
-it('thaw run --kube follows the current run of a recurring job instead of the job itself', async (context) => {
+it("thaw run --kube on a recurring job reports the outcome of the job's current run", async (context) => {
   const repeat = { isUnderWay: true, lastRun: 'digits-2' };
   fakeCluster(context, {
     [`get ${job} digits-2`]: aFineTuneJob({
@@ -190,7 +190,7 @@ it('Ctrl-C before the cluster responds suggests thaw status to check whether the
   started[0]?.child.kill();
 });
 
-it('a local error while following a job reports that the job is still on the cluster', async (context) => {
+it('after a local error, thaw run --kube reports that the job is still on the cluster', async (context) => {
   fakeCluster(context, { [`get ${job} digits`]: '', apply: aFineTuneJob() });
   const starting = (): never => {
     throw new ThawError('StorageFailed', 'no room');

@@ -11,7 +11,7 @@ import { untilObject, watchObject } from './watch-object.ts';
 const watch = `get ${resource} digits --watch`;
 const away = new ThawError('ClusterFailed', 'the cluster is away');
 
-test('a broken watch is reopened every second while the cluster is unreachable', async (context) => {
+test('a broken Kubernetes watch is reopened every second while the cluster is unreachable', async (context) => {
   const pauses = withoutPauses(context);
   const suspended = { type: 'ADDED', object: aFineTuneJob({ spec: { suspend: true } }) };
   const { kubectl } = fakeKubectl({ [watch]: [away, away, suspended], get: away });
@@ -19,14 +19,14 @@ test('a broken watch is reopened every second while the cluster is unreachable',
   assert.deepEqual(pauses, [1000, 1000]);
 });
 
-test('waiting fails with NotRunning if the job was deleted between two watches', async (context) => {
+test('waiting for a cluster job fails with NotRunning if the job was deleted while the watch was down', async (context) => {
   withoutPauses(context);
   const { kubectl } = fakeKubectl({ [watch]: away, get: '' });
   const waiting = untilObject({ name: 'digits', resource, kubectl }, aFineTuneJob(), () => false);
   await assert.rejects(waiting, { code: 'NotRunning' });
 });
 
-test('watching ends quietly once the user has asked to stop', async (context) => {
+test('a Kubernetes watch is not reopened after the user has cancelled the command', async (context) => {
   const pauses = withoutPauses(context);
   const { kubectl, calls } = fakeKubectl({ [watch]: away, get: new ThawError('Cancelled', 'asked to stop') });
   context.after(watchObject({ name: 'digits', resource, kubectl }, aFineTuneJob()).stop);
@@ -34,7 +34,7 @@ test('watching ends quietly once the user has asked to stop', async (context) =>
   assert.deepEqual([calls.length, pauses], [2, []]);
 });
 
-test('the watch closes when the wait ends, and ignores BOOKMARK and ERROR events', async (context) => {
+test('waiting for a cluster job ignores the BOOKMARK and ERROR events of the Kubernetes watch', async (context) => {
   const suspended = aFineTuneJob({ spec: { suspend: true } });
   const events = [
     { type: 'MODIFIED', object: suspended },

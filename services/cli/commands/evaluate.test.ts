@@ -135,7 +135,7 @@ it('thaw evaluate lists all undecodable samples, sorted by name', async (context
   );
 });
 
-it('thaw evaluate and thaw predict load the model with its temperature, test views and loss', async (context) => {
+it("thaw evaluate and thaw predict use the model's saved calibration, test-time augmentation and loss", async (context) => {
   const cwd = await temporaryFolder(context);
   await cp(path.join(folder, 'job/out'), cwd, { recursive: true });
   const report = JSON.parse(await readFile(path.join(cwd, 'report.json'), 'utf8'));

@@ -103,7 +103,7 @@ it('following a job still shows all events if the coordinator exits before strea
   assert.equal(shown(), eventText(lines));
 });
 
-it('a broken event stream is reopened, and no event is shown twice', async (context) => {
+it('following a job reopens a broken event stream without showing any event twice', async (context) => {
   let opened = 0;
   let coordinator: { exit(): void } | null = null;
   const services = quietServices({
@@ -179,7 +179,7 @@ it('following a job fails with CoordinatorLost if the coordinator exits and cann
   assert.match(lost?.message ?? '', /^coordinator could not be restarted: .* 5 consecutive restarts$/);
 });
 
-it('a broker that cannot be restarted is reported as lost, with a warning', async (context) => {
+it('following a job fails with BrokerLost if the message broker exits and cannot be restarted', async (context) => {
   withoutPauses(context);
   const { child, exit } = aProcess('nats-server');
   const broker = { child, ready: Promise.resolve() };
@@ -217,7 +217,7 @@ it('the coordinator is notified when a trainer process exits', async (context) =
   assert.equal(told[0], 'trainer-0 7 exited with code 0');
 });
 
-it('a run returns to its initial number of trainers in a stage without autoscaling', async (context) => {
+it('a run scales back to its initial trainer count on entering a stage without autoscaling', async (context) => {
   const isRequested: number[] = [];
   const address = await aCoordinator(context, {
     status: () => ({

@@ -81,7 +81,7 @@ test('thaw init on a GPU chooses linear probing then fine-tuning (lp-ft) for ima
 });
 
 for (const field of ['model.adapters.rank=4', 'train.schedule.stages=[{name: a, epochs: 1}]', 'defaults=2']) {
-  test(`thaw init writes no preset for a run with --set ${field}`, async (context) => {
+  test(`thaw init chooses no fine-tuning strategy if the user passes --set ${field}`, async (context) => {
     const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });
     await initJob(world, 'many.csv', { set: [field] });
     assert.equal(parse(await read('many.yaml')).train, undefined);

@@ -59,7 +59,7 @@ test('thaw init writes the detected columns of a CSV file to the job', async (co
   await assert.rejects(init(cwd, 'numbers.csv'), { code: 'DataInvalid', message: /numbers\.csv: found columns a, b;/ });
 });
 
-test('thaw init splits clips by a column that identifies their source recording', async (context) => {
+test("thaw init groups the train/test split by the CSV column that names each clip's source recording", async (context) => {
   const cwd = await temporaryFolder(context);
   const rows = Array.from(
     { length: 60 },
@@ -121,7 +121,7 @@ test('thaw run rejects an empty folder as a dataset', async (context) => {
   );
 });
 
-test('a label column from --set resolves an ambiguous table, and is written to the job', async (context) => {
+test('thaw init uses the label column given with --set if a CSV file has several candidate columns', async (context) => {
   const cwd = await temporaryFolder(context);
   const rows = Array.from({ length: 12 }, (_, i) => `${i}.png,${i % 2},${i % 3}`);
   await writeFile(path.join(cwd, 'shots.csv'), `path,side,kind\n${rows.join('\n')}\n`);

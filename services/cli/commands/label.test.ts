@@ -59,7 +59,7 @@ it('thaw label writes a CSV dataset with the least confident predictions first',
   );
 });
 
-it("thaw label defaults to the training data's format, copying images into class folders", async () => {
+it('thaw label copies images into class folders by default if the model was trained on class folders', async () => {
   await label('job/out', 'job/images', '--to', 'sorted', '--limit', '5');
   const first = (await predictedInOrder()).slice(0, 5);
   const written = (await readdir(path.join(folder, 'sorted'), { recursive: true })).filter((name) => /png$/.test(name));

@@ -69,7 +69,7 @@ it('thaw lr-find suggests the learning rate at which the loss falls most steeply
   assert.match(world.stderrText(), /^warning: 2 samples .* are skipped$/m);
 });
 
-it('thaw lr-find warns about a single undecodable sample in the singular form', async (context) => {
+it('thaw lr-find warns that "1 sample is skipped" if one sample cannot be decoded', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyJob(cwd, { images: { perClass: 10 }, changes: { spec: { trainers: { engine: 'cpu' } } } });
   scriptedModels(context, {

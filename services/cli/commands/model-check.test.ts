@@ -34,14 +34,14 @@ it('a chat run saves tokenized prompts, without the final reply, for verifying e
   }
 });
 
-it('thaw model export reports a skipped export check, and how to run it later', async () => {
+it('thaw model export suggests thaw model check if no runtime is installed to verify the export', async () => {
   const world = worldWith('none');
   await exportCommand(world).parseAsync(['out', '--format', 'gguf'], { from: 'user' });
   assert.equal(world.stdoutText(), 'out/model/model.gguf\n');
   assert.match(world.stderrText(), /gguf .*not checked: .*llama-server.*`thaw model check out`\n$/);
 });
 
-it('thaw model check fails if no runtime is installed', async () => {
+it('thaw model check fails if neither transformers nor llama.cpp is installed', async () => {
   const world = worldWith('none');
   await assert.rejects(checkCommand(world).parseAsync(['out', '--json'], { from: 'user' }), { code: 'SetupMissing' });
   const { checks } = JSON.parse(world.stdoutText()) as { checks: { program: string; outcome: string }[] };
@@ -100,7 +100,7 @@ it('a run still succeeds if the saved prompts for verifying its exports are unre
   });
 });
 
-it('the exports of a cancelled run are not checked', async (context) => {
+it('a cancelled run skips the verification of its exported models', async (context) => {
   const out = await temporaryFolder(context);
   await writeFiles('/', { [resultFiles(out).questions]: '', [resultFiles(out).gguf]: '' });
   const ending = { kind: 'cancelled', kept: '' } as const;

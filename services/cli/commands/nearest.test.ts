@@ -64,7 +64,7 @@ it('thaw nearest finds embedded samples by ID and by file, without loading the m
   assert.deepEqual([world.stderrText(), world.status()], ['', 0]);
 });
 
-it('thaw nearest reports invalid queries and answers the others', async (context) => {
+it('thaw nearest reports invalid queries, but still prints results for the valid queries', async (context) => {
   const images = await aSet(context, 'picture', [{ id: 'a' }]);
   const world = await images.nearest('a', 'a red car', 'sets');
   assert.match(world.stdoutText(), /^a\n .*no other sample\n$/);
@@ -107,7 +107,7 @@ it('the HTML page of thaw nearest truncates each text to 2000 characters', async
   assert.match(world.stderrText(), /^warning: .*gone\.txt; .*\nwrote near\.html\n$/);
 });
 
-it('the HTML page of thaw nearest includes only as many queries as fit in 2000 samples', async (context) => {
+it('the HTML page of thaw nearest omits queries once the page would exceed 2000 samples', async (context) => {
   const entries = Array.from({ length: 1000 }, (_, i) => ({ id: `t${i}`, text: 'a' }));
   const { nearest, page } = await aSet(context, 'text', entries);
   const world = await nearest('t0', 't1', 't2', '--top', '999', '--json', '--page', 'near.html');

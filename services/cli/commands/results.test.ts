@@ -102,7 +102,7 @@ test("thaw results downloads from the job's PVC, and replaces a local run only w
   assert.deepEqual(claims(), ['mine', 'other', 'mine', 'mine']);
 });
 
-test("an earlier job's output can be downloaded and deleted while a later job is training", async (context) => {
+test("thaw results can download and delete an earlier job's output while another job is training", async (context) => {
   const { results } = await aCluster(context, { 'digits.1': 'Failed' }, { 'get finetunejobs': aFineTuneJob() });
   assert.match(
     await results('digits.1'),

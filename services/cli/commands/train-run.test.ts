@@ -69,7 +69,7 @@ it('thaw run creates a timestamped output folder for each new run of a recurring
   assert.equal(started.length, before);
 });
 
-it('a signal during startup reports that training has not started', async (context) => {
+it('thaw run reports that training has not started if SIGTERM arrives during startup', async (context) => {
   const { world, run } = await aMachine(
     context,
     {},
@@ -140,7 +140,7 @@ it('thaw run --resume --finish passes both flags to the coordinator', async (con
   assert.equal(THAW_LISTEN, '127.0.0.1:0');
 });
 
-it('a second Ctrl-C stops all processes immediately', async (context) => {
+it('a second Ctrl-C makes thaw run stop the coordinator and trainers immediately', async (context) => {
   let atOnce: readonly string[] = [];
   const machine = await aMachine(context, {}, async () => {
     await turn();

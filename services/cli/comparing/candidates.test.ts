@@ -32,7 +32,7 @@ it("a compared model inherits the job's frame count, but not its preprocessing o
   assert.deepEqual(candidates(job, ['hf:a/b'])[0]?.set, ['model={source: hf:a/b, input: {frames: 4}}']);
 });
 
-it('--set applies to every candidate model, but cannot replace the model source', () => {
+it('--set overrides apply to every compared model, but cannot replace the model source', () => {
   const [found] = candidates(images, ['hf:a/b'], ['model=hf:c/d', 'model.input.size=96']);
   assert.deepEqual(found?.set, ['model={source: hf:a/b}', 'model.input.size=96']);
 });

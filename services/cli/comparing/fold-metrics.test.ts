@@ -52,7 +52,7 @@ it("the linear probe's primal and dual solvers give the same metrics", async () 
   assert.deepEqual(await figuresOf(wide), await figuresOf(samples));
 });
 
-it('with constant features, probe accuracy equals the majority class frequency', async () => {
+it('a linear probe on constant features has the accuracy of always predicting the majority class', async () => {
   const samples = samplesOf({ width: 3, signal: 0, labelOf: (place) => (place % 4 === 0 ? 0 : 1) });
   assert.equal(await meanOf(changed(samples, () => [1, 1, 1])), 0.75);
 });
@@ -62,7 +62,7 @@ it('a probe scored by balanced accuracy also learns a rare class', async () => {
   assert.ok((await meanOf(samples, 'balancedAccuracy')) > 0.7);
 });
 
-it('regression is scored by the mean absolute error in label units', async () => {
+it('a linear probe for regression is scored by the mean absolute error, in the units of the target', async () => {
   const samples = samplesOf({ width: 8, signal: 0.1, labelOf: (place) => 1000 + ((7 * place) % 100) });
   const error = await meanOf(samples, 'mae');
   assert.ok(error > 0.8 && error < 1.6, String(error));
@@ -74,7 +74,7 @@ it('cross-validation aborts if the callback that checks for cancellation throws'
   await assert.rejects(foldMetrics(samplesOf({ width: 4, signal: 1 }), judging, stop), /stopped/);
 });
 
-it("a fold's balanced accuracy includes a class that is absent from the training folds", async () => {
+it("a fold's balanced accuracy counts a class that is absent from the training folds as zero recall", async () => {
   const samples = [[0, 1, 2], [1, 2], [1, 2]].flatMap((labels, i) =>
     labels.map((label) => ({ features: Float32Array.of(label === 2 ? 1 : 0), label, fold: i + 1 })),
   ); // biome-ignore format: a table

@@ -57,7 +57,7 @@ for (const [what, width, signal] of [
   });
 }
 
-it('the linear probe stops searching for a ridge penalty if neighboring penalties give the same error', async () => {
+it("the linear probe's ridge penalty search stops early if neighboring penalties give the same error", async () => {
   const samples = samplesOf(2, 0).map((sample) => ({ ...sample, targets: Float64Array.of(1) }));
   let pauses = 0;
   await outOfFoldPredictions(samples, async () => void pauses++);

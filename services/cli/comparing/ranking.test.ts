@@ -42,7 +42,7 @@ const cases: readonly [string, MeasuredModel, isLikeBest: boolean, recommended: 
   ],
 ];
 for (const [name, other, isLikeBest, recommended] of cases) {
-  it(`a model that, relative to the best model, is ${name}`, () => {
+  it(`compared with the best model, a model that is ${name}`, () => {
     const { networks, ...found } = ranked([other, best], 'accuracy');
     assert.deepEqual(
       [networks[0]?.source, networks[1]?.isLikeBest, found.recommended],
@@ -90,7 +90,7 @@ it('the comparison summary says when the best model wins by a significant margin
   assert.match(text, /\n\* best .*significant margin.*best model:\n/s);
 });
 
-it("the significance threshold matches a table of Student's t", () => {
+it("the model ranking's significance threshold matches the tabulated critical values of Student's t", () => {
   const table = {
     2: 12.706,
     3: 4.303,

@@ -37,7 +37,7 @@ it('an engine that fails to load is reported as missing, with the reason', async
   assert.deepEqual(wasm, { part: 'wasm engine', found: 'does not load: no wasm', ...missing });
 });
 
-it('an installed TensorFlow engine is checked even with THAW_WITHOUT_TENSORFLOW=1', {
+it('thaw doctor checks an installed TensorFlow engine even with THAW_WITHOUT_TENSORFLOW=1', {
   skip: engineUnavailableReason(env) ?? false,
 }, async (context) => {
   scriptedModels(context);

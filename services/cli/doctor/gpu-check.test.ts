@@ -53,7 +53,7 @@ for (const [what, gpus, device, withoutGpu, state, found] of [
   });
 }
 
-it("the GPU check suggests setting gpus: 1 if a supported GPU lacks only TensorFlow's CUDA build", () => {
+it("the GPU check suggests gpus: 1 if the GPU is supported but TensorFlow's CUDA build is not installed", () => {
   for (const [gpu, device, withoutGpu, downloads] of [
     [h100, 'CPU', null, true],
     [h100, 'CPU', missing, false],
@@ -65,7 +65,7 @@ it("the GPU check suggests setting gpus: 1 if a supported GPU lacks only TensorF
   }
 });
 
-it('the CUDA library check is reported only for the CUDA build', () => {
+it('thaw doctor reports on CUDA libraries only for the CUDA build of TensorFlow', () => {
   const states = [undefined, true, false].map((passed) => checkCudaLibraries(passed, '').map(({ state }) => state));
   assert.deepEqual(states, [[], ['ok'], ['missing']]);
 });

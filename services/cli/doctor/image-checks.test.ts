@@ -28,7 +28,7 @@ for (const [program, engine, parts, missing] of [
   ['trainer', 'tensorflow', ['TensorFlow engine', 'wasm engine', 'GPU', ...ofAll], ['ffmpeg']],
   ['trainer', 'wasm', ['wasm engine', ...ofAll], ['ffmpeg']],
 ] as const) {
-  it(`the check of a ${program} container image with ${engine} reports absent components as missing`, async (context) => {
+  it(`thaw doctor lists the missing components of a ${program} container image with the ${engine} engine`, async (context) => {
     const checks = await check(context, { programs: [program], trainerEngines: [engine] });
     assert.deepEqual(
       checks.map(({ part }) => part),

@@ -8,7 +8,7 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { computeEmbeddings, type EmbeddingRunOptions, inOrder } from './compute-embeddings.ts';
 
-it('embedding chunks are delivered in order, with at most one pending chunk per worker', async () => {
+it('embeddings are returned in input order, with at most one batch in flight per worker', async () => {
   const sizes = fc.record({
     count: fc.nat(30),
     partSize: fc.integer({ min: 1, max: 4 }),

@@ -52,7 +52,7 @@ it('the embedder treats inputs as video clips if the model is a video model', as
   assert.match(world.stderrText(), /^warning: .* random weights/m);
 });
 
-it('the embedder samples video frames uniformly unless dense sampling or older defaults are selected', async (context) => {
+it('the embedder samples video frames uniformly by default, and densely on request', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeClipModel(path.join(folder, 'clips'), 'X-CLIP');
   const digests = new Set<string>();
@@ -101,7 +101,7 @@ it('embedder errors name the invalid setting in --set syntax', async (context) =
   }
 });
 
-it("the embedder's fingerprint changes with the token limit, the tokenizer and the pooling mode", async (context) => {
+it('the hash that identifies an embedding model depends on the token limit, tokenizer and pooling mode', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyEncoder(folder, 'bert');
   const digests = [(await open('bert')).digest, (await open('bert', ['model.input.tokens=20'])).digest];

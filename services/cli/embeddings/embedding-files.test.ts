@@ -44,7 +44,7 @@ for (const name of ['set.npy', 'set.parquet']) {
     assert.deepEqual(await read(folder, name), twoRows.slice(0, 1));
   });
 
-  it(`${name}: entries and embeddings round-trip exactly`, async (context) => {
+  it(`${name}: sample metadata and embeddings are read back exactly as written`, async (context) => {
     const folder = await temporaryFolder(context);
     const text = fc.string({ unit: 'binary' });
     const entry = fc.record(
@@ -118,7 +118,7 @@ it('reading .npy embeddings fails if the vectors or IDs do not match the checksu
   await assert.rejects(read(folder, 'set.npy'), /set\.npy: found 152 bytes .* 2 x 3 float32/);
 });
 
-it('a missing, malformed or wrong kind of embeddings path causes a specific error', async (context) => {
+it('opening an embeddings file gives distinct errors for a missing file, corrupt file or wrong file type', async (context) => {
   const folder = await folderWith(context, {
     'set.csv': '',
     'folder.npy/a': '',

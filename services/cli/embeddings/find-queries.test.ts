@@ -97,7 +97,7 @@ for (const [samples, name] of [
   });
 }
 
-it('query IDs from several Parquet row groups get the right embeddings in any order', async (context) => {
+it('looking up queries by ID returns the right embeddings across several Parquet row groups', async (context) => {
   const { find } = await aSet(context, [{ id: 'a', text: 'a'.repeat(2 ** 19) }, { id: 'b' }, { id: 'c' }], 'a.parquet');
   assert.deepEqual(await find(['c', 'a', 'b']), [
     ['c', 2],

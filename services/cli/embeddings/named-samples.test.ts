@@ -8,7 +8,7 @@ import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/f
 import { capturedWorld } from '../testing/captured-world.ts';
 import { areClips, entryFields, entryOf, listSamples, withScratch } from './named-samples.ts';
 
-it('inputs are treated as clips if they include videos and no images', async (context) => {
+it('thaw embed treats its inputs as video clips if there are videos and no images among them', async (context) => {
   const cwd = await folderWith(context, { 'a.mp4': '', 'b.png': '' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd }), async (work) => {
     const given = [['a.mp4', '-'], ['a.mp4', 'b.png'], ['b.png'], ['-']];
@@ -57,7 +57,7 @@ it('the temporary folder for texts extracted from a JSONL file is removed after 
   assert.ok(!existsSync(folder));
 });
 
-it("an image embedding's metadata omits the file path if the ID already is that path", async (context) => {
+it("an image embedding's metadata omits the file path if the sample ID equals that path", async (context) => {
   const cwd = await folderWith(context, { 'photos/a.png': '' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'GIF89a' }), async (work) => {
     const { files } = await listSamples(work, ['photos/a.png', '-'], { of: imageModality });

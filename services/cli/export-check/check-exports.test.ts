@@ -90,7 +90,7 @@ it('the export check sends the same prompts to transformers and transformers.js'
   assert.equal((await prompt[2])?.contextLength, 48 - 1);
 });
 
-it('the export check reports each mismatching prompt by number, with weights or tokenizer as the cause', async (context) => {
+it('the export check lists each mismatching prompt and attributes the mismatch to weights or tokenizer', async (context) => {
   thawSaysYes(context);
   const changes = [
     { likeliest: [sure(y, 0.5), sure(end)] },
@@ -170,7 +170,7 @@ it('the GGUF export check queries llama.cpp token by token until EOS', async (co
   assert.ok(started[0]?.args.join(' ').includes(`--model ${files.gguf} --ctx-size 37 `));
 });
 
-it('the llama.cpp check retries a failed completion request with a constraining grammar', async (context) => {
+it('the GGUF export check retries a failed llama.cpp completion with grammar-constrained decoding', async (context) => {
   await writeFile(files.gguf, '');
   const read = thawSaysYes(context);
   llamaServer(context, ({ prompt, grammar }) =>
@@ -229,7 +229,7 @@ it('thaw model check fails with ExportDiffers if the exported tokenizer gives di
   assert.deepEqual(await withExportChecks(aWorld(), folder, ending, {} as RunView), ending);
 });
 
-it("the export check scores each runtime's output separately if the runtimes generate different tokens", async (context) => {
+it("the export check verifies each runtime's output separately if the runtimes generate different tokens", async (context) => {
   await writeFiles('/', { [files.writerOnnx]: '' });
   const [read, left] = [thawSaysYes(context), watchScratch(context)];
   const started = scriptedPrograms(context, (spawned) =>

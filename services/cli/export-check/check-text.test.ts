@@ -16,12 +16,12 @@ const same = {
   differences: [],
 } as const;
 
-it('the summary of a passing export check counts the compared prompts, tokens and ties between tokens', () => {
+it('the summary of a passing export check counts the compared prompts, tokens and near-tied tokens', () => {
   golden('matching export', checkText(same, ''));
   assert.match(checkText({ ...same, ties: 1 }, ''), /, 9 tokens, .* 1 tie /);
 });
 
-it('mismatched and failed export checks form one error, with a line for each', () => {
+it('all mismatched or failed export checks are reported in one error, with one line per check', () => {
   const difference = {
     question: 2,
     fault: 'template',
@@ -36,7 +36,7 @@ it('mismatched and failed export checks form one error, with a line for each', (
   golden('failed checks', faultOf([same, differs, { ...about, outcome: 'failed', reason: 'too old' }])?.message ?? '');
 });
 
-it('the export check summary blames stop tokens or weights, according to the first mismatch', () => {
+it('the export check summary names the cause of the first mismatch, such as stop tokens or weights', () => {
   const where = { question: 1, place: 1, found: 1, expected: 2, message: '' };
   const differences = (['ends', 'weights'] as const).map((fault) => ({ ...where, fault }));
   const check = { ...same, outcome: 'differs', differences } as const;

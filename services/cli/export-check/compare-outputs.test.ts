@@ -67,12 +67,12 @@ for (const [name, own, other, expected] of [
   });
 } // biome-ignore format: a table
 
-it('an output mismatch names the first differing token', () => {
+it("the export check names the first generated token that differs from Thaw's output", () => {
   const { difference } = compareOutput([two(1, 2)], said({ answer: [2], likeliest: [two(2, 1)] }), reading);
   assert.match(difference?.message ?? '', /^token 1 .*: found "b" \(2\); expected "a" \(1\)$/);
 });
 
-it('a prompt mismatch names the first differing token, and quotes 20 characters on each side', () => {
+it('the export check locates a chat template or tokenizer mismatch at the first differing prompt token', () => {
   const around = (sign: string, before: number, after: number): string =>
     `${'a'.repeat(before)}${sign}${'b'.repeat(after)}`;
   const own = { ...question, text: around('X', 25, 25) };
@@ -90,7 +90,7 @@ it('a prompt mismatch names the first differing token, and quotes 20 characters 
   });
 });
 
-it('a weights mismatch reports the largest log-probability difference', () => {
+it('the export check reports the largest log-probability difference for mismatched weights', () => {
   const other = said({ answer: [1, 1], likeliest: [two(1, 2, 2.25), two(1, 2, 2.5)] });
   const { difference, ...counts } = compareOutput([two(1, 2), two(1, 2)], other, reading);
   assert.deepEqual(counts, { ties: 0, largestDifference: 0.5 });

@@ -14,7 +14,7 @@ it('an external inference runtime is started without secret environment variable
   assert.deepEqual([started[0]?.env, started[0]?.child.signal], [{ LANG: 'C' }, 'SIGKILL']);
 });
 
-it('an external runtime times out after one hour', async (context) => {
+it('the export check stops waiting for an external inference runtime after one hour', async (context) => {
   scriptedPrograms(context, () => undefined);
   context.mock.method(globalThis, 'setTimeout', (done: () => void) => setImmediate(done));
   const late = new AbortController();

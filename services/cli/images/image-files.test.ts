@@ -8,7 +8,7 @@ import { imageContainerfile, partsContainerfile } from './containerfile.ts';
 import { copyRuntimeFiles, linkOrCopy, normalizeMetadata } from './copy-files.ts';
 import { thawImage } from './image-list.ts';
 
-test("only a package's runtime files and license are copied into a container image", async (context) => {
+test("only an npm package's runtime files and license are copied into a container image", async (context) => {
   const folder = await temporaryFolder(context);
   const kept = [
     'LICENSE',
@@ -95,7 +95,7 @@ test('pushing an image with docker returns the image digest of the target regist
   assert.match(call ?? '', /^docker build .*SOURCE_DATE_EPOCH=0 .*BASE=node:22 --tag thaw:dev \/context$/);
 });
 
-test('the builder pulls a missing base image, or fails with its last output line', async (context) => {
+test('the image builder pulls a base image, and quotes the last output line if the pull fails', async (context) => {
   const buildah = 'case "$*" in "pull gone") echo trying; echo no such image; exit 1;; inspect*) echo 7;; esac';
   const { env, calls } = await programs(context, { buildah });
   const builder = await findBuilder('buildah', env);

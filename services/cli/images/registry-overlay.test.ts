@@ -12,7 +12,7 @@ const pushed = {
   'thaw-trainer': { repository: 'localhost:5000/team/thaw-trainer', digest: digest('b') },
 };
 
-test('images built for another CPU architecture select matching nodes', async (context) => {
+test('the Kustomize overlay and Helm values get an arm64 node selector for arm64 images', async (context) => {
   const folder = await temporaryFolder(context);
   const file = await writeOverlay(folder, path.join(folder, 'base'), pushed, 'arm64');
   const { patches } = parse(await readFile(file, 'utf8'));
@@ -22,7 +22,7 @@ test('images built for another CPU architecture select matching nodes', async (c
   assert.deepEqual(parse(await readFile(path.join(folder, 'helm-values.yaml'), 'utf8')).nodeSelector, nodeSelector);
 });
 
-test('the overlay and Helm values pin the operator and job images to their pushed digests', async (context) => {
+test('the Kustomize overlay and Helm values pin the operator and job images to their pushed digests', async (context) => {
   const folder = await temporaryFolder(context);
   const file = await writeOverlay(path.join(folder, 'overlays', 'mine'), path.join(folder, 'base'), pushed, 'amd64');
   const { resources, images, patches } = parse(await readFile(file, 'utf8'));

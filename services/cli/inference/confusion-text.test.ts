@@ -5,7 +5,7 @@ import { confusionText } from './confusion-text.ts';
 
 const golden = goldenFile(import.meta.url);
 
-test('a few classes are shown as a confusion matrix with one row per true class', () => {
+test('an evaluation with few classes prints a confusion matrix with one row per true class', () => {
   const confusion = [
     [10, 2],
     [0, 7],

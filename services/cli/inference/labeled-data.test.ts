@@ -56,7 +56,7 @@ for (const [data, expected] of [
   });
 }
 
-it('texts in the cells of an evaluation CSV file are loaded with their line numbers as IDs', async () => {
+it('each text in an evaluation CSV file gets its file name and line number as its sample ID', async () => {
   await writeFile(path.join(folder, 'reviews.csv'), 'text,label\nfine,cat\n"bad, very",dog\n');
   const isRequested = readLabeledData('reviews.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
   const { ids, labels, files, pieces = [] } = await isRequested;
@@ -205,7 +205,7 @@ it("bounding box classes are mapped to the model's indices for object detection"
   assert.deepEqual(await labelsFor('star', 'square', 'ring', 'disc'), found);
 });
 
-it('an evaluation CSV file yields different texts depending on the configured text columns', async () => {
+it('evaluation reads texts from the CSV columns that the model was configured with', async () => {
   await writeFile(path.join(folder, 'both.csv'), 'text,text_pair,title,label\none,two,three,cat\n');
   for (const [reading, text] of [
     [{}, /^one$/],

@@ -42,7 +42,7 @@ it('input folders are expanded to their images, in the order of the arguments', 
   for (const { name, file } of files) assert.equal(file, path.join(folder, name));
 });
 
-it('input listing follows symlinks, keeps dangling links, and reports cycles', async () => {
+it('listing input files follows symlinks and reports symlink cycles', async () => {
   const place = { cwd: folder, cacheDirectory: folder };
   await mkdir(path.join(folder, 'linked'));
   await symlink(path.join(folder, 'a', 'deep'), path.join(folder, 'linked', 'deep'));
@@ -105,7 +105,7 @@ it('the tar archives in an input folder are read only if the folder has no image
   );
 });
 
-it('input tables are parsed only for text models, ignoring the case of the extension', async () => {
+it('CSV, TSV and JSON inputs are expanded into one sample per row only for text models', async () => {
   const line = '{"text": "one"}\n';
   const lists = {
     'A.CSV': 'text\none\n',
@@ -126,7 +126,7 @@ it('input tables are parsed only for text models, ignoring the case of the exten
   ]);
 });
 
-it('an input argument that is literal text rather than a file name gets a hint to use a pipe', async () => {
+it('a sentence passed in place of a file name causes a hint to pipe the text to thaw predict', async () => {
   const byPipe = 'does not exist; .*pipe.* thaw predict OUT';
   for (const [name, of, reason] of [
     ['What a film!', textModality, byPipe],

@@ -9,7 +9,7 @@ import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { createLocalizer } from './localizer.ts';
 
-test('--draw, --masks and --score apply only to the matching tasks', async () => {
+test('thaw predict rejects --draw, --masks and --score for tasks that do not support these options', async () => {
   const refused = async (task: string, options: object): Promise<string> =>
     createLocalizer({ task } as never, options, '/').then(
       () => '',
@@ -107,7 +107,7 @@ test('action detection postprocessing receives the video duration and the confid
   assert.deepEqual([size?.width, scoreMin], [2, 0.25]);
 });
 
-test('mask files never overwrite each other, even if an image name looks like a numbered duplicate', async (context) => {
+test('mask files get unique names for inputs such as x/a.jpg, y/a.jpg and a-2.jpg', async (context) => {
   const names = ['x/a.jpg', 'y/a.jpg', 'a-2.jpg', 'a-3.jpg', 'z/a.jpg'];
   assert.deepEqual(await written(context, { masks: 'm' }, names), [
     'm',

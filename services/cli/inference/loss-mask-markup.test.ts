@@ -12,7 +12,7 @@ function shown(digits: string, learned: string, chat: ChatSettings = { end: 9, o
   return { seen: seen.text, text };
 }
 
-test('each packed conversation is rendered as a blockquote with its replies highlighted', () => {
+test('the data preview renders each packed conversation as a blockquote with highlighted replies', () => {
   assert.deepEqual(shown('1029-38-', '00110010'), {
     seen: '<blockquote>1 0<mark> 2 9</mark></blockquote><blockquote>3<mark> 8</mark></blockquote>',
     text: 'loss on 3 of 6 tokens',
@@ -20,7 +20,7 @@ test('each packed conversation is rendered as a blockquote with its replies high
   assert.match(shown('19', '01').text, / 1 of 2 tokens/);
 });
 
-test('a reply is marked as truncated if the sequence ends inside it, unless the model has no end token', () => {
+test("the data preview marks a reply as truncated if the sequence ends before the reply's EOS token", () => {
   const isCut = (...row: Parameters<typeof shown>) => shown(...row).seen.includes('truncated');
   assert.deepEqual([isCut('12', '01'), isCut('193', '010'), isCut('12', '01', { end: null })], [true, false, false]);
   assert.equal(isCut('1293', '0111'), false, 'a newline follows the end token');

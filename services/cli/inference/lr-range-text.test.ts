@@ -54,7 +54,7 @@ test('the LR range chart plots a falling loss from top left to bottom right', ()
   assert.match(text, /Suggestion: learningRate 0.0011, .* 0\.02\./);
 });
 
-test('the LR range summary reports why the test stopped, and that there is no suggestion', () => {
+test('the LR range summary reports why the test stopped, even if no learning rate can be suggested', () => {
   const ends = {
     diverged: /Stopped at 2\.\d+e-7: the smoothed/,
     notFinite: /Stopped after .*NaN/,

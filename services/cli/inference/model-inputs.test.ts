@@ -46,7 +46,7 @@ function sureOf(word: string, windows: readonly ContextWindow[]): Float32Array {
   return outputs;
 }
 
-test('answer offsets refer to the original text, whatever its line endings', async (t) => {
+test('question answering returns character offsets into the original text, even with CRLF line endings', async (t) => {
   const text = 'He came.\r\n\r\nHe was old then,\rand 🙂 he saw them all.\r\nAda was 68 and no more.\n';
   const question = 'How old was she?';
   for (const [files, asking] of [
@@ -78,7 +78,7 @@ test('a file of questions is recognized by its extension, ignoring case', async 
   );
 });
 
-test('the outputs of a sample with several inputs are reassembled across batch boundaries', async () => {
+test("a sample's model outputs are concatenated even if the sample's inputs span several batches", async () => {
   const samples = [['1'], ['2', '3'], ['torn', '4'], ['5']].map((rows) => ({ name: '', file: '', rows }));
   const predict: Inference['predict'] = async (rows, _isSoon, onProgress) => {
     if (rows[0] === '1') onProgress?.({ kind: 'progress', phase: 'features', done: 1, total: 9 });
@@ -96,7 +96,7 @@ test('the outputs of a sample with several inputs are reassembled across batch b
   assert.deepEqual(told, ['1 of 9', '2 of 6', '4 of 6']);
 });
 
-test('a text sample is passed to the model as a whole file or as a byte range of a file', async () => {
+test('a text sample is passed to the inference process as a file path with an optional byte range', async () => {
   const piece = { offset: 4, bytes: 3 };
   const files = [
     { name: 'a', file: '/a' },
@@ -109,7 +109,7 @@ test('a text sample is passed to the model as a whole file or as a byte range of
   );
 });
 
-test('each question becomes one token sequence per context window, stored consecutively', async (t) => {
+test('question answering stores one token sequence per context window, consecutively in one file', async (t) => {
   const { samples } = await ask(t, { 'a.txt': 'so far, '.repeat(8), 'b.txt': 'Ada came.' }, { question: 'Who?' });
   assert.deepEqual(
     samples.map(({ name, rows }) => [name, rows.length > 1]),
@@ -131,7 +131,7 @@ test('question answering input is detected as JSON by its content, even without 
   assert.equal((await ask(t, { stdin: '{"question": "Who?", "context": "Ada came."}' }, {})).samples.length, 1);
 });
 
-test('only the prediction for a truncated text carries truncation details', async () => {
+test('a prediction includes token counts only if the input text was truncated', async () => {
   const cut = { tokens: 64, read: 48 };
   const whole = { kind: 'predicted', outputs: Float32Array.of(1) } as const;
   const samples = ['long', 'short'].map((name) => ({ name, file: name, rows: [name] }));

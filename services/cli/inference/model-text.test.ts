@@ -66,7 +66,7 @@ test('model summary fields wrap with a hanging indent, without splitting long wo
   );
 });
 
-test('the model summary names every layer that a new head replaces if there are only four', () => {
+test('the model summary lists the layers replaced by a new head in full if there are at most four', () => {
   assert.match(modelText({ ...summary, layers: summary.layers.slice(0, -1) }, wide), /\n {2}t1, t2, t3, t4\n/);
 });
 

@@ -300,7 +300,7 @@ async function flippedBit(file: (name: string) => string): Promise<void> {
   await writeFile(file('model/weights.bin'), bytes);
 }
 
-it('a multi-label model requires a threshold for every label, and loads them in output order', async () => {
+it('loading a multi-label model requires a decision threshold for every label', async () => {
   const out = await mkdtemp(path.join(folder, 'tagging-'));
   await cp(result.out, out, { recursive: true });
   const withReport = (kind: string) =>

@@ -9,7 +9,7 @@ const quote = { question: 'Who wrote it?', before: 'it was ', found: 'Ada', afte
 const textOf = (...isRequested: Parameters<typeof detailedPredictionLines>) =>
   detailedPredictionLines(...isRequested)?.map((spans) => paint(spans, false));
 
-test('an answer follows its question and is highlighted in its context', () => {
+test('prediction output prints the question, then the answer, then the context with the answer highlighted', () => {
   assert.deepEqual(textOf([{ name: '1', shown, quote }], false), [
     'Who wrote it?',
     '  Ada  91.0 %',

@@ -6,7 +6,7 @@ import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/f
 import { mockMachine } from '../processes/testing/mock-machine.ts';
 import { predictionsFile } from './predictions-file.ts';
 
-test("the predictions file's path is checked before predicting", async (context) => {
+test('an invalid path for the predictions file is rejected before inference starts', async (context) => {
   const folder = await folderWith(context, {
     'old.csv': 'what was there before, and is longer than the answers',
     'file/x': '',

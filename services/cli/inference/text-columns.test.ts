@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { elideEnd, elideStart, table, widest } from './text-columns.ts';
 
-test('text is truncated to a display width, at either the end or the start', () => {
+test('a table cell is truncated to a display width with an ellipsis at the end or the start', () => {
   for (const [text, width, atEnd, atStart] of [
     ['picture.png', 11, 'picture.png', 'picture.png'],
     ['picture.png', 10, 'picture.p…', '…cture.png'],
@@ -16,7 +16,7 @@ test('text is truncated to a display width, at either the end or the start', () 
   assert.deepEqual([widest([]), widest(['a', '漢字', 'abc'])], [0, 4]);
 });
 
-test('a table that is too wide truncates its widest name columns first, to no less than 12 characters', () => {
+test('a table that is too wide truncates its widest text column first, down to 12 characters', () => {
   const rows = [
     ['block', 'cut', 'size'],
     ['the-first-block', 'after-the-first-block', '1.5 MB'],
@@ -31,7 +31,7 @@ test('a table that is too wide truncates its widest name columns first, to no le
   }
 });
 
-test('a column is right-aligned if all its cells are numbers, dashes or empty', () => {
+test('a table column is right-aligned if all its cells are numbers, dashes or empty', () => {
   const rows = [['figure', 'names'], ['-1e-3', '7'], ['–', 'x'], ['', 'y'], ['9 %', 'z']]; // biome-ignore format: a table
   assert.deepEqual(table(rows, { columns: 80, elided: [1] }), [
     'figure  names',

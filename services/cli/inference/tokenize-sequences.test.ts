@@ -7,7 +7,7 @@ import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temp
 import { byteTokenizer, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { requireSequences, tokenizeSequences } from './tokenize-sequences.ts';
 
-test('evaluation adds EOS tokens, except for older models trained without them', async (context) => {
+test("tokenizing evaluation texts adds EOS tokens only if the model's tokenizer config defines one", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const [tokenizer = '', config = ''] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>

@@ -221,7 +221,7 @@ it('a cluster job without trainers.max can be scaled from trainers.min up to 409
     });
 });
 
-it('job control rejects resuming a running cluster job and changing a finished one', async () => {
+it('a running cluster job cannot be resumed, and a finished job cannot be suspended, resumed or cancelled', async () => {
   await assert.rejects(runOf(training).resume(), { code: 'JobInvalid', message: 'digits is not suspended' });
   await assert.rejects(runOf(complete).cancel(''), { code: 'NotRunning' });
   await assert.rejects(runOf(cancelled).resume(), { code: 'NotRunning' });

@@ -17,7 +17,7 @@ async function aRun(context: TestContext, options: ServedOptions = {}) {
   return { served, run: localRun(world, await findRun(world, 'out')), pauses: withoutPauses(context) };
 }
 
-it('suspend and resume poll until the coordinator has applied the request', async (context) => {
+it('suspending or resuming a local run polls until the coordinator has applied the request', async (context) => {
   // The first call finds the coordinator, and the second one sends the request.
   const states = ['Training', 'Training', 'Storing', 'Suspended', 'Suspended', 'Suspended', 'Suspended', 'Gathering'];
   const status = () => ({ uid: '01TEST', state: states.shift() ?? '', trainersWanted: 3, progress: { step: 7 } });

@@ -176,7 +176,7 @@ it('thaw scale rejects an invalid trainer count', async (context) => {
   }
 });
 
-it('gRPC errors distinguish a rejected call, a missing coordinator and a timeout', async () => {
+it('job control maps gRPC failures to distinct errors for denied access, no coordinator and timeout', async () => {
   for (const [failure, code, message] of [
     [status.UNIMPLEMENTED, 'NotSupported', 'why'],
     [status.UNAUTHENTICATED, 'AccessDenied', 'why'],

@@ -9,7 +9,7 @@ import { chooseSamples } from './choose-samples.ts';
 
 const label = { kind: 'classes', name: 'a', score: 0.5 } as const;
 
-test('sample selection for labeling skips near-duplicates of a chosen image and takes the next samples', async (context) => {
+test('sample selection for labeling replaces a near-duplicate image with the next most uncertain image', async (context) => {
   const root = await temporaryFolder(context);
   const drawn = (seed: number) =>
     sharp(
@@ -69,7 +69,7 @@ test('the near-duplicate check skips a file that exceeds the size limit', async 
   assert.deepEqual([chosen, copies], [[whole, whole, pieces[0]], 1]);
 });
 
-test('undecodable images count as duplicates only if their bytes are identical', async (context) => {
+test('sample selection for labeling treats undecodable images as duplicates only if byte-identical', async (context) => {
   const root = await temporaryFolder(context);
   const all = { 'a.png': 'torn', 'b.png': 'torn too', 'c.png': 'torn' };
   await writeFiles(root, all);

@@ -8,7 +8,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { mockMachine } from '../processes/testing/mock-machine.ts';
 import { destinationPath, requireNew } from './destination.ts';
 
-test('thaw label --to adds the .csv extension, or labels.csv if the path is a folder', () => {
+test('thaw label --to appends .csv to a file name, and labels.csv to a folder path', () => {
   assert.deepEqual(
     ['todo', 'todo.CSV', 'todo/', 'a.csv.old'].map((to) => destinationPath(to, csvWriter)),
     ['todo.csv', 'todo.CSV', 'todo/labels.csv', 'a.csv.old.csv'],
@@ -16,7 +16,7 @@ test('thaw label --to adds the .csv extension, or labels.csv if the path is a fo
   assert.equal(destinationPath('todo/', folderWriter), 'todo/');
 });
 
-test('an empty folder is a valid destination for labels as class folders, but not as a CSV file', async (context) => {
+test('thaw label --to accepts an existing empty folder for class folders, but not for CSV output', async (context) => {
   const place = path.join(await temporaryFolder(context), 'todo');
   await mkdir(place);
   await requireNew(place, 'todo', folderWriter);

@@ -28,7 +28,7 @@ async function labelling(context: TestContext, form: string, changes: Partial<Tr
   };
 }
 
-test('the folders label format writes each text of a table to its own file', async (context) => {
+test('exporting labels as class folders writes each text to its own file', async (context) => {
   const { write, read } = await labelling(context, 'folders');
   await write();
   assert.equal(await read('cat/a.txt'), 'One?\nTwo.');

@@ -57,7 +57,7 @@ it('a trial number as a log filter matches all processes of that trial only', ()
   assert.throws(() => requireLog([], 'trainer-1'), /: none$/);
 });
 
-it("leading log lines without a timestamp take the next line's time, or else the file's mtime", async (context) => {
+it("a log file's first lines, if untimestamped, get the next line's timestamp or else the file's mtime", async (context) => {
   const folder = await folderWith(context, {
     'nats-server.log': `starting\n${line('ready')}`,
     'trainer-0.stderr.log': 'crashed\n',

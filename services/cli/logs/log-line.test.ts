@@ -63,7 +63,7 @@ it('the log parser maps every pino level number and nats-server level abbreviati
   }
 });
 
-it('a JSON line without a valid time or level is kept as raw stderr text', () => {
+it('the log parser treats a JSON line without a valid time or level as raw stderr text', () => {
   for (const changes of [{ time: 'noon' }, { time: 2026 }, { level: 'info' }]) {
     const message = JSON.stringify({ ...own, ...changes });
     assert.deepEqual(readLogLine(message, 'a'), { at: null, process: 'a', level: 'stderr', message });

@@ -42,7 +42,7 @@ it('the autoscaler restores the default trainer count if a stage ends during a p
   assert.deepEqual(isRequested, [2, 1], 'what the user asks for stays');
 });
 
-it('the autoscaler requests its recommended trainer count again after manual scaling', () => {
+it('the autoscaler overrides manual scaling with its recommended trainer count', () => {
   const askedFor = (isAutoscaled: boolean): number[] => {
     const isRequested: number[] = [];
     const follow = createAutoscaler((replicas) => isRequested.push(replicas), {

@@ -27,7 +27,7 @@ const lastWords: readonly { readonly of: string; readonly args: readonly string[
 ];
 
 for (const { of, args, expected } of lastWords) {
-  test(`the error summary explains why ${of} exited`, async () => {
+  test(`a child process's error summary explains why ${of} exited`, async () => {
     const child = startChild({ name: 'child', command: process.execPath, args, env: process.env });
     assert.equal((await child.exited).code, 1);
     assert.match(child.errorSummary(), expected);
@@ -76,7 +76,7 @@ test('a missing executable is reported as "could not be started"', async () => {
   assert.equal(describeExit(await child.exited), 'could not be started');
 });
 
-test("a child's error summary is the last error line on its stderr", async () => {
+test("a child process's error summary is the last error line on its stderr", async () => {
   const child = shell("printf '%s\\n' 'Error: tried again' 'RangeError: too long' '  at x' >&2");
   await child.exited;
   assert.equal(child.errorSummary(), 'RangeError: too long');

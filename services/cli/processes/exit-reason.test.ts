@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { engineComponents } from './ensure-components.ts';
 import { reportedExitReason } from './exit-reason.ts';
 
-test("a process's exit reason comes from a known error code on its last stderr line", () => {
+test("a child process's exit reason is parsed from the error code on its last stderr line", () => {
   const reasonOf = (...lines: readonly string[]) =>
     reportedExitReason({ name: 'trainer-0', lastLines: () => [...lines] });
   assert.deepEqual(reasonOf('warning: x', 'error [NonFinite] the loss became NaN'), {

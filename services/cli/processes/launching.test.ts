@@ -93,7 +93,7 @@ test('a restarted broker keeps its port and passwords', async (context) => {
   assert.ok(config.includes(`${fakeBrokerPort}`) && config.includes(trainer), config);
 });
 
-test('the first trainer reuses a prestarted process, and its replacement gets a new process', async (context) => {
+test('the first trainer uses a process started in advance, but a restarted trainer gets a new process', async (context) => {
   const { start, started, newest, children, out } = await aLauncher(context, { engine: 'tensorflow', threads: 3 });
   const run = await start();
   const copied = context.mock.method(children[1] as Child, 'copyStderr');
@@ -206,13 +206,13 @@ for (const [what, fail, error] of failures) {
   });
 }
 
-test('no process starts after a stop request', async (context) => {
+test('the launcher starts no process after the user has asked to stop', async (context) => {
   const { start, started } = await aLauncher(context, { stopping: { isRequested: true } });
   await assert.rejects(start(), { code: 'Cancelled', message: 'asked to stop before coordinator was started' });
   assert.deepEqual(started, []);
 });
 
-test('the download of a missing component is announced, and its failure is reported as SetupMissing', async (context) => {
+test('a failed download of a missing component such as ffmpeg causes SetupMissing', async (context) => {
   const { folder } = await programsOnPath(context, { python3: 'exit 1' });
   const said: string[] = [];
   const needing = ensureComponents(['ffmpeg'], { THAW_CACHE: folder }, (what) => said.push(what));

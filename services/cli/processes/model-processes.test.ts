@@ -38,7 +38,7 @@ for (const [processors, gibibytes, processes] of [
   });
 }
 
-it('an inference process uses all CPU cores only if it is the first to run a large TensorFlow model', (context) => {
+it('only the first inference process of a large TensorFlow model uses all CPU cores', (context) => {
   mockMachine(context, { processors: 6 });
   const [large, smaller] = [aModel(1e6, 1000), aModel(1e6, 999)];
   assert.equal(threadsOf(0, 'tensorflow', large), 6);

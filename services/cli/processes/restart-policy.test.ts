@@ -108,7 +108,7 @@ const cases: readonly Case[] = [
 ];
 
 for (const { what, verdict, ...given } of cases) {
-  it(`the restart verdict is "${verdict.kind}" for a trainer ${what}`, () => {
+  it(`the restart policy decides "${verdict.kind}" for a trainer ${what}`, () => {
     assert.deepEqual(
       restartDecision({ ...ending, ...given.ending }, { ...circumstances, ...given.circumstances }),
       verdict,
@@ -116,7 +116,7 @@ for (const { what, verdict, ...given } of cases) {
   });
 }
 
-it('new trainers get the lowest unused names', () => {
+it('new trainers are named trainer-N with the lowest unused numbers', () => {
   fc.assert(
     fc.property(fc.uniqueArray(fc.nat(12)), fc.nat(6), (indices, count) => {
       const used = new Set(indices.map((i) => `trainer-${i}`));

@@ -224,7 +224,7 @@ it('a run fails if a trainer reports a fatal error before training starts', asyn
   assert.equal(run.lost[0]?.child.name, 'trainer-1');
 });
 
-it('no trainer is restarted or reported once the run has been asked to stop', async (context) => {
+it('no trainer is restarted or reported as lost after the user has asked the run to stop', async (context) => {
   const run = keeping(context, 2);
   run.says('Training', 2, begun);
   run.end();
@@ -292,7 +292,7 @@ it('the restart backoff is not reset for a trainer that has connected but never 
   assert.deepEqual(run.waits(), [1000]);
 });
 
-it('an old trainer rejection, delivered a second time, does not prevent a later restart', async (context) => {
+it("a replayed event about a trainer's earlier rejection does not prevent restarting that trainer", async (context) => {
   const run = keeping(context, 1);
   const refused = { kind: 'trainerRefused', trainer: 'trainer-1', code: 'EngineClassMismatch', message: 'other bits' };
   run.says('Training', 1, refused);
@@ -302,7 +302,7 @@ it('an old trainer rejection, delivered a second time, does not prevent a later 
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
 });
 
-it('scaling down cancels only the pending restart with the highest trainer index', async (context) => {
+it("scaling down by one while two trainers await restart cancels the higher-numbered trainer's restart", async (context) => {
   const run = keeping(context, 2);
   for (const name of ['trainer-0', 'trainer-0', 'trainer-1', 'trainer-1']) await run.kill(name);
   run.says('Training', 1, begun);

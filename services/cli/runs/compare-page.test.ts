@@ -26,7 +26,7 @@ test('the comparison page omits the hyperparameter chart if all runs have the sa
   assert.match(page([]), /No run .*No epoch/s);
 });
 
-test('runs without a metric sort as the worst, whether higher or lower is better', () => {
+test('the comparison page sorts runs without a metric as worst, for both accuracy and loss', () => {
   const sortedAs = (metric: string): string | undefined => {
     const html = comparePage({ title: '', lead: '', metric, runs: [run(3, null)], bestJob: null });
     return /data-[a-z]+="(-?1\.79\d*e\+308)"/.exec(html)?.[1];
@@ -41,7 +41,7 @@ function dotsOf(values: readonly unknown[]): { readonly x: number; readonly name
   return dots.map(([, x, name = '']) => ({ x: Number(x), name })).toSorted((a, b) => a.x - b.x);
 }
 
-test('a setting with few values is plotted on a categorical axis in natural order', () => {
+test('the comparison page plots a hyperparameter with few values on a sorted categorical axis', () => {
   const order = (...values: readonly unknown[]) =>
     dotsOf(values)
       .map(({ name }) => name)
@@ -50,7 +50,7 @@ test('a setting with few values is plotted on a categorical axis in natural orde
   assert.equal(order('block10', 'block9', 'all'), '3,2,1');
 });
 
-test('a setting with over eight numeric values gets a continuous axis, logarithmic for a wide range', () => {
+test('a hyperparameter with over eight numeric values is plotted on a linear or logarithmic axis', () => {
   const placeOfSecond = (values: readonly number[]): number => {
     const [first = 0, second = 0, ...others] = dotsOf(values).map(({ x }) => x);
     return Math.round((100 * (second - first)) / ((others.at(-1) ?? 0) - first));
@@ -61,7 +61,7 @@ test('a setting with over eight numeric values gets a continuous axis, logarithm
   assert.equal(placeOfSecond([0, 10, 20, 30, 40, 50, 60, 70, 100]), 10, '0 has no logarithm');
 });
 
-test('the comparison page shows mean and standard deviation instead of a best run if all runs are tested', () => {
+test('the comparison page shows mean and standard deviation, not a best run, if all runs have test metrics', () => {
   const runs = [{ ...run(1, 0.9), test: { loss: 0.5, accuracy: 0.75 } }, run(2, 0.5)];
   const tested = { metrics: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }] };
   const text = textOf(comparePage({ title: '', lead: '', metric: 'accuracy', runs, bestJob: null, tested }));

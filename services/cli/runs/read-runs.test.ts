@@ -31,7 +31,7 @@ async function folderWith(context: TestContext, runs: Readonly<Record<string, st
   return folder;
 }
 
-test('the differences between runs include fields that are missing or have different values', () => {
+test('the settings diff between runs includes fields that differ in value or are missing in a run', () => {
   const runs = [
     { a: 1, b: [1], c: 1 },
     { a: 2, b: [1] },
@@ -137,7 +137,7 @@ test("a run's nested job settings are flattened to dotted field names for compar
   });
 });
 
-test("a run's validation curve uses the last value of an epoch that was repeated", async (context) => {
+test("a run's validation curve uses the latest result if an epoch was evaluated twice", async (context) => {
   const events = [[2, 0.1], [0, 0.2], [2, 0.3]].map(([epoch, accuracy], i) =>
     JSON.stringify({ kind: 'epochEvaluated', sequence: i + 1, at: second(i), epoch, validation: { accuracy } }),
   ); // biome-ignore format: a table

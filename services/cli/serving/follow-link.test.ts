@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import { followLink, linkedFolder } from './follow-link.ts';
 
-it("the server switches to a model symlink's new target, even if the first load fails", async (context) => {
+it("the model server retries loading a model symlink's new target after a failed load", async (context) => {
   const folder = await realpath(await temporaryFolder(context));
   const at = (name: string): string => path.join(folder, name);
   for (const run of ['a', 'b']) await mkdir(at(run));

@@ -43,7 +43,7 @@ const post = async (
   return [response.status, await response.text()];
 };
 
-test('generates with the options and defaults of `thaw generate`', async () => {
+test('/generate uses the same default sampling options as thaw generate', async () => {
   const [status, text] = await post({ text: 'a b' });
   assert.deepEqual(
     [status, JSON.parse(text)],
@@ -96,7 +96,9 @@ test('/generate accepts each option within its limits and rejects it outside the
   }
 });
 
-test('rejects requests when the queue is full, and stops generating on disconnect', { timeout: 60_000 }, async (t) => {
+test('/generate returns 503 when the queue is full, and cancels generation if the client disconnects', {
+  timeout: 60_000,
+}, async (t) => {
   const model = new EventEmitter();
   let waiting = 0;
   const slow: GenerationQueue = {

@@ -26,7 +26,7 @@ after(async () => {
 
 const request = { text: 'This', tokens: 8, temperature: 0.8, topP: 0.95, seed: 1 };
 
-test('generation is deterministic, regardless of requests in between', async () => {
+test('the generation queue returns the same text for the same seed, regardless of other requests', async () => {
   const { signal } = new AbortController();
   const pieces: string[] = [];
   const [first, other, again] = await Promise.all([
@@ -40,7 +40,7 @@ test('generation is deterministic, regardless of requests in between', async () 
   assert.notEqual(other.text, first.text);
 });
 
-test('stops generating on disconnect and skips disconnected requests', async () => {
+test('the generation queue cancels the running and queued requests of a disconnected client', async () => {
   const leaving = new AbortController();
   const { signal } = leaving;
   const long = queue.write({ ...request, tokens: 100_000 }, { onText: () => leaving.abort(), signal });

@@ -20,7 +20,7 @@ function request(bytes: number, announced: number | null = bytes): never {
 
 const lengthOf = async (body: Uint8Array): Promise<number> => body.length;
 
-test('a body is rejected with 413 if its actual or declared length exceeds the limit', async () => {
+test('a request body is rejected with 413 if its actual or declared length exceeds the limit', async () => {
   const { read } = createBodies(10, 'send less');
   assert.deepEqual([await read(request(10), lengthOf), await read(request(10, null), lengthOf)], [10, 10]);
   for (const large of [request(11), request(11, null), request(1, 11)]) {
@@ -32,7 +32,7 @@ test('a body is rejected with 413 if its actual or declared length exceeds the l
   }
 });
 
-test('the server rejects requests as busy while eight maximum-size bodies are buffered', async () => {
+test('the model server rejects requests as busy while eight maximum-size request bodies are buffered', async () => {
   const { read } = createBodies(10, '');
   let release = (): void => undefined;
   const held = new Promise<void>((resolve) => {
@@ -45,7 +45,7 @@ test('the server rejects requests as busy while eight maximum-size bodies are bu
   assert.equal(await read(request(1), lengthOf), 1);
 });
 
-test("a request reserves only its Content-Length from the server's buffer budget", async () => {
+test('the model server counts a small request by its Content-Length toward the limit on buffered bytes', async () => {
   const { read } = createBodies(10, '');
   const small = Array.from({ length: 40 }, () => read(request(2), lengthOf));
   await assert.rejects(read(request(1), lengthOf), /busy/);
@@ -55,7 +55,7 @@ test("a request reserves only its Content-Length from the server's buffer budget
   assert.equal(huge.readableFlowing, true);
 });
 
-test('maps invalid requests, unavailability and internal errors to status codes', () => {
+test('the model server returns 400 for invalid requests, 503 when unavailable and 500 for internal errors', () => {
   const statusOf = (error: ThawError) => errorResponse(error).status;
   assert.equal(statusOf(new ThawError('DataInvalid', '')), 400);
   assert.equal(statusOf(new ThawError('Cancelled', '')), 503);
@@ -64,7 +64,7 @@ test('maps invalid requests, unavailability and internal errors to status codes'
   assert.deepEqual(errorResponse(tooBusy()).body, { error: tooBusy().message });
 });
 
-test('the serving metrics count requests by status, and samples in total', async () => {
+test("the model server's Prometheus metrics count requests per status code and the total of samples", async () => {
   const registry = new Registry();
   const metrics = servingMetrics(registry, () => 3);
   metrics.recordResponse(200, 5, 0.5);
@@ -80,7 +80,7 @@ test('the serving metrics count requests by status, and samples in total', async
   }
 });
 
-test('only the first worker uses several CPU cores, and only for a large model', () => {
+test("only the model server's first worker uses several CPU cores, and only for a large model", () => {
   const [large, small] = [224, 96].map((side) => ({ graph: timmGraph('resnet18')({ height: side, width: side }) }));
   assert.ok(large && small);
   assert.deepEqual(
@@ -90,7 +90,7 @@ test('only the first worker uses several CPU cores, and only for a large model',
   assert.equal(threadsOf(0, 'tensorflow', large), usableCpuCores());
 });
 
-test('a gzip-encoded body is rejected', async () => {
+test('the model server rejects a gzip-encoded request body', async () => {
   const encoded = (encoding: string) =>
     Object.assign(request(1) as object, { headers: { 'content-encoding': encoding } }) as never;
   const { read } = createBodies(10, '');

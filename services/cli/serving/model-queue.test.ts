@@ -20,7 +20,7 @@ before(async () => {
 
 const options = { engine: 'cpu', env: {}, onLost: () => assert.fail('no process is lost') } as const;
 
-test('the queue closes without waiting for workers that are still loading the model', async () => {
+test('the inference queue closes without waiting for workers that are still loading the model', async () => {
   const opened: Inference[] = [];
   const queue = await openModelQueue<string, string>(
     { ...options, result, processes: 3 },
@@ -36,7 +36,7 @@ test('the queue closes without waiting for workers that are still loading the mo
   await assert.rejects(queue.submit('asked'), { code: 'Cancelled' });
 });
 
-test('the queue prefers the first worker and uses another while the first is busy', async () => {
+test('the inference queue sends requests to the first worker unless that worker is busy', async () => {
   const opened: Inference[] = [];
   let release = (): void => undefined;
   const queue = await openModelQueue<string, number>(
@@ -61,7 +61,7 @@ test('the queue prefers the first worker and uses another while the first is bus
   await queue.close();
 });
 
-test('the queue is unhealthy and rejects requests while no worker can load the model, then recovers', async (context) => {
+test('the inference queue rejects requests as unhealthy until a worker can load the model again', async (context) => {
   const models = scriptedModels(context);
   const pauses = withoutPauses(context);
   let hasRoom = true;
@@ -92,7 +92,7 @@ test('the queue is unhealthy and rejects requests while no worker can load the m
   );
 });
 
-test('a healthy worker serves the queue when another runs out of memory', async (context) => {
+test('the inference queue keeps serving with one worker if another worker runs out of memory', async (context) => {
   scriptedModels(context);
   const gate = new EventEmitter();
   const [asked, lost] = [once(gate, 'asked'), once(gate, 'lost')];
@@ -113,7 +113,7 @@ test('a healthy worker serves the queue when another runs out of memory', async 
   assert.deepEqual([await reply, await lost, queue.unhealthy()], ['answer', ['no room'], null]);
 });
 
-test('a worker counts as lost after an out-of-memory or engine error, but not after a bad sample', () => {
+test('an inference worker is considered dead after an out-of-memory or engine error, not after a bad sample', () => {
   const codes = ['OutOfMemory', 'EngineUnavailable', 'DataInvalid'] as const;
   assert.deepEqual(
     codes.map((code) => isWorkerLost(new ThawError(code, ''))),
@@ -121,7 +121,7 @@ test('a worker counts as lost after an out-of-memory or engine error, but not af
   );
 });
 
-test('closing the queue finishes pending requests before it stops the worker', async (context) => {
+test('closing the inference queue finishes pending requests before stopping the worker', async (context) => {
   const models = scriptedModels(context);
   const queue = await openModelQueue<string, unknown>(
     { ...options, result, processes: 1 },

@@ -60,7 +60,7 @@ test('/predict accepts one raw file, or several files in a form', async () => {
   ]);
 });
 
-test('invalid requests and model failures get a matching status code and message', async () => {
+test('the model server returns 4xx for invalid requests and 500 for model failures, with a message', async () => {
   const refused = async (body: string | FormData, type?: string): Promise<string> => {
     const [status, { error }] = (await post(body, type)) as [number, { error: string }];
     return `${status} ${error}`;
@@ -77,7 +77,7 @@ test('invalid requests and model failures get a matching status code and message
   assert.equal((await fetch(`${url}/other`)).status, 404);
 });
 
-test('reads the confidence threshold from the URL and rejects an invalid one', async (t) => {
+test('/predict reads the confidence threshold from ?score= and rejects values outside 0 to 1', async (t) => {
   const scores: PredictionQueue = {
     ...lengths,
     submit: async (samples) => samples.map(({ score = 'usual' }) => ({ score })),
@@ -131,7 +131,7 @@ test('/predict accepts texts and questions as JSON', async (t) => {
   assert.equal(await heardAs('{sic} is a text', texts), '{sic} is a text');
 });
 
-test('the server rejects a foreign Host header and HTML-escapes the model name on its page', async () => {
+test('the model server rejects an unknown Host header, and HTML-escapes the model name on the demo page', async () => {
   const { hostname, port } = new URL(url);
   const status = await new Promise((resolve) => {
     request({ hostname, port, headers: { host: 'example.com' } }, ({ statusCode }) => resolve(statusCode)).end();
@@ -141,7 +141,7 @@ test('the server rejects a foreign Host header and HTML-escapes the model name o
   assert.match(page, /<h1>&lt;b&gt;<\/h1>/);
 });
 
-test('handles CORS requests and preflights for allowed origins', async (t) => {
+test('the model server sends CORS headers only to allowed origins, including for preflight requests', async (t) => {
   const named = await start('imageClassification', lengths, ['https://shop.example']);
   t.after(() => named.close());
   const asked = async (method: string, origin: string, at = named.address): Promise<readonly unknown[]> => {
@@ -210,7 +210,7 @@ test('404 and 405 responses list the available endpoints and methods', async (t)
   assert.doesNotMatch(await (await fetch(`http://${own.address}/metrics`)).text(), /thaw_serve_request_seconds_count/);
 });
 
-test('sends no-store, nosniff and Content-Security-Policy headers', async () => {
+test('the demo page is served with no-store, nosniff and Content-Security-Policy headers', async () => {
   const response = await fetch(url);
   await response.text();
   const names = ['content-type', 'cache-control', 'x-content-type-options', 'referrer-policy'];
@@ -221,7 +221,7 @@ test('sends no-store, nosniff and Content-Security-Policy headers', async () => 
   assert.match(response.headers.get('content-security-policy') ?? '', /^default-src 'none'; .*connect-src 'self'$/);
 });
 
-test('rejects requests when the queue is full', async (t) => {
+test('/predict returns 503 with Retry-After when the queue is full', async (t) => {
   let waiting = 1023;
   const busy = await start('imageClassification', { ...lengths, waiting: () => waiting });
   t.after(() => busy.close());
@@ -255,7 +255,7 @@ test("/healthz reports the queue's health, and /metrics counts POST requests by 
   }
 });
 
-test('a replaced model finishes its requests before it is closed', async () => {
+test('hot-swapping a model lets the old model finish its in-flight requests before closing', async () => {
   const happened: string[] = [];
   const gate = new EventEmitter();
   const named = (name: string, wait = async (): Promise<unknown> => null): PredictionQueue => ({

@@ -30,7 +30,7 @@ function scriptOf(task: TaskName, more: object = {}, hasPairs = false) {
   return { fields, call: context as Readonly<Record<string, (...values: readonly unknown[]) => unknown>> };
 }
 
-test('a prediction is shown with its ten most probable classes', () => {
+test('the demo page shows the ten most probable classes of a prediction', () => {
   const { call } = scriptOf('imageClassification');
   const probabilities = Object.fromEntries(Array.from({ length: 12 }, (_, i) => [`c${i}`, i / 100]));
   const rows = call.rowsOf?.({ class: 'c11', score: 0.123456, probabilities }) as (readonly string[])[];
@@ -57,7 +57,7 @@ test('the demo page numbers detected objects and draws their RLE masks', () => {
   ]);
 });
 
-test('a completion is appended to its prompt', async () => {
+test('the demo page appends a streamed completion to the prompt', async () => {
   const events = ['data: {"text":"one "}\n\ndata: {"te', 'xt":"two"}\n\n', 'data: {"tokens":2,"seconds":0.5}\n\n'];
   const reader = { read: async () => ({ done: events.length === 0, value: events.shift() }) };
   const response = { body: { pipeThrough: () => ({ getReader: () => reader }) } };
@@ -71,7 +71,7 @@ test('a completion is appended to its prompt', async () => {
   assert.equal(fields.get('said')?.textContent, 'the model is gone');
 });
 
-test('the demo page has the input fields of its task', () => {
+test("the demo page shows the input fields that the model's task needs", () => {
   const writing = ['text', 'tokens', 'temperature', 'seed', 'button', 'said'];
   for (const [task, hasPairs, ids, words] of [
     ['imageClassification', false, ['file', 'answer'], /own image\..*Drop your image/s],

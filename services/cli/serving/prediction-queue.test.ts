@@ -53,7 +53,7 @@ async function children(): Promise<readonly string[]> {
 
 const images = (count: number) => Array.from({ length: count }, () => ({ name: 'a.png', bytes }));
 
-test('returns predictions in sample order, even with an unreadable sample', async () => {
+test('the prediction queue returns results in input order, even if a sample is unreadable', async () => {
   const unreadable = { name: 'b.png', bytes: Buffer.from('no picture') };
   const [first, second, third] = await queue.submit([...images(1), unreadable, ...images(1)]);
   assert.ok(first && 'probabilities' in first);
@@ -61,7 +61,7 @@ test('returns predictions in sample order, even with an unreadable sample', asyn
   assert.ok(second && 'error' in second);
 });
 
-test('killing a worker fails its in-flight requests but not the queued ones', async () => {
+test('killing an inference worker fails its in-flight requests, but not the queued requests', async () => {
   const inWork = [queue.submit(images(blockSize)), queue.submit(images(blockSize))];
   const waiting = queue.submit(images(blockSize));
   const answering = (await children()).find((pid) => !processesBefore.includes(pid));
@@ -72,7 +72,7 @@ test('killing a worker fails its in-flight requests but not the queued ones', as
   assert.deepEqual(lost, ['OutOfMemory']);
 });
 
-test("waiting requests are divided evenly among the workers' batches", () => {
+test('the prediction queue divides waiting requests evenly among the workers', () => {
   const taken = (samples: readonly number[], samplesAtOnce: number, processes: number): number =>
     nextBatch(samples.map((count) => ({ request: images(count) })), { samplesAtOnce, processes }).length; // biome-ignore format: a line
   assert.equal(taken([1, 1, 1, 1, 1, 1, 1, 1], 32, 1), 8);
@@ -101,7 +101,7 @@ test('an uploaded video is kept in a temporary file only while it is processed',
   assert.equal(own.waiting(), 0);
 });
 
-test('batched images keep their own confidence thresholds', async (context) => {
+test("the prediction queue applies each image's own confidence threshold within a batch", async (context) => {
   const predicted = { kind: 'predicted', outputs: new Float32Array() } as const;
   scriptedModels(context, { predict: ({ samples }) => ({ predictions: samples.map(() => predicted) }) });
   context.mock.method(objectiveOf('objectDetection').predictions, 'format', (...given: unknown[]) => ({

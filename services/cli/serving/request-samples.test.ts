@@ -45,7 +45,7 @@ test('samples in a batch request are named by their file name or array index', a
   assert.deepEqual(await named(part, 'multipart/form-data; boundary=x'), [true, 'a.txt']);
 });
 
-test('the description of the expected request body depends on the task', () => {
+test("the model server's description of a valid request body depends on the model's task", () => {
   const tasks = ['imageClassification', 'textClassification', 'questionAnswering'] as const;
   golden(
     'expected bodies',
@@ -53,7 +53,7 @@ test('the description of the expected request body depends on the task', () => {
   );
 });
 
-test('JSON of the wrong shape is rejected, and the error lists up to five of its fields', async () => {
+test('the error for a JSON request body of the wrong shape lists up to five of the fields received', async () => {
   for (const [json, found] of [
     ['null', 'unexpected JSON'],
     ['"One."', 'unexpected JSON'],

@@ -87,7 +87,7 @@ test('a serving Deployment uses the Recreate strategy and the pod affinity of it
   assert.ok(!('thaw.dev/workspace' in (spec?.selector.matchLabels ?? {})), 'a selector cannot be changed by an update');
 });
 
-test("serving a job that has no trained model yet fails with the job's name", async (context) => {
+test('thaw serve --kube rejects a job that has no trained model yet', async (context) => {
   const running = { metadata: { name: 'digits', namespace: 'team' }, spec: {}, status: { conditions: [] } };
   const { world } = await aFakeCluster(context, { ...script, 'get finetunejobs.thaw.dev digits': running });
   await assert.rejects(serveOnCluster(world, 'digits', { arguments: [] }), {
@@ -169,7 +169,7 @@ test('a serving pod is selected by job name, runs unprivileged and has a volume 
   assert.deepEqual([securityContext.runAsNonRoot, container.securityContext.allowPrivilegeEscalation], [true, false]);
 });
 
-test('with --gpus 1 the pod requests a GPU and tolerates the taint of GPU nodes', async (context) => {
+test('thaw serve --kube --gpus 1 makes the pod request a GPU and tolerate the GPU node taint', async (context) => {
   const { world } = await aFakeCluster(context, script);
   const serve = (...flags: string[]) =>
     serveCommand(world).parseAsync(['digits', '--kube', '--gpus', '1', ...flags], { from: 'user' });

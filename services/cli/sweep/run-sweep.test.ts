@@ -78,7 +78,7 @@ test('successive halving trains all trials briefly, then continues and tests onl
   assert.match(await readFile(files.page, 'utf8'), /<a href="trials\/002\/report\.html">trial 2<\/a>/);
 });
 
-test('every fold is tested, and the predictions are pooled', async (context) => {
+test('cross-validation tests every fold and pools the out-of-fold predictions', async (context) => {
   const { folder, starts, run } = await aMachine(context, ({ number }) => [6, 9, 9][number - 1] as number);
   await writeTinyJob(folder, {
     images: { perClass: 10, classes: ['a', 'b'], size: 8 },
@@ -132,7 +132,7 @@ test('a sweep fails after too many failed trials and retries them on resume', as
   assert.equal((await stored(out)).trials[0]?.failure, undefined);
 });
 
-test('a sweep fails and names the best trial if testing that trial fails', async (context) => {
+test("a sweep fails with the best trial's number if the test evaluation of that trial fails", async (context) => {
   const { folder, numbers, resume } = await aMachine(context, () => 'fails');
   const trials = [aTrial(1, 0, { state: 'failed', standings: [] }), aTrial(2, 0.9)];
   const { out } = await storeSweep(folder, { text: aSweepFile({ failuresMax: 1 }), trials });
@@ -152,7 +152,7 @@ test('resuming a failed sweep retrains only the failed trials', async (context) 
   assert.equal(parse(await readFile(sweepFiles(out).trialJob(1), 'utf8')).spec.data.source, 'example:digits');
 });
 
-test('a sweep starts over with --overwrite, or if the previous one is empty or finished', async (context) => {
+test('an unfinished sweep with trials is restarted from scratch only with --overwrite', async (context) => {
   const { folder, run, resume } = await aMachine(context, () => 'fails');
   await writeFiles(folder, { 'rates.yaml': aSweepFile(), 'job.yaml': aTinyJob() });
   const trials = [aTrial(1, 0.5)];
@@ -181,20 +181,24 @@ test("a resumed sweep reuses a finished trial's test result, even if the project
   assert.equal(parse(await readFile(sweepFiles(out).bestJob, 'utf8')).spec.model.source, `file:${folder}/model`);
 });
 
-test('a trial starts once another trial has trained the stage that they share', waitsForOthers, async (context) => {
-  let begin = (): void => undefined;
-  const hasBegun = new Promise<void>((resolve) => {
-    begin = resolve;
-  });
-  const { folder, numbers, resume } = await aMachine(context, async ({ number }) => {
-    if (number === 2) begin();
-    await hasBegun;
-    return number;
-  });
-  await storeSweep(folder, { text: aSweepFile({ atOnce: 2 }) });
-  assert.equal((await resume()).status, 0);
-  assert.deepEqual(numbers(), [1, 2, 2]);
-});
+test(
+  'a sweep trial that shares a stage with another trial starts once that stage has been trained',
+  waitsForOthers,
+  async (context) => {
+    let begin = (): void => undefined;
+    const hasBegun = new Promise<void>((resolve) => {
+      begin = resolve;
+    });
+    const { folder, numbers, resume } = await aMachine(context, async ({ number }) => {
+      if (number === 2) begin();
+      await hasBegun;
+      return number;
+    });
+    await storeSweep(folder, { text: aSweepFile({ atOnce: 2 }) });
+    assert.equal((await resume()).status, 0);
+    assert.deepEqual(numbers(), [1, 2, 2]);
+  },
+);
 
 test(
   'a trial that runs alone on the machine scales to the recommended number of trainers',
@@ -213,7 +217,7 @@ test(
   },
 );
 
-test('a sweep file, a resumed sweep folder or --folds starts a sweep with its own output folder', async (context) => {
+test("thaw run starts a sweep if given a sweep file, --folds, or --resume with a sweep's folder", async (context) => {
   const cwd = await temporaryFolder(context);
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   await writeFiles(cwd, { 'rates.yaml': aSweepFile(), 'job.yaml': aTinyJob({ spec: { data: { split: undefined } } }) });
@@ -237,7 +241,7 @@ test('a sweep file, a resumed sweep folder or --folds starts a sweep with its ow
   });
 });
 
-test('a sweep record from a newer version is rejected', async (context) => {
+test('a sweep.json file with a newer format version is rejected', async (context) => {
   const out = await folderWith(context, { 'sweep.json': '{"version":2}' });
   await assert.rejects(readSweepRecord(out), { code: 'VersionUnknown', message: /version 2; .* version 1$/ });
 });
@@ -249,7 +253,7 @@ test("a line break in the header comment of a trial's job file is replaced by a 
   assert.equal(await readSweepRecord(file), null);
 });
 
-test('a resumed sweep resolves data paths against its original base folder', async (context) => {
+test('a resumed sweep resolves data paths against the same folder as the original sweep', async (context) => {
   const { folder, resume } = await aMachine(context, () => 'fails');
   const baseDir = path.join(folder, 'jobs');
   const { out } = await storeSweep(folder, { trials: [aTrial(1, 0.9), aTrial(2, 0.5)], baseDir });

@@ -25,7 +25,7 @@ async function aCluster(context: TestContext, answers: KubectlResponses = {}) {
   return { ...cluster, run };
 }
 
-it('a sweep is applied to the cluster with its job inlined and without default values', async (context) => {
+it('a sweep is submitted to the cluster with its job file inlined and without default values', async (context) => {
   const { run, calls, world } = await aCluster(context);
   await run('-n', 'team', '--trainers', '2');
   const applied = calls.find(({ args }) => args.includes('apply'));
@@ -46,14 +46,14 @@ it('a finished sweep on a cluster is replaced only with --overwrite', async (con
   assert.deepEqual(verbs.slice(-2), ['delete', 'apply']);
 });
 
-it("JSON output has the sweep's name and watch command", async (context) => {
+it("submitting a sweep with --json prints the sweep's name and the command to watch it", async (context) => {
   const { run, world } = await aCluster(context);
   await run('--json');
   const watchCommand = 'thaw status rates --kube --watch';
   assert.deepEqual(JSON.parse(world.stdoutText()), { kind: 'sweepApplied', name: 'rates', watchCommand });
 });
 
-it('no success is reported after Ctrl-C', async (context) => {
+it('Ctrl-C while submitting a sweep exits with status 130 and prints no success message', async (context) => {
   const { run, world } = await aCluster(context);
   const calls = scriptedPrograms(context, ({ child }) => [process.emit('SIGINT', 'SIGINT'), child.end(0)]);
   await run();

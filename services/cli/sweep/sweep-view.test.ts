@@ -30,7 +30,7 @@ function shown(mode: 'plain' | 'json', play: (view: ReturnType<typeof createSwee
   return { out: out?.writes.join(''), err: err?.writes.join('') };
 }
 
-test('each trial gets a line with its result or its failure reason', () => {
+test("the sweep output has one line per trial, with the trial's result or failure reason", () => {
   const { err } = shown('plain', (view) => {
     view.begin(beginning);
     view.ended(trial(1));
@@ -44,7 +44,7 @@ test('each trial gets a line with its result or its failure reason', () => {
   golden('trial lines', err ?? '');
 });
 
-test('the final summary lists the best trials and the test metrics', () => {
+test("a sweep's final summary lists the best trials and the test metrics", () => {
   const { out } = shown('plain', (view) => {
     view.begin(beginning);
     view.end(succeeded, commands);
@@ -52,7 +52,7 @@ test('the final summary lists the best trials and the test metrics', () => {
   golden('best trials', out ?? '');
 });
 
-test('if every trial is tested, the final summary reports the mean and spread', () => {
+test("the cross-validation summary reports the mean and standard deviation of the folds' test metrics", () => {
   const trials = [0.7, 0.9].map((accuracy, i) => {
     return trial(i + 1, {
       state: 'trained',
@@ -74,7 +74,7 @@ test('if every trial is tested, the final summary reports the mean and spread', 
   assert.deepEqual([tested[1].name, tested[1].mean, together.accuracy], ['accuracy', 0.8, 0.81]);
 });
 
-test('JSON output has an event per trial and a final one', () => {
+test("a sweep's JSON output has one event per trial and a final event with the outcome", () => {
   const { out } = shown('json', (view) => {
     view.ended(trial(1));
     view.finishing(best);
@@ -100,7 +100,7 @@ test('JSON output has an event per trial and a final one', () => {
   ]);
 });
 
-test('resuming is suggested only for a sweep that has started', () => {
+test('a failed sweep suggests --resume only if the sweep had already started', () => {
   const said = (isBegun: boolean) =>
     shown('plain', (view) => view.end({ kind: 'failed', code: 'JobInvalid', message: 'no', isBegun }, commands)).err;
   assert.equal(said(false), 'error [JobInvalid] no\n');
@@ -136,7 +136,7 @@ test('a terminal shows a live status line per running trial, below the finished 
   assert.deepEqual([screen.cursorVisible, process.listenerCount('SIGTSTP')], [true, guards]);
 });
 
-test('a resumed sweep reports its earlier trials and the trial being tested', () => {
+test("a resumed sweep's output shows the trials finished earlier and the trial being tested", () => {
   const { err } = shown('plain', (view) => {
     view.begin({ ...(beginning as object), trials: [best], rules: { trials: 4, rungs: [] } } as never);
     view.finishing(best);

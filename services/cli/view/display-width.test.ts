@@ -71,19 +71,19 @@ it('plainText removes all control characters from any input', () => {
   fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => assert.doesNotMatch(plainText(text), /\p{Cc}/u)));
 });
 
-it('truncation keeps as many whole graphemes as fit', () => {
+it('truncating text to a terminal width never splits a grapheme', () => {
   assert.equal(startWithin('模型模型', 5), '模型');
   assert.equal(startWithin('e\u0301e\u0301e\u0301', 2), 'e\u0301e\u0301');
   assert.equal(startWithin('🚀', 1), '');
   assert.equal(startWithin('abc', 9), 'abc');
 });
 
-it('padding is measured in terminal cells', () => {
+it('padding text to a terminal width counts a CJK character as two cells', () => {
   assert.equal(padToWidth('模', 4), '模  ');
   assert.equal(padToWidth('long', 2), 'long');
 });
 
-it('wrapping breaks at spaces, splits only words longer than a line, and loses no text', () => {
+it('text wrapping breaks at spaces, and splits only words that are longer than a line', () => {
   assert.deepEqual(wrapText('one two three', 7), ['one two', 'three']);
   assert.deepEqual(wrapText('a sha256:123456', 8), ['a', 'sha256:1', '23456']);
   assert.deepEqual(wrapText('a 1234 56789012', 4), ['a', '1234', '5678', '9012']);

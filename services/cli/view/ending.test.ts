@@ -36,7 +36,7 @@ const endings: Readonly<Record<string, RunEnding>> = {
 };
 
 for (const width of [120, 80, 40]) {
-  it(`summarizes a run in a terminal of ${width} columns`, () => {
+  it(`the run summary matches its golden file in a terminal of ${width} columns`, () => {
     const text = Object.entries(endings).map(([name, ending]) =>
       [`# ${name}`, ...endingLines(ending, width).map((spans) => paint(spans, false)), ''].join('\n'),
     );
@@ -44,7 +44,7 @@ for (const width of [120, 80, 40]) {
   });
 }
 
-it("the summary reports the command's duration, including the time before the job started", () => {
+it("the run summary reports the command's duration, including the time before the job started", () => {
   const first = (seconds: number): string => paint(endingLines(succeeded, 80, seconds)[0] ?? [], false);
   assert.equal(
     first(report.seconds.total + 3600),
@@ -53,7 +53,7 @@ it("the summary reports the command's duration, including the time before the jo
   assert.equal(first(0), `succeeded ${report.name} in ${secondsText(report.seconds.total)}`);
 });
 
-it('the stage table shows "reused" instead of a duration for a reused stage', () => {
+it('the run summary shows "reused" instead of a duration for a stage loaded from the cache', () => {
   const reused = { job: 'earlier', uid: '01OLD', trainedAt: '2026-01-04T10:00:00.000Z' };
   const [first, ...others] = report.stages;
   assert.ok(first);
@@ -76,7 +76,7 @@ it("the summary compares a language model's perplexity and completions before an
   assert.match(text, /^prompt +All rights\npretrained +the the\nfine-tuned +reserved\.$/m);
 });
 
-it('reports the coverage of a partial near-duplicate check', () => {
+it('the run summary reports how many samples were compared if the near-duplicate check was partial', () => {
   const samples = { train: 122, validation: 16, test: 16 };
   const textOf = (compared: Readonly<Record<'train' | 'validation' | 'test', number>>, test: number): string => {
     const nearDuplicates = { compared, found: { validation: 0, test }, listed: [] };
@@ -90,7 +90,7 @@ it('reports the coverage of a partial near-duplicate check', () => {
   assert.doesNotMatch(textOf(samples, 1), /compared/);
 });
 
-it('the summary goes to stdout on success, and to stderr on failure or cancellation', () => {
+it('the run summary goes to stdout on success, and to stderr on failure or cancellation', () => {
   for (const [name, ending] of Object.entries(endings)) {
     const [stdout, stderr] = [fakeTerminal({ columns: 80, rows: 40 }), fakeTerminal({ columns: 80, rows: 40 })];
     writeEnding(ending, { stdout: stdout.stream, stderr: stderr.stream });
@@ -99,7 +99,7 @@ it('the summary goes to stdout on success, and to stderr on failure or cancellat
   }
 });
 
-it('the summary is colored only if the stream supports color', () => {
+it('the run summary is colored only if the output stream supports color', () => {
   for (const colours of [true, false]) {
     const { stream, screen } = fakeTerminal({ columns: 80, rows: 40, colours });
     writeEnding(succeeded, { stdout: stream, stderr: stream });
@@ -134,7 +134,7 @@ for (const [what, changes, lineCount] of [
     1,
   ],
 ] as const) {
-  it(`the summary reports ${what}`, () => {
+  it(`the run summary reports ${what}`, () => {
     const usual = textLines(succeeded);
     const lines = textLines({ ...succeeded, report: { ...report, ...changes } as typeof report });
     const added = lines.filter((text) => !usual.includes(text));
@@ -143,7 +143,7 @@ for (const [what, changes, lineCount] of [
   });
 }
 
-it('the summary shows the suggested command, the export checks and a rolled-back stage', () => {
+it('the run summary shows a suggested next command, export check results and rolled-back stages', () => {
   const stages = report.stages.map((stage, i) => (i === 1 ? { ...stage, rolledBack: {} } : stage));
   const checks = [{ format: 'gguf', program: 'llama.cpp', outcome: 'unchecked', reason: 'it is missing' }] as const;
   const text = textLines({
@@ -164,12 +164,12 @@ it('a successful cluster job with an unreadable report still prints a short summ
   golden('unreadable report', writes.join(''));
 });
 
-it('the summary reports the number of test-time crops per sample', () => {
+it('the run summary reports the number of test-time crops per sample', () => {
   const lines = textLines({ ...succeeded, report: { ...report, testViews: { clips: 1, crops: 3 } } });
   assert.match(lines.join('\n'), /^test .*, 30 samples, each with 3 crops$/m);
 });
 
-it('the stage table is shown if it fits exactly or if the terminal width is unknown', () => {
+it('the run summary shows the stage table only if the table fits or the terminal width is unknown', () => {
   const header = 'stage       epochs  steps  best validation   seconds';
   const hasTable = (columns: number): boolean => {
     const { stream, writes } = fakeTerminal({ columns: 200, rows: 40 });
@@ -179,11 +179,11 @@ it('the stage table is shown if it fits exactly or if the terminal width is unkn
   assert.deepEqual([header.length - 1, header.length, 0].map(hasTable), [false, true, true]);
 });
 
-it('closing the view of a running job prints the follow-up commands', () => {
+it('detaching from a running job prints follow-up commands such as thaw status', () => {
   golden('view closed', textLines({ kind: 'left', name: 'digits', next: [{ what: 'watch', command: 'thaw status' }] }));
 });
 
-it('warnings and the tip wrap to the terminal width', () => {
+it('the run summary wraps warnings and tips to the terminal width', () => {
   const reason = 'no better '.repeat(12).trim();
   const flagged = { ...report, concerns: [{ kind: 'withinNoise', reason }], advice: { reason } } as const;
   const lines = endingLines({ ...succeeded, report: flagged }, 80)

@@ -40,7 +40,7 @@ describe("the view state built from a run's events", () => {
     );
   });
 
-  it('has the count of bad samples', () => assert.equal(end.badSamples, 1));
+  it('includes the number of bad samples', () => assert.equal(end.badSamples, 1));
 
   it('ignores events that are replayed after a reconnect', () => {
     const all = run.updates.flatMap(({ update }) => update.events);
@@ -69,7 +69,7 @@ describe("the view state built from a run's events", () => {
   });
 });
 
-describe('recent losses', () => {
+describe('the recent losses in the view state', () => {
   it('keep one value per training step and skip zero and non-finite values', () => {
     const updates = [
       atStep(1, 3),

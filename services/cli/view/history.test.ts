@@ -35,12 +35,12 @@ for (const width of [120, 80, 40]) {
   });
 }
 
-it('prints every event in full without a terminal', () => {
+it('the event history prints every event in full if the output is not a terminal', () => {
   const shown = entries.flatMap((entry) => historyLines(entry, Number.POSITIVE_INFINITY));
   golden('history-plain', shown.map((spans) => `${paint(spans, false)}\n`).join(''));
 });
 
-it("a job's start event with warnings is printed in full, in the warning style", () => {
+it("the event history prints a job's start event in the warning style if the job has warnings", () => {
   const started: JobEvent = {
     kind: 'jobStarted',
     uid: 'u',
@@ -61,7 +61,7 @@ it("a job's start event with warnings is printed in full, in the warning style",
   });
 });
 
-it("shows the previous task's accuracy if the job monitors it", () => {
+it('the event history shows accuracy on the previous task if the job monitors catastrophic forgetting', () => {
   const view = initialViewState({ monotonic: 0, wall: run.began });
   const common = { id: '1.1', sequence: 1, at: new Date(run.began).toISOString() };
   const figures = { loss: 0.2, accuracy: 0.9, balancedAccuracy: 0.9, macroF1: 0.9, auc: 0.9, count: 500 };
@@ -145,7 +145,7 @@ function evaluated(epoch: number, validation: object): JobEvent {
   return { ...common, kind: 'epochEvaluated', stage: 0, epoch, validation, best: true } as unknown as JobEvent;
 }
 
-it('shows the metric by which the stage’s best epoch is chosen', () => {
+it("the epoch table shows the metric that selects the stage's best epoch", () => {
   const head = { index: 0, name: 'head', firstEpoch: 0, best: null, metric: 'macroF1' };
   const view = { ...initialViewState({ monotonic: 0, wall: run.began }), stages: [head] };
   const event = evaluated(0, { loss: 0.2, accuracy: 0.9, macroF1: 0.41, count: 500 });
@@ -153,7 +153,7 @@ it('shows the metric by which the stage’s best epoch is chosen', () => {
   assert.match(textOf(historyOf(event, view)), /best .*validation 0\.2000 +0\.41/);
 });
 
-it("prints the heading above a stage's first displayed epoch, also in a resumed run", () => {
+it("the epoch table's header is printed above the first displayed epoch, even in a resumed run", () => {
   const events = [3, 4].map((epoch) => JSON.stringify(evaluated(epoch, { loss: 0.2, accuracy: 0.9, count: 500 })));
   const { history } = foldUpdate(initialViewState({ monotonic: 0, wall: run.began }), { status: null, events });
   const [heading, ...rows] = history.map(textOf);
@@ -164,7 +164,7 @@ it("prints the heading above a stage's first displayed epoch, also in a resumed 
   );
 });
 
-it('right-aligns every metric name with its values', () => {
+it('the epoch table right-aligns every metric name with its values', () => {
   const view = initialViewState({ monotonic: 0, wall: run.began });
   for (const [name, { title }] of metricRules) {
     if (name === 'loss') continue;
@@ -182,7 +182,7 @@ it('right-aligns every metric name with its values', () => {
   }
 });
 
-it('the heading shows only the loss if there is no other metric', () => {
+it("the epoch table's header shows only loss and time if there is no other metric", () => {
   const view = initialViewState({ monotonic: 0, wall: run.began });
   const event = evaluated(0, { loss: 0.2, count: 500 }) as Evaluated;
   const [heading = '', row = ''] = [headingOf, historyOf].map((make) => textOf(make(event, view)));
@@ -190,7 +190,7 @@ it('the heading shows only the loss if there is no other metric', () => {
   assert.match(row, /validation 0\.2000 *$/);
 });
 
-it('shows fewer columns as the terminal narrows', () => {
+it('the epoch table shows fewer columns in a narrower terminal', () => {
   const retention = { accuracy: 0.875, loss: 0.4, drop: 0.025 };
   const event = { ...evaluated(1, { loss: 0.2, accuracy: 0.9, count: 500 }), retention } as Evaluated;
   const textAt = (width: number, epoch = 1, best = true): string => {

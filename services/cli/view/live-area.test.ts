@@ -42,7 +42,7 @@ it('after any sequence of redraws, the screen shows the event history followed b
   );
 });
 
-it('the live area writes once per redraw and skips a redraw that changes nothing', () => {
+it('the live terminal area uses one write per redraw, and no write if nothing has changed', () => {
   const { stream, writes } = fakeTerminal({ columns, rows: 10 });
   const area = createLiveArea(stream);
   area.draw([], ['a', 'b']);

@@ -74,7 +74,7 @@ it('the progress panel shows the recommended number of trainers only if the term
   assert.deepEqual(linesWith({ progress: null }, 80).slice(1, -1), ['training']);
 });
 
-it('the startup message wraps to at most five lines', () => {
+it('the progress panel wraps the startup message to at most five lines', () => {
   const lines = liveBlock({ ...start, starting: 'a b c d e f g h i j k l m n o p' }, 3, 0);
   assert.deepEqual(
     lines.slice(1, -1).map((spans) => paint(spans, false)),
@@ -174,7 +174,7 @@ const anyEntry = fc.oneof(
 );
 const anyUpdate = fc.record({ status: anyStatus, entries: fc.array(anyEntry, { maxLength: 3 }) });
 
-it('no line is wider than the terminal, for any run and any width from 10 to 200', () => {
+it('the progress panel and event history fit any terminal width from 10 to 200 columns', () => {
   fc.assert(
     fc.property(
       fc.array(anyUpdate, { maxLength: 6 }),

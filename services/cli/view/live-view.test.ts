@@ -49,7 +49,7 @@ it('the live view draws the event history and the progress panel only on refresh
   view.end(cancelled);
 });
 
-it('after the run, only the history and the summary remain, and the cursor is visible', () => {
+it('the live view removes the progress panel and restores the cursor when the run ends', () => {
   const { view, terminal, frame, play } = aView();
   for (let i = 0; i < run.updates.length; i += 7) {
     play(i, i + 7);
@@ -81,7 +81,7 @@ it('after a stop request, the live view shows a stop notice instead of steps and
   view.end(cancelled);
 });
 
-it('pending lines are flushed if the run ends before the next frame', () => {
+it('the live view flushes pending warnings if the run ends before the next redraw', () => {
   const { view, terminal } = aView();
   view.warn('last words');
   view.end(cancelled);
@@ -110,7 +110,7 @@ it('the live view redraws when the terminal becomes narrower', () => {
   view.end(cancelled);
 });
 
-it('5000 warnings are all printed, batched into a few writes', () => {
+it('the live view prints all of 5000 warnings in at most five terminal writes', () => {
   const { view, terminal, frame } = aView(fakeTerminal({ columns: 80, rows: 5 }));
   const count = 5000;
   for (let i = 0; i < count; i++) view.warn(`number ${i}`);
@@ -121,7 +121,7 @@ it('5000 warnings are all printed, batched into a few writes', () => {
 });
 
 for (const colours of [true, false]) {
-  it(`the live view renders ${colours ? 'with' : 'without'} colors on a terminal ${colours ? 'with' : 'without'} them`, () => {
+  it(`the live view renders ${colours ? 'with' : 'without'} colors on a terminal ${colours ? 'with' : 'without'} color support`, () => {
     const { view, terminal, frame, play } = aView(fakeTerminal({ columns: 80, rows: 24, colours }));
     play(0, 40);
     frame();

@@ -43,7 +43,7 @@ for (const { what, format, cases } of table) {
   });
 }
 
-it('keeps columns of losses and ratios aligned', () => {
+it('formatted losses and percentages have a fixed width, so that metric columns stay aligned', () => {
   const plausible = fc.double({ min: 0, max: 1e90, noNaN: true });
   fc.assert(fc.property(plausible, (loss) => assert.ok(lossCell(loss).length <= 7, lossCell(loss))));
   const typical = fc.double({ min: 0, max: 1e9, noNaN: true });

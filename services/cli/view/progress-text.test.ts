@@ -27,7 +27,7 @@ test('a progress line numbers stages and epochs from 1 and omits values that are
   assert.equal(textOf({ state: 'Preparing', progress: null }), 'preparing');
 });
 
-test('the test phase is labeled as testing, not as an epoch, even while it computes features', () => {
+test('the progress line shows "testing" instead of an epoch during feature extraction for the test set', () => {
   const outlook = { operation: 'Testing', action: 'tested', bottleneck: 'decoding' };
   assert.equal(
     textOf({ state: 'Evaluating', reason: 'testing' }, { outlook, phase: 'features', phaseDone: 3, phaseTotal: 9 }),

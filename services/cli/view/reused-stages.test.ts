@@ -25,7 +25,7 @@ function shown(play: JobDriver) {
   return { state, text: lines.map((spans) => paint(spans, false)).join('\n') };
 }
 
-it("shows a reused stage's origin, date, cost and best epoch", () => {
+it('the event history shows which job trained a reused stage, when, and for how long', () => {
   const { text } = shown(new JobDriver(plan, kept.slice(0, 1)).gather(2));
   assert.match(
     text,
@@ -33,7 +33,7 @@ it("shows a reused stage's origin, date, cost and best epoch", () => {
   );
 });
 
-it('a stage after a reused stage numbers its epochs from its own start', () => {
+it('the run view numbers epochs from 1 in a stage that follows a reused stage', () => {
   const play = new JobDriver(plan, kept.slice(0, 1)).gather(2).runToEnd(script);
   const { state, text } = shown(play);
   assert.deepEqual(
@@ -47,7 +47,7 @@ it('a stage after a reused stage numbers its epochs from its own start', () => {
   assert.match(text, /test of epoch 2: /);
 });
 
-it('no stage is shown as running while waiting for trainers to join', () => {
+it('the progress panel shows no running stage while the run waits for trainers to join', () => {
   const play = new JobDriver(plan, kept);
   play.dispatch({ kind: 'started' });
   const gathering = new JobDriver(aPlan({ stages: plan.stages, replicas: 3 }), kept).gather(2);

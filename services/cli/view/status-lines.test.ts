@@ -16,7 +16,7 @@ const training: StatusFacts = {
 const linesOf = (...isRequested: Parameters<typeof statusLines>) =>
   statusLines(...isRequested).map((spans) => paint(spans, false));
 
-test('an active run shows its progress, metrics and ready trainers', () => {
+test('the status of an active run shows its progress, metrics and number of ready trainers', () => {
   assert.deepEqual(linesOf(training, { doing: 'training', advice: 'more would help', page: ['http://x/', 'ssh'] }), [
     'digits training',
     'stage       2 of 3 "block5"',
@@ -38,7 +38,7 @@ test('an active run shows its progress, metrics and ready trainers', () => {
   ]);
 });
 
-test('an ended run shows its outcome, reason and metrics', () => {
+test('the status of a finished run shows its outcome, with test metrics or the failure reason', () => {
   const ended = { out: '/out/digits', name: 'digits', running: false, progress };
   assert.deepEqual(
     linesOf(
@@ -55,7 +55,7 @@ test('an ended run shows its outcome, reason and metrics', () => {
   ]);
 });
 
-test('a sweep reports how many trials were tried, and which is best', () => {
+test('the status of a sweep shows the number of trials tried and the best trial', () => {
   const best = { job: 'digits-3', figure: 'accuracy 91.0 %', settings: 'rate 0.1' };
   const sweep = { name: 'digits', running: true, state: 'Training', tried: '4 of 9', training: 1, best } as never;
   assert.deepEqual(linesOf(sweep, {}).slice(1), [
@@ -77,7 +77,7 @@ test('the one-line status shows the stage, or the reason why training is not run
   );
 });
 
-test("a sweep that tested all trials shows the mean test metric instead of the best trial's", () => {
+test('the status of a sweep that tested all trials shows the mean test metric over the trials', () => {
   const sweep = { name: 'a', running: false, state: 'Succeeded', tested: 'accuracy 80.0 % ± 5.0 %', test: { loss: 1 } };
   assert.deepEqual(linesOf(sweep, {}), ['a succeeded', 'test        accuracy 80.0 % ± 5.0 %, over all trials']);
 });
@@ -112,7 +112,7 @@ test('the status of a pending run shows the reason for waiting only once', () =>
   assert.deepEqual(linesOf(waiting, { doing: 'waiting: no room' }), ['a waiting: no room']);
 });
 
-test("a run's state is colored only after it has succeeded or failed", () => {
+test("the status output colors a run's state only after the run has succeeded or failed", () => {
   const styleOf = (running: boolean, state: string) => statusLines({ name: 'a', running, state }, {})[0]?.[1]?.style;
   assert.deepEqual(
     [styleOf(true, 'Training'), styleOf(false, 'Succeeded'), styleOf(false, 'Failed')],
@@ -120,7 +120,7 @@ test("a run's state is colored only after it has succeeded or failed", () => {
   );
 });
 
-test('a warning is wrapped to 80 columns, and shown only while the run is active', () => {
+test('the status output shows a warning, wrapped to 80 columns, only while the run is active', () => {
   const warning = 'slow '.repeat(20).trim();
   const shown = (running: boolean) =>
     linesOf({ ...training, running, warning }, {}).filter((text) => /slow/.test(text));

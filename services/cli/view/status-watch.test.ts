@@ -4,7 +4,7 @@ import { createStatusWatch } from './status-watch.ts';
 import { span } from './styled-line.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
 
-test('without a terminal, the watch prints a line per status change, except for step changes', () => {
+test('the status watch prints a line to a pipe for each status change, but not for each training step', () => {
   const { stream, writes } = fakeTerminal({ columns: 80, rows: 24, isTTY: false });
   const watch = createStatusWatch(stream, {});
   const say = (line: string | null, facts: object) => watch.update({ line, lines: [], facts } as never);
@@ -30,7 +30,7 @@ test('on a terminal, the status watch replaces the previous status with the late
   assert.deepEqual(shown(), []);
 });
 
-test('without a terminal, the watch prints a line when the state, reason, a count or the stage changes', () => {
+test('the status watch prints a line to a pipe when the state, stage, trial count or trainer count changes', () => {
   const { stream, writes } = fakeTerminal({ columns: 80, rows: 24, isTTY: false });
   const watch = createStatusWatch(stream, {});
   const turns = [{ state: 'Pending' }, { code: 'Unschedulable' }, { tried: '1/3' }, { trainersWanted: 2 }];

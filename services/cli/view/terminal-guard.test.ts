@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { guardTerminal } from './terminal-guard.ts';
 
-it('restores the terminal on Ctrl-Z and exit, and redraws on SIGCONT', (context) => {
+it('the live view restores the terminal on Ctrl-Z or exit, and redraws on SIGCONT', (context) => {
   const happened: unknown[] = [];
   context.mock.method(process, 'kill', (pid: number, signal: string) => happened.push([pid, signal]));
   const release = (): void => void happened.push('release');

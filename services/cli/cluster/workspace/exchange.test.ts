@@ -182,7 +182,7 @@ it('the upload of a large file restarts if its partial copy is too long', async 
   assert.ok(bytes.equals(await readFile(path.join(pod.root, 'data/in/large.bin'))));
 });
 
-it('a failed upload stays marked as in progress until a later upload completes', async (context) => {
+it('a dataset stays marked as uploading after a failed upload, until a later upload completes', async (context) => {
   const contents = { 'data/1.png': Buffer.from('one'), 'data/2.png': Buffer.from('two') };
   const [first, last] = (await filesIn(await temporaryFolder(context), contents)) as [FileToSend, FileToSend];
   const pod = await served(context);
@@ -202,7 +202,7 @@ it("an upload rejects a path in a sibling folder that shares the workspace's pre
   });
 });
 
-it('an upload deletes remote-only samples only from folder datasets, and only of the uploaded media types', async (context) => {
+it('an upload with --delete removes stale remote files only for folder datasets and uploaded media types', async (context) => {
   const pod = await served(context);
   await writeFiles(pod.root, { 'data/old.png': '', 'data/old.txt': '', 'data/old.mp4': '' });
   const contents = { 'data/1.png': Buffer.from('one'), 'data/2.txt': Buffer.from('two') };

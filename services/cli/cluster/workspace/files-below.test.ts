@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { filesBelow } from './files-below.ts';
 
-test('the file listing skips symlinks, and hidden files at any depth unless requested', async (context) => {
+test('the recursive file listing skips symlinks and, by default, hidden files', async (context) => {
   const folder = await folderWith(context, { '.a/b': '', 'c/.d': '', 'c/e': '' });
   for (const [name, target] of Object.entries({ folder: 'c', file: 'c/e' }))
     await symlink(target, path.join(folder, name));

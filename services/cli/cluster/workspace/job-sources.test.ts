@@ -36,7 +36,7 @@ async function pathsOf(
   return found.map(({ isFolder, files: all }) => ({ isFolder, paths: all.map((file) => file.path) }));
 }
 
-it('the upload of a folder of classes includes only its images', async (context) => {
+it('the upload of a dataset with one folder per class includes only the images', async (context) => {
   const model = { source: 'file:models/net.h5' };
   const files = [
     'models/net.h5',
@@ -66,7 +66,7 @@ it('the upload includes the files that a CSV file or a model.json references', a
   ]);
 });
 
-it('the upload of an annotation export includes symlinked images', async (context) => {
+it('the upload of an object detection dataset includes symlinked images', async (context) => {
   const folder = await folderWith(context, {
     'photographs/a.jpg': await photograph({ width: 10, height: 8 }),
     'jobs/yolo/labels/a.txt': '0 0.5 0.5 0.4 0.5\n',
@@ -147,7 +147,7 @@ for (const [what, { task, source: location, files: written, sent }] of Object.en
   });
 }
 
-it('the upload follows a symlink, so external data has the same path locally and on the cluster', async (context) => {
+it('the upload includes data that is symlinked into the job folder, under the path of the symlink', async (context) => {
   const folder = await temporaryFolder(context);
   await mkdir(path.join(folder, 'mnt', 'a'), { recursive: true });
   await writeFile(path.join(folder, 'mnt', 'a', '1.png'), '1');

@@ -20,7 +20,7 @@ it("the container image is taken from the cluster's only operator; several opera
   await assert.rejects(image('ops', 'lab'), { code: 'SetupMissing', message: /--image IMAGE$/ });
 });
 
-it("the CPU architecture comes from the operator's settings, not from the local machine", async () => {
+it("the workspace pod's CPU architecture comes from the operator's settings, not from the local machine", async () => {
   const architecture = async (data: object | null): Promise<string | null> => {
     const { kubectl } = fakeKubectl({
       'get configmap thaw-operator': data ? { data } : denied,
@@ -34,7 +34,7 @@ it("the CPU architecture comes from the operator's settings, not from the local 
   assert.equal(await architecture(null), null);
 });
 
-it("settings come from the namespace's own operator rather than the cluster-wide operator", async () => {
+it("the CLI prefers the settings of the namespace's own operator to those of the cluster-wide operator", async () => {
   const get = 'get configmap thaw-operator --output=json';
   const ofCluster = { [`${get} --namespace=thaw-system`]: settingsIn('thaw-system') };
   for (const [answers, expected] of [
@@ -82,7 +82,7 @@ it('OpenShift detection treats a forbidden request as plain Kubernetes, and reth
   }
 });
 
-it("OpenShift detection is skipped if the operator's settings already specify the pod user policy", async () => {
+it("OpenShift detection is skipped if the operator's settings already specify who assigns pod user IDs", async () => {
   assert.equal(await usersAfter(unreachable, { podUsers: 'cluster' }), 'cluster');
   assert.equal(await usersAfter('', { podUsers: '' }), 'cluster');
 });

@@ -148,7 +148,7 @@ it('k8s install creates a missing namespace, even if the overlay does not define
   assert.deepEqual(team.handed('apply'), ['Namespace team', 'Deployment thaw-operator']);
 });
 
-it('k8s install reports only the problems of the new operator pods during an upgrade', async (context) => {
+it('k8s install reports startup problems of the new operator pods during an upgrade, ignoring old pods', async (context) => {
   const pod = (reason: string) => ({
     metadata: { name: 'p' },
     status: { containerStatuses: [{ state: { waiting: { reason, message: 'no such image' } } }] },
@@ -203,7 +203,7 @@ it('k8s uninstall removes the operator, and keeps namespaces, jobs and the CRD',
   golden('uninstall with a remaining job', world.stdoutText());
 });
 
-it("k8s uninstall keeps another operator's binding of the same name", async (context) => {
+it('k8s uninstall keeps a ClusterRoleBinding of the same name that belongs to another operator', async (context) => {
   const changes = {
     kustomize: yaml(...ofCluster, binding('ops'), operator({ namespace: 'ops' })),
     'get --filename=-': list(binding('thaw-system'), operator({ namespace: 'ops' })),

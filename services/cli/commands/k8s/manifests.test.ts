@@ -19,7 +19,7 @@ const anObject = (kind: string, name: string, namespace?: string) => ({
   metadata: { name, ...(namespace && { namespace }) },
 });
 
-it('manifests are split into cluster objects, operator objects and namespaces, without duplicates', async () => {
+it('the install manifests are grouped into cluster-wide objects, operator objects and namespaces', async () => {
   const [namespace, role] = [anObject('Namespace', 'ops'), anObject('ClusterRole', 'thaw-operator')];
   const ofOperator = [
     anObject('ServiceAccount', 'thaw-operator', 'ops'),
@@ -51,7 +51,7 @@ it("a namespace override applies to a Kustomize overlay's objects and its RoleBi
   assert.deepEqual([seen, left()], [[await realpath(base), 'NamespaceTransformer', 'ops', 'allServiceAccounts'], []]);
 });
 
-it('getting or removing an empty list of objects makes no kubectl call', async () => {
+it('getting or deleting an empty list of Kubernetes objects makes no kubectl call', async () => {
   const { kubectl, calls } = fakeKubectl({});
   await removeObjects(kubectl, []);
   assert.deepEqual([await getLiveObjects(kubectl, []), calls], [[], []]);

@@ -51,6 +51,6 @@ for (const [availableReplicas, before] of [
   });
 }
 
-it('a rollout does not time out at exactly five minutes', async (context) => {
+it('waiting for a rollout still succeeds if the pods become ready after exactly five minutes', async (context) => {
   assert.deepEqual(await rollOut(context, Array(5).fill({ availableReplicas: 0 })), ['its pod is starting']);
 });

@@ -85,7 +85,7 @@ test('a streamed completion matches the non-streamed one', async () => {
   );
 });
 
-test('reuses the KV cache for the known prefix of a conversation', async () => {
+test('the chat endpoint reuses the KV cache for the earlier turns of a conversation', async () => {
   const { text, usage } = await aLongAnswer();
   const next = await answered({
     messages: [...asking('Who?'), { role: 'assistant', content: text }, ...asking('And?')],
@@ -93,11 +93,11 @@ test('reuses the KV cache for the known prefix of a conversation', async () => {
   assert.equal(next.usage.prompt_tokens_details.cached_tokens, usage.total_tokens);
 });
 
-test('treats a special token inside a message as plain text', async () => {
+test('the chat endpoint tokenizes a special token inside a message as plain text', async () => {
   assert.equal((await answered({ messages: asking('<|endoftext|>') })).usage.prompt_tokens, 4 + 13);
 });
 
-test('returns errors in the OpenAI format, also before a stream starts', async () => {
+test('the chat endpoint returns errors in the OpenAI format, even for streaming requests', async () => {
   const refused = async (response: Promise<Response>) => {
     const { type, param, code } = (await bodyOf(response)).error;
     assert.equal(type, 'invalid_request_error');
@@ -132,7 +132,7 @@ test('a stream that fails midway ends with an error event instead of [DONE]', as
   assert.match(text, /"content":"A".*\n\ndata: \{"error":\{"message":"no room",.*\n\n$/);
 });
 
-test('passes the options to the model and returns all OpenAI response fields', async (context) => {
+test('the chat endpoint passes sampling options to the model and returns an OpenAI-format response', async (context) => {
   const asked: unknown[] = [];
   let waiting = 0;
   const cutOff: GenerationQueue = {

@@ -4,7 +4,7 @@ import { parseChatRequest } from './chat-request.ts';
 
 const messages = [{ role: 'user', content: 'Who?' }];
 
-test('accepts the no-op fields that clients send', () => {
+test('the chat request parser accepts no-op values that OpenAI clients send, such as n: 1 or empty tools', () => {
   const idle = { model: 'any', n: 1, tools: [], presence_penalty: 0, response_format: { type: 'text' }, seed: null };
   const parts = ['Be ', 'kind.'].map((text) => ({ type: 'text', text }));
   const answered = { role: 'assistant', content: 'Ada.', refusal: null, tool_calls: [] };
@@ -20,7 +20,7 @@ test('accepts the no-op fields that clients send', () => {
   assert.equal(parseChatRequest({ messages, seed: -(2 ** 62) }).seed, -(2 ** 62));
 });
 
-test('rejects unsupported and invalid fields by name', () => {
+test('the chat request parser names the unsupported or invalid field when rejecting a request', () => {
   const saying = (message: object) => ({ messages: [message] });
   for (const [fields, field, mistake] of [
     [{ n: 2 }, 'n', 'unsupported_parameter'],
@@ -67,7 +67,7 @@ test('a chat request keeps the options that were sent and uses defaults for the 
   });
 });
 
-test('ignored fields and no-op values do not change the request', () => {
+test('the chat request parser ignores OpenAI fields without effect, such as user and metadata', () => {
   const idle = {
     ...{ user: 'ann', metadata: { a: 'b' }, store: true, service_tier: 'auto', safety_identifier: 'a' },
     ...{ parallel_tool_calls: true, prompt_cache_key: 'a', prompt_cache_retention: '24h', modalities: ['text'] },
@@ -115,7 +115,7 @@ test('a validation error quotes up to 60 characters of the invalid value', () =>
   }
 });
 
-test('a chat request ignores tools that are not required and options set to their defaults', () => {
+test('the chat request parser ignores optional tools and default values such as verbosity: medium', () => {
   const tools = [{ type: 'function', function: { name: 'clock' } }];
   const defaults = { reasoning_effort: 'none', verbosity: 'medium', prompt_cache_options: { ttl: '30m' } };
   for (const fields of [{ tools }, { tools, tool_choice: 'auto' }, { tools, tool_choice: 'none' }, defaults])
