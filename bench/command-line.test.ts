@@ -32,7 +32,7 @@ test('the help text of every benchmark fits in 80 columns', () => {
   }
 });
 
-test('the docs cite every benchmark, and only with valid commands', async () => {
+test('the docs show a valid `npm run bench` command for every benchmark', async () => {
   const docs = (await textFiles(repositoryRoot, 'docs')).map(({ text }) => text).join('\n');
   const cited = Array.from(docs.matchAll(/`npm run bench -- ([a-z][^`]*)`/g), ([, line = '']) => {
     const command = parseCommand(line.match(/'[^']*'|\S+/g) ?? []);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../test/support/fixtures/temporary-folder.ts';
 import { testProcesses } from './test-processes.mjs';
 
-test('the tests of a package share one process, and each file under test/ gets its own', () => {
+test('the test runner uses one process per package, and one process per file under test/', () => {
   const sources = [
     'services/a/x.test.ts',
     'services/a/deep/y.test.ts',

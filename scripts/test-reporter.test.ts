@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { temporaryFolder, writeFiles } from '../test/support/fixtures/temporary-folder.ts';
 import { withSources } from './test-reporter.mjs';
 
-test('a compiled location is mapped to its source, or unchanged without a source map', async (context) => {
+test('the test reporter maps stack trace locations to the source files if a source map exists', async (context) => {
   const folder = await temporaryFolder(context);
   // The second line comes from line 4, column 3.
   const map = { version: 3, sources: ['../../../a.test.ts'], names: [], mappings: 'AAAA;AAGE' };

@@ -218,7 +218,7 @@ const rules: readonly Rule[] = [
   },
 ];
 
-test("the tidy rules find the repository's source files", () => {
+test('the repository lint rules find the source files to check', () => {
   assert.ok(sources.length > 100 && files.length > sources.length, `${sources.length} sources, ${files.length} files`);
 });
 
@@ -229,7 +229,7 @@ for (const { name, check, broken, expected } of rules) {
   });
 }
 
-test('there are no unfinished-work markers or machine-specific paths', () => {
+test('the repository contains no unfinished-work comments or machine-specific paths', () => {
   const text = [`// ${'TO'}DO: later`, `cd ${'/wo'}rk/main`, `see ${'sha'}red/notes`, 'a workroot/'].join('\n');
   const broken = [{ name: 'a.ts', text }];
   assert.equal(unfinishedWork(broken).length, 1);
@@ -244,7 +244,7 @@ test('docs use standard terms', () => {
   assert.deepEqual(nonstandardDocs(files), []);
 });
 
-test('docs/environment.md lists only existing variables', async () => {
+test('docs/environment.md lists only environment variables that the code uses', async () => {
   const inCode = variablesInCode(files);
   assert.ok(inCode.includes('THAW_CACHE'));
   const named = variablesInDocs(await read('docs/environment.md'));
@@ -255,7 +255,7 @@ test('docs/environment.md lists only existing variables', async () => {
   );
 });
 
-test('links between pages resolve', () => {
+test('links between documentation pages point to existing files and headings', () => {
   const text = '[a](b.md) [b](#two-words) [c](#three) [d](https://example.com/x)\n\n## Two words\n';
   assert.deepEqual(brokenLinks([{ name: 'docs/a.md', text }]), [
     'docs/a.md: b.md is a broken link',

@@ -53,7 +53,7 @@ it('the operator exports the test metrics of a completed job to Prometheus', asy
   assert.match(text, /^thaw_operator_requests_total 7$/m);
 });
 
-it('queued, suspended and paused jobs have no coordinator_up metric', async () => {
+it('the operator exports no coordinator_up metric for queued, suspended or paused jobs', async () => {
   const { status } = reconcile(someFacts({}));
   const inState = (state: string) => aJob({}, { ...status, state });
   const stopped = [...['Queued', 'Suspended', 'Suspending', 'Paused'].map(inState), aJob({ suspend: true }, status)];

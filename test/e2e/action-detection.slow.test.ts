@@ -68,10 +68,10 @@ it('action detection learns a synthetic task, with bitwise identical weights for
   assert.ok((momentMap as number) > 0.6, `mAP ${momentMap}`);
 });
 
-it('the reported precision and recall match `thaw predict`, including across chunk boundaries', () =>
+it('action detection reports the same precision and recall as `thaw predict` gives on the same videos', () =>
   assertReportMatchesPredictions(folder, 'job.yaml', 'out-1'));
 
-it('predicts the action segments of a video with their times', async () => {
+it('`thaw predict` returns the class, start and end time of each action in a video', async () => {
   const { stdout, said } = await runThaw(['predict', 'out-1', '0.mp4', '--json'], { cwd: folder });
   const { moments } = JSON.parse(stdout) as { moments: { class: string; start: number; end: number }[] };
   const lights = lightsOf(0);
@@ -86,7 +86,7 @@ it('predicts the action segments of a video with their times', async () => {
   }
 });
 
-it('a stage that unfreezes the backbone for action detection is rejected, with an alternative', async () => {
+it('an action detection job that unfreezes the backbone is rejected, suggesting video classification', async () => {
   const stages = [{ name: 'all', trainable: ['**'], epochs: 1 }];
   await writeFile(path.join(folder, 'thawed.yaml'), job({ schedule: { stages } }));
   const { status, stderr } = await runThaw(['validate', 'thawed.yaml'], { cwd: folder });

@@ -33,12 +33,12 @@ const job: Fields = {
 
 const folder = await temporaryFolder({ after });
 
-describe('adapters', { skip: await skipWithoutEngine() }, () => {
+describe('LoRA adapters', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
     await writeTinyJob(folder, { changes: job });
   });
 
-  it('are bitwise identical with 1 trainer, and when a run of 3 is killed and resumed with 2', async () => {
+  it('are bitwise identical for 1 trainer and for a 3-trainer run that is killed and resumed with 2', async () => {
     await thawOutput(['run', 'job.yaml', '--out', 'whole', '--fresh'], { cwd: folder });
     const run = ['run', 'job.yaml', '--trainers', '3', '--out', 'killed', '--fresh', '--json'];
     const { env } = await holdAfterStep(folder, 10);
@@ -53,7 +53,7 @@ describe('adapters', { skip: await skipWithoutEngine() }, () => {
     assert.deepEqual(several.test, one.test);
   });
 
-  it('are merged: the trained model has the original layers and classifies accurately', async () => {
+  it('are merged into the trained model, which has only the original backbone layers', async () => {
     const { graph } = resultFiles(path.join(folder, 'whole'));
     const found = JSON.parse(await readFile(graph, 'utf8')) as Graph;
     const backbone = ({ layers }: Graph): string[] =>

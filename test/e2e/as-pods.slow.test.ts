@@ -29,7 +29,9 @@ const mains = {
 
 const folder = await temporaryFolder({ after });
 
-describe('processes started like pods', { skip: await skipWithoutEngine() }, () => {
+describe('a job whose processes are started separately, as in Kubernetes pods', {
+  skip: await skipWithoutEngine(),
+}, () => {
   let address = '';
   let nats: Awaited<ReturnType<typeof startNatsServer>>;
 

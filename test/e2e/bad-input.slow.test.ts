@@ -42,7 +42,7 @@ describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine(
     assert.deepEqual(report.badSamples.listed.map(({ id }) => id).sort(), ['circle/000.png', 'circle/001.png']);
   });
 
-  it('too many unreadable images fail the run and are listed', async () => {
+  it('too many unreadable images fail the run with an error that lists the files', async () => {
     const folder = await aFolder({});
     await corruptImages(folder, 12);
     const { status, stderr } = await runThaw(['run', 'job.yaml'], { cwd: folder });

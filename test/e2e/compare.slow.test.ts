@@ -87,7 +87,7 @@ it('thaw model compare evaluates an image model and a video model on the same vi
   assert.ok((networks[0]?.mean ?? 0) > 0.75, JSON.stringify(networks));
 });
 
-it('reports a tie between a text model and its copy', async (context) => {
+it('thaw model compare reports a tie between a text model and a copy of it', async (context) => {
   const options = await aWorkspace(context);
   await writeTinyTexts(options.cwd);
   await cp(path.join(options.cwd, 'bert'), path.join(options.cwd, 'copy'), { recursive: true });

@@ -12,7 +12,9 @@ import { thawOutput } from '../support/thaw-process.ts';
 
 const skip = await skipWithoutEngine();
 
-it('DETR has the same weights for 1 and 2 trainers, and predicts from its export', { skip }, async (context) => {
+it('DETR training gives identical weights with 1 and 2 trainers, and a model that `thaw predict` runs', {
+  skip,
+}, async (context) => {
   const cwd = await temporaryFolder(context);
   await writeWorkload(cwd, detrWorkload);
   await trainedBy([1, 2], cwd, {

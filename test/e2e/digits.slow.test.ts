@@ -38,14 +38,14 @@ describe('examples/digits.yaml', { skip: await skipWithoutEngine() }, () => {
     report = await reportIn(out);
   });
 
-  it('reaches the documented accuracy, with a third fewer errors than the head alone', (context) => {
+  it('reaches the documented accuracy, with a third fewer errors than training only the head', (context) => {
     const { accuracy, headAccuracy } = accuraciesIn(report);
     context.diagnostic(`test accuracy ${accuracy}, head stage ${headAccuracy}, training ${report.seconds.training} s`);
     assert.ok(accuracy >= 0.94, `${accuracy}`);
     assert.ok(1 - accuracy <= (1 - headAccuracy) * (2 / 3), `${accuracy} vs. ${headAccuracy} for the head alone`);
   });
 
-  it('prints the accuracy and the next command at the end', () => {
+  it('prints the accuracy and a suggested next command when training ends', () => {
     assert.match(stdout, /accuracy 9\d\.\d %/);
     assert.match(stdout, /next: \S*thaw predict out\/digits FILE/);
   });

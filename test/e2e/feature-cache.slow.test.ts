@@ -161,8 +161,8 @@ describe('a job that was killed while it filled its cache', { skip: skipWithoutN
   });
 });
 
-describe('features that another job needs', { skip: skipWithoutNatsServer() }, () => {
-  it('are precomputed if cache.alsoFor lists the trainable layers of that job', async (context) => {
+describe('features for a later job that unfreezes other layers', { skip: skipWithoutNatsServer() }, () => {
+  it("are precomputed if cache.alsoFor lists the later job's trainable layers", async (context) => {
     const folder = await temporaryFolder(context);
     const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')), THAW_STAGE_BYTES: '0' };
     const lastBlock = ['head/**', 'last(1)'];
@@ -179,7 +179,7 @@ describe('features that another job needs', { skip: skipWithoutNatsServer() }, (
   });
 });
 
-describe('a lost trainer', { skip: skipWithoutNatsServer() }, () => {
+describe('a trainer that is killed', { skip: skipWithoutNatsServer() }, () => {
   it('leaves its cached features to the remaining trainers', async (context) => {
     const folder = await temporaryFolder(context);
     const stages = [{ name: 'head', trainable: ['head/**'], epochs: 5 }];

@@ -30,7 +30,7 @@ interface SweepEnded {
 }
 
 describe('cross-validation', () => {
-  it('resumes after kill -9, and tests each sample once', async () => {
+  it('resumes after kill -9, and uses each sample in the test set of exactly one fold', async () => {
     const hold = await holdAfterOutput(folder, '"trialCompared"');
     const args = ['run', 'job.yaml', '--folds', '3', '--json'];
     const first = await startThaw(args, { cwd: folder, env: { ...env, ...hold.env } });
@@ -54,7 +54,7 @@ describe('cross-validation', () => {
     assert.match(await readFile(path.join(folder, 'out/tiny-folds/report.html'), 'utf8'), /<section id="together"/);
   });
 
-  it('produces bitwise identical weights when a fold runs alone', async () => {
+  it('gives a fold the same weights as a separate run of only that fold', async () => {
     await thawOutput(['run', 'job.yaml', '--set', 'data.split.fold=2/3', '--fresh', '--out', 'alone'], {
       cwd: folder,
     });
@@ -68,7 +68,7 @@ describe('cross-validation', () => {
     ['1', /spec\.data\.split\.fold: found 1\/1; expected two folds or more/],
     ['100', /spec\.data\.split\.fold: found \d+ samples for 100 folds; expected at most \d+ folds/],
   ] as const) {
-    it(`rejects ${folds} folds`, async () => {
+    it(`rejects the invalid fold count ${folds}`, async () => {
       const { status, said } = await runThaw(['run', 'job.yaml', '--folds', folds, '--out', 'no'], {
         cwd: folder,
         env,

@@ -42,7 +42,7 @@ describe('a run', { skip: await skipWithoutEngine() }, () => {
     return killed;
   }
 
-  it('survives a killed coordinator: a new one takes over, and the trainers continue', async () => {
+  it('survives a killed coordinator, which is replaced while the trainers keep running', async () => {
     const trainers = async () => (await thaw.family()).filter(({ role }) => role === 'trainer');
     const before = await trainers();
     const page = String(eventsOf(thaw.stdout())[0]?.page);
@@ -70,7 +70,7 @@ describe('a run', { skip: await skipWithoutEngine() }, () => {
     assert.deepEqual(generationSizes(), [2]);
   });
 
-  it('survives a killed trainer: the other one continues, and a replacement joins', async () => {
+  it('survives a killed trainer, which is replaced while the other trainer keeps running', async () => {
     const killed = await kill('trainer');
     await until(thaw, () => generationSizes().length >= 3);
     assert.deepEqual(generationSizes(), [2, 1, 2]);
@@ -80,7 +80,7 @@ describe('a run', { skip: await skipWithoutEngine() }, () => {
     );
   });
 
-  it('logs every restart, emits every event once, and cleans up', async () => {
+  it('logs every process restart, emits no duplicate events, and cleans up afterwards', async () => {
     thaw.kill('SIGINT');
     const { status, stderr, stdout } = await thaw.ended;
     assert.equal(status, 130);

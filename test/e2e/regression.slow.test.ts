@@ -29,7 +29,7 @@ before(async () => {
   await writeFile(path.join(folder, 'job.yaml'), job());
 });
 
-it('learns the area that a disc covers, with bitwise identical weights for 1 and 3 trainers', async () => {
+it('image regression learns the area of a disc, with bitwise identical weights for 1 and 3 trainers', async () => {
   const one = await trainedBy([1, 3], folder);
   const { mae, r2 } = one.test as unknown as Readonly<Record<string, number>>;
   assert.ok((r2 as number) > 0.5, `R² ${r2}, mean error ${mae}`);
@@ -51,7 +51,7 @@ for (const [what, train, message] of [
     /spec\.train\.classWeights: found class weights; expected none/,
   ],
 ] as const) {
-  it(`rejects ${what}, with the field path`, async () => {
+  it(`a regression job with ${what} is rejected with an error that names the field`, async () => {
     await writeFile(path.join(folder, 'wrong.yaml'), job(train));
     const { status, stderr } = await runThaw(['validate', 'wrong.yaml'], { cwd: folder });
     assert.equal(status, 1);
@@ -59,7 +59,7 @@ for (const [what, train, message] of [
   });
 }
 
-it('a non-numeric regression label is rejected and quoted in the error if no sample may be skipped', async () => {
+it('`thaw validate` rejects a non-numeric regression label if data.maxBadSamples is 0', async () => {
   const csv = await readFile(path.join(folder, 'discs.csv'), 'utf8');
   await writeFile(path.join(folder, 'words.csv'), csv.replace(/0003\.png,.*/, '0003.png,large'));
   await writeFile(path.join(folder, 'words.yaml'), job().replace('discs.csv', 'words.csv'));

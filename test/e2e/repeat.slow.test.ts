@@ -62,7 +62,7 @@ after(async () => {
   for (const cleanup of cleanups.reverse()) await cleanup();
 });
 
-it('the first model of a repeating job is served', async () => {
+it('the model from the first run of a recurring job becomes the served model', async () => {
   const { run, stdout } = await runNightly(200, 1);
   first = run;
   assert.match(run, /^discs-\d{6}-\d{6}$/);
@@ -104,7 +104,7 @@ it('a recurring job without new data trains nothing and keeps serving the previo
   assert.deepEqual([await served(), await readdir(at('out'))], [second, ['discs', second, run]]);
 });
 
-it('a recurring job does not serve a model that is not comparable with the current one, unless forced', async () => {
+it("a recurring job keeps its served model if the new model's metrics are not comparable, unless forced", async () => {
   const other = ['--set', 'model.head=[{globalMaxPooling: {}}]'];
   const { report } = await runNightly(300, 1, ...other);
   assert.match(

@@ -41,7 +41,7 @@ describe('object detection and semantic segmentation', { skip: await skipWithout
       await writeFile(path.join(folder, `${task}.yaml`), aTinyJob({ spec: narrowShapeChanges(task) }));
   });
 
-  it('detects objects, with bitwise identical weights for 1 and 3 trainers', async () => {
+  it('a detector learns a synthetic task, with bitwise identical weights for 1 and 3 trainers', async () => {
     for (const trainers of ['1', '3'])
       await thaw('run', 'objectDetection.yaml', '--trainers', trainers, '--out', `boxes-${trainers}`, '--fresh');
     const [one, three] = [await reportOf('boxes-1'), await reportOf('boxes-3')];
@@ -59,7 +59,7 @@ describe('object detection and semantic segmentation', { skip: await skipWithout
     assert.ok(card.includes(`score_min=${(await reportOf('boxes-1')).test.operatingPoint?.threshold})`));
   });
 
-  it('predicts boxes in the pixel coordinates of the image, and draws them', async () => {
+  it('`thaw predict` returns bounding boxes in image pixels, and draws them with --draw', async () => {
     const stdout = await thaw('predict', 'boxes-1', 'shapes', '--json', '--score', '0.3', '--draw', 'drawn');
     const predictions = jsonLines<{ objects: FoundObject[] }>(stdout);
     const objects = predictions.flatMap((prediction) => prediction.objects);
@@ -76,7 +76,7 @@ describe('object detection and semantic segmentation', { skip: await skipWithout
     assert.equal((await readdir(path.join(folder, 'drawn'))).length, 60);
   });
 
-  it('learns semantic segmentation, and `thaw evaluate` agrees with the run', async () => {
+  it('a segmentation model learns a synthetic task, and `thaw evaluate` reports a similar mean IoU', async () => {
     await thaw('run', 'semanticSegmentation.yaml', '--out', 'masks');
     const { test, samples } = await reportOf('masks');
     assert.ok((test.meanIou as number) > 0.35, `mean IoU ${test.meanIou}`);
@@ -88,7 +88,7 @@ describe('object detection and semantic segmentation', { skip: await skipWithout
     assert.ok(Math.abs((evaluated.meanIou as number) - (test.meanIou as number)) < 0.2);
   });
 
-  it('trains the default feature pyramid, with bitwise identical weights for 1 and 2 trainers', async () => {
+  it('the default feature pyramid head gets bitwise identical weights with 1 and 2 trainers', async () => {
     await writeSyntheticModel(path.join(folder, 'levels'), syntheticFamilies.RegNetY);
     const job = {
       task: 'semanticSegmentation',

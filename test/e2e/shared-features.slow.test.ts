@@ -20,7 +20,7 @@ const blockSize = 32;
 
 const folder = await temporaryFolder({ after });
 
-describe('shared features', { skip: skipWithoutNatsServer() }, () => {
+describe('features in a shared cache', { skip: skipWithoutNatsServer() }, () => {
   let job = '';
   let variables: NodeJS.ProcessEnv = {};
   before(async () => {
@@ -44,7 +44,7 @@ describe('shared features', { skip: skipWithoutNatsServer() }, () => {
     return { weightsDigest, ...featureCache };
   };
 
-  it('are computed by the first job, and by no later one on any machine', async () => {
+  it('are computed by the first job and reused by later jobs on any machine', async () => {
     const first = await onMachine('first');
     assert.deepEqual([first.computed, first.proved ?? 0], [samples, 0]);
     await forgetWriters(path.join(folder, 'features'));

@@ -49,7 +49,7 @@ it('multi-label image tagging learns colors, with bitwise identical weights for 
   assert.ok((averagePrecision as number) > 0.9, `mean average precision ${averagePrecision}, micro-F1 ${microF1}`);
 });
 
-it('predicts the labels above their thresholds, and evaluates with the same thresholds', async () => {
+it('`thaw predict` and `thaw evaluate` apply the same per-label thresholds to a multi-label model', async () => {
   const { thresholds } = await readJson<{ readonly thresholds: Readonly<Record<string, number>> }>(
     'out-1/thresholds.json',
   );
@@ -102,7 +102,7 @@ it('multi-label text tagging trains from a CSV file with one column per label', 
   assert.equal(microF1, 1, 'the model scores perfectly against its own predictions');
 });
 
-it('tags video segments from a CSV file with one label per row', async () => {
+it('multi-label video tagging trains from a CSV file with one segment label per row', async () => {
   const rows = ['path,start,end,label'];
   for (let i = 0; i < 12; i++) {
     // Brightness increases with every frame, so early and late segments differ.
@@ -129,7 +129,7 @@ it('tags video segments from a CSV file with one label per row', async () => {
   assert.ok((averagePrecision as number) > 0.7, `mean average precision ${averagePrecision}`);
 });
 
-it('rejects class weights, with the field path', async () => {
+it('a multi-label job with class weights is rejected with an error that names the field', async () => {
   await writeFile(path.join(folder, 'wrong.yaml'), job({ classWeights: { balanced: {} } }));
   const { status, stderr } = await runThaw(['validate', 'wrong.yaml'], { cwd: folder });
   assert.equal(status, 1);

@@ -26,7 +26,7 @@ before(async () => {
   await writeTinyTexts(folder);
 });
 
-it('finds named entities, with bitwise identical weights for 1 and 3 trainers', async () => {
+it('an NER model learns a synthetic task, with bitwise identical weights for 1 and 3 trainers', async () => {
   await writeTinyEntities(folder);
   await writeFile(path.join(folder, 'names.yaml'), aTinyJob({ spec: entityChanges }));
   await writeFile(path.join(folder, 'letter.txt'), 'DAB is in ce7.');
@@ -42,7 +42,7 @@ it('finds named entities, with bitwise identical weights for 1 and 3 trainers', 
   assert.equal((JSON.parse(evaluated.stdout) as { readonly entityF1: number }).entityF1, 1);
 });
 
-it('answers questions, with bitwise identical weights for 1 and 3 trainers', async () => {
+it('a question-answering model gets bitwise identical weights with 1 and 3 trainers', async () => {
   await writeTinyQuestions(folder);
   await writeFile(path.join(folder, 'questions.yaml'), aTinyJob({ spec: questionChanges }));
   const [{ test }] = await trainedTwice(folder, 'questions.yaml', 'answered');
@@ -59,7 +59,7 @@ it('answers questions, with bitwise identical weights for 1 and 3 trainers', asy
   assert.equal((JSON.parse(evaluated.stdout) as { readonly exactMatch: number }).exactMatch, 1);
 });
 
-it('learns from conversations, with bitwise identical weights for 1 and 3 trainers', async (context) => {
+it('a chat model learns from conversations, with bitwise identical weights for 1 and 3 trainers', async (context) => {
   await writeTinyChat(folder);
   await writeFile(path.join(folder, 'chat.yaml'), aTinyJob({ spec: chatChanges }));
   const [{ test, completions }] = await trainedTwice(folder, 'chat.yaml', 'answers');
@@ -82,7 +82,7 @@ it('learns from conversations, with bitwise identical weights for 1 and 3 traine
   assert.match(said, /\[DataInvalid\].*empty question/);
   const evaluated = await runThaw(['evaluate', 'answers', 'chat.jsonl', '--json'], { cwd: folder });
   assert.equal((JSON.parse(evaluated.stdout) as { readonly nextTokens: number }).nextTokens, 1);
-  await context.test('the trained chat model is served to the OpenAI client', queryWithOpenAiClient);
+  await context.test('the OpenAI client can query the trained chat model through `thaw serve`', queryWithOpenAiClient);
 });
 
 it('a Gemma model trained with gradual unfreezing stops generating at the end of a turn', async () => {

@@ -84,7 +84,7 @@ it('thaw embed gives a bitwise identical text embedding in any batch', async (co
   assert.deepEqual((await bytesOf('all.npy')).subarray(-last.length), last);
 });
 
-it('thaw nearest ranks the original video first when queried with its copy', async (context) => {
+it('thaw nearest ranks a video first when the query is a copy of that video', async (context) => {
   const { cwd, thaw, bytesOf } = await aWorkspace(context);
   await writeTinyModel(path.join(cwd, 'model'));
   await writeClipModel(path.join(cwd, 'vjepa'), 'V-JEPA 2');

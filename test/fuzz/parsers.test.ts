@@ -168,7 +168,7 @@ function cpuSeconds(): number {
 const [script, sandbox] = [new Script('run()'), createContext()];
 
 for (const [name, parse] of Object.entries({ tar, rle, npy, csv, pythonLiteral, onnx }))
-  test(`${name}: a mutated input is read or refused with a named error`, async (context) => {
+  test(`${name}: a fuzzed input is either parsed or rejected with a named error`, async (context) => {
     const [start, failures] = [cpuSeconds(), new Map<string, number>()];
     let [inputs, refused, slowest] = [0, 0, 0];
     while ((seconds > 0 ? cpuSeconds() - start < seconds : inputs < quickInputs) && failures.size < failuresMax) {

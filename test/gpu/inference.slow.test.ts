@@ -40,18 +40,18 @@ test('GPU inference with an image classifier', async (context) => {
   const cwd = await trained(context, 'imageClassification');
   const images = (await readdir(path.join(cwd, 'images'), { recursive: true })).filter((name) => path.extname(name));
 
-  await context.test('predict uses the GPU by default, and reports that on stderr', async () => {
+  await context.test('thaw predict uses the GPU by default, and names the GPU on stderr', async () => {
     const { stdout, stderr } = await runOnDriver(cwd, 'predict', 'out', 'images', '--json');
     assert.equal(eventsOf(stdout).length, images.length);
     assert.equal(stderr.match(/Null GPU/g)?.length, 1);
   });
 
-  await context.test('evaluate reads every sample', async () => {
+  await context.test('thaw evaluate --gpus 1 evaluates every sample', async () => {
     const { stdout } = await runOnDriver(cwd, 'evaluate', 'out', 'images', '--json', '--gpus', '1');
     assert.equal(JSON.parse(stdout).count, images.length);
   });
 
-  await context.test('embed caches GPU embeddings separately from CPU embeddings', async () => {
+  await context.test('thaw embed caches GPU embeddings separately from CPU embeddings', async () => {
     const { machine } = await runOnDriver(cwd, 'embed', 'out', 'images', '--out', 'gpu.npy');
     await thawOutput(['embed', 'out', 'images', '--out', 'cpu.npy', '--gpus', '0'], machine);
     assert.notDeepEqual(await readFile(path.join(cwd, 'cpu.npy')), await readFile(path.join(cwd, 'gpu.npy')));
@@ -72,7 +72,7 @@ test('GPU inference with an image classifier', async (context) => {
     await assertUsedDriver(machine, await thaw.ended);
   });
 
-  await context.test('--gpus 1 fails if TensorFlow does not find the selected device', async () => {
+  await context.test('thaw predict --gpus 1 fails if TensorFlow does not find the selected GPU', async () => {
     const machine = { cwd, ...(await nullGpu(cwd, { NULL_GPU_COUNT: '0', CUDA_VISIBLE_DEVICES: '7' })) };
     const { status, stderr } = await runThaw(['predict', 'out', 'images', '--gpus', '1'], machine);
     assert.notEqual(status, 0);
@@ -80,7 +80,7 @@ test('GPU inference with an image classifier', async (context) => {
   });
 });
 
-test('a chat model generates text', async (context) => {
+test('thaw generate runs a chat model on the GPU', async (context) => {
   const cwd = await trained(context, 'chat');
   const { stdout } = await runOnDriver(cwd, 'generate', 'out', 'hello', '--tokens', '3', '--json');
   assert.equal(typeof JSON.parse(stdout).text, 'string');

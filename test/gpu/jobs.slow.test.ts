@@ -10,7 +10,7 @@ import { taskWorkload, transformerWorkloads } from './workloads.ts';
 
 const images = taskWorkload('imageClassification');
 
-it('trains a CNN on a Blackwell GPU with TF32 by default and no CPU fallback', async (context) => {
+it('a CNN trains on a Blackwell GPU with TF32 by default and no CPU fallback', async (context) => {
   const stages = [
     { name: 'head', trainable: ['head/**'], steps: 2 },
     { name: 'last', trainable: ['last(1)'], steps: 2, batchNorm: 'adapt' },
@@ -23,7 +23,7 @@ it('trains a CNN on a Blackwell GPU with TF32 by default and no CPU fallback', a
   assert.ok(counters['flops gemm tf32'] && counters['flops conv f32']);
 });
 
-it('trains with local SGD on two GPUs without a CPU fallback', async (context) => {
+it('a local SGD job trains on two GPUs without a CPU fallback', async (context) => {
   const stages = [{ name: 'all', trainable: ['**'], steps: 5, batchNorm: 'train', l2sp: 0.01 }];
   const train = { localSteps: 2, ema: { decay: 0.9 }, gradientClip: { norm: 1 } };
   const job = await aGpuJob(context, { ...images, stages, train }, { NULL_GPU_COUNT: '2' });
@@ -39,20 +39,20 @@ it('trains with local SGD on two GPUs without a CPU fallback', async (context) =
   assert.equal(devices.length, 2);
 });
 
-it('trains a video transformer without TF32 if the job asks for float32', async (context) => {
+it('a video transformer trains without TF32 if the job asks for float32', async (context) => {
   const job = await aGpuJob(context, transformerWorkloads.vjepa2);
   const { gpu, counters } = await trainOnGpu(job, '--set', 'trainers.products=float32');
   assert.doesNotMatch(gpu, /TF32/);
   assert.ok(counters['flops gemm f32'] && !counters['flops gemm tf32']);
 });
 
-it('trains a language model in bfloat16, and generates with it', async (context) => {
+it('a language model trains on the GPU with bfloat16 matrix multiplications', async (context) => {
   const job = await aGpuJob(context, transformerWorkloads.llama);
   const { counters } = await trainOnGpu(job, '--set', 'trainers.products=bfloat16');
   assert.ok(counters['flops gemm bf16']);
 });
 
-it('trains on two GPUs, replaces a killed trainer, and resumes a killed run', async (context) => {
+it('a job on two GPUs recovers from a killed trainer and from a killed run', async (context) => {
   const stages = [{ name: 'endless', trainable: ['head/**'], epochs: 100_000 }];
   const job = await aGpuJob(context, { ...images, stages }, { NULL_GPU_COUNT: '2' });
   const start = async (...args: string[]) => {
@@ -82,7 +82,7 @@ it('trains on two GPUs, replaces a killed trainer, and resumes a killed run', as
   );
 });
 
-it('fails with GpuOutOfMemory on a 2 GB GPU, and resumes when there is memory', async (context) => {
+it('a job fails with GpuOutOfMemory on a 2 GB GPU, and resumes on a GPU with more memory', async (context) => {
   const stages = [{ name: 'all', trainable: ['**'], steps: 1, microBatch: 64 }];
   const fields = { source: 'builtin:vgg16', weights: { none: {} } };
   const job = await aGpuJob(context, { ...images, model: { ...images.model, fields }, stages });
@@ -94,7 +94,7 @@ it('fails with GpuOutOfMemory on a 2 GB GPU, and resumes when there is memory', 
   await thawOutput(['run', '--resume', 'out'], job);
 });
 
-it('refuses a GPU or a driver that is too old, with the reason', async (context) => {
+it('thaw run rejects a GPU or driver that is too old, and names the minimum version', async (context) => {
   const job = await aGpuJob(context, images);
   for (const [settings, reason] of [
     [{ NULL_GPU_CAPABILITY: '5.2' }, /EngineUnavailable.*5\.2.*6\.0/],
@@ -104,7 +104,7 @@ it('refuses a GPU or a driver that is too old, with the reason', async (context)
   }
 });
 
-it('init writes gpus: 1 if there is a usable GPU, unless --gpus overrides it', async (context) => {
+it('thaw init writes gpus: 1 to the job file if there is a usable GPU, unless --gpus overrides it', async (context) => {
   const job = await aGpuJob(context, images);
   const file = path.join(job.cwd, 'images.yaml');
   for (const [args, settings, trainers] of [

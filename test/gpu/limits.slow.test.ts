@@ -25,7 +25,7 @@ it('GPU training does not use the ptxas of a CUDA toolkit on PATH', async (conte
   assert.doesNotMatch(log, /memory_optimizer/);
 });
 
-it('trains and evaluates at 4,096 tokens, with a vocabulary of 262,144 and 16 heads', async (context) => {
+it('a model with 4,096 tokens of context and a 262,144-token vocabulary trains within planned GPU memory', async (context) => {
   const job = await aGpuJob(context, longContextWorkload, logsPeaks);
   const plan = JSON.parse((await runThaw(['plan', 'job.yaml', '--json'], job)).stdout);
   await trainOnGpu(job);

@@ -8,24 +8,24 @@ import { detrWorkload, imageWorkloads, taskWorkload, transformerWorkloads } from
 
 const concurrency = 2;
 
-describe('tasks', { concurrency }, () => {
+describe('every task trains on the GPU', { concurrency }, () => {
   for (const task of taskNames) {
     it(task, async (context) => void (await trainOnGpu(await aGpuJob(context, taskWorkload(task)))));
   }
 });
 
-describe('model families', { concurrency }, () => {
+describe('every model family trains on the GPU', { concurrency }, () => {
   for (const [name, workload] of Object.entries({ ...transformerWorkloads, ...imageWorkloads, DETR: detrWorkload })) {
     it(name, async (context) => void (await trainOnGpu(await aGpuJob(context, workload))));
   }
 });
 
-describe('bfloat16', { concurrency }, () => {
+describe('mixed precision on the GPU', { concurrency }, () => {
   for (const [task, counter] of [
     ['videoClassification', 'flops conv bf16'],
     ['chat', 'flops gemm bf16'],
   ] as const) {
-    it(`${task} in bfloat16`, async (context) => {
+    it(`${task} trains with bfloat16 kernels`, async (context) => {
       const { counters } = await trainOnGpu(
         await aGpuJob(context, taskWorkload(task)),
         '--set',
@@ -36,7 +36,7 @@ describe('bfloat16', { concurrency }, () => {
   }
 });
 
-describe('GPU generations, each with its oldest driver', { concurrency }, () => {
+describe('each GPU generation with its oldest supported driver', { concurrency }, () => {
   const drivers = {
     '6.0': '525.60',
     '7.5': '525.60',
@@ -46,7 +46,7 @@ describe('GPU generations, each with its oldest driver', { concurrency }, () => 
     '12.0': '575.51',
   };
   for (const [capability, driver] of Object.entries(drivers)) {
-    it(`compute capability ${capability}`, async (context) => {
+    it(`a job trains on compute capability ${capability}`, async (context) => {
       const settings = { NULL_GPU_CAPABILITY: capability, NULL_GPU_DRIVER: driver };
       const { gpu } = await trainOnGpu(await aGpuJob(context, taskWorkload('keypointDetection'), settings));
       assert.ok(gpu.includes(`compute capability ${capability},`), gpu);

@@ -30,11 +30,11 @@ describe('the real NVIDIA libraries', () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it("pass TensorFlow's check from the checkout", async () => {
+  it('pass the library check of `thaw doctor` in a source checkout', async () => {
     assertLibraryCheck(await execute(path.join(repositoryRoot, 'thaw'), 'doctor', '--json'));
   });
 
-  it("pass TensorFlow's check from the packed install", async () => {
+  it('pass the library check of `thaw doctor` in the installed npm package', async () => {
     assertLibraryCheck(await execute(packedThaw, 'doctor', '--json'));
   });
 
@@ -42,9 +42,10 @@ describe('the real NVIDIA libraries', () => {
     before(createContainer);
     after(() => execute('buildah', 'rm', 'trainer'));
 
-    it("pass TensorFlow's check", async () => assertLibraryCheck(await inImage(['thaw', 'doctor', '--json'])));
+    it('the libraries pass the check of `thaw doctor`', async () =>
+      assertLibraryCheck(await inImage(['thaw', 'doctor', '--json'])));
 
-    it('a job without a driver fails with advice on the runtime class', async () => {
+    it('a job without a GPU driver fails with a hint to set runtimeClassName', async () => {
       await assert.rejects(inImage(['env', 'CUDA_VISIBLE_DEVICES=0', ...train]), /runtimeClassName/);
     });
 

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { torchFamilies, transformerFamilies } from '@thaw/models/families.ts';
 import { imageConfigs, transformerWorkloads } from './workloads.ts';
 
-it('the GPU matrix has a workload for every model family', () => {
+it('the GPU test matrix has a training job for every model family', () => {
   assert.deepEqual(Object.keys(transformerWorkloads).sort(), transformerFamilies.map(({ type }) => type).sort());
   const names = new Set(Object.values(imageConfigs).flatMap((config) => Object.values(config)));
   const missing = torchFamilies

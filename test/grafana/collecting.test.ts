@@ -11,7 +11,7 @@ import { repositoryRoot } from '../../services/setup/locations.mjs';
 const read = (name: string): Promise<string> => readFile(path.join(repositoryRoot, name), 'utf8');
 const component = async (name: string) => parse(await read(`deploy/k8s/components/${name}`));
 
-it('both Prometheus configurations scrape the port of a served model', async () => {
+it('both Prometheus configurations scrape the metrics of model serving pods', async () => {
   const [deployment] = servingObjects({
     name: 'photos',
     namespace: 'team',

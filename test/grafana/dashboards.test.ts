@@ -122,12 +122,12 @@ describe('the job dashboard', { skip: skipWithoutPrometheus() }, () => {
     .map(({ expr }): Expectation => [`count(${expr})`, [{ labels: '{}', value: 1 }]]);
 
   for (const name of operations) {
-    it(`has data in every first-screen panel when only the operation ${name} is reported`, (context) =>
+    it(`has data in every initially visible panel if the job reports only the operation ${name}`, (context) =>
       evaluate(context, { [operation(name)]: '1x10' }, oneSeriesEach));
   }
 
   for (const [name, [input, expected]] of Object.entries(situations)) {
-    it(`lists ${name} in its job selector, and has data in every first-screen panel`, (context) => {
+    it(`lists ${name} in its job selector, and has data in every initially visible panel`, (context) => {
       const options = (variable: string): string =>
         /^query_result\((.+)\)$/.exec(job.templating.list.find((one) => one.name === variable)?.query ?? '')?.[1] ?? '';
       return evaluate(context, input, [

@@ -63,7 +63,7 @@ for (const isSecured of [false, true]) {
       return { client, refused };
     }
 
-    it("delivers each job's gradients only to that job's trainers", async () => {
+    it("the broker delivers each job's gradients only to that job's trainers", async () => {
       const [first, second, ofOther, another] = await Promise.all([trainer(a), trainer(a), trainer(b), trainer(b)]);
       const large = new Uint8Array(300_000).map((_, i) => i);
       const received = new Promise<Uint8Array>((resolve) => {
@@ -94,7 +94,7 @@ for (const isSecured of [false, true]) {
       { what: 'deleting a stream', use: (client) => client.publish('$JS.API.STREAM.DELETE.x', []) },
     ];
     for (const { what, use } of forbidden) {
-      it(`denies a trainer permission for ${what}, and reports the violation`, async () => {
+      it(`the broker denies a trainer permission for ${what}, and reports the violation`, async () => {
         const { client, refused } = await trainer(a);
         use(client);
         const { code, message } = await refused;
@@ -103,7 +103,7 @@ for (const isSecured of [false, true]) {
       });
     }
 
-    it("hides each coordinator's state and events from the other job's coordinator", async () => {
+    it("the broker hides a job's state and events from another job's coordinator", async () => {
       const own = await readCertificates(isSecured ? path.join(folder, 'certs') : null, 'coordinator');
       const connections = await Promise.all(
         jobs.map((job) => connectBroker({ url: url(job, 'coordinator'), name: job.uid, certificates: own })),
@@ -121,7 +121,7 @@ for (const isSecured of [false, true]) {
       );
     });
 
-    it("rejects a connection with no password or with another job's password", async () => {
+    it("the broker rejects a connection with no password or with another job's password", async () => {
       const cases = [url(a, 'trainer', 'of-trainers-b'), url(a, 'trainer').replace(/\/\/.*@/, '//')];
       for (const wrong of cases) {
         const connecting = connectNats({
@@ -133,7 +133,7 @@ for (const isSecured of [false, true]) {
       }
     });
 
-    it('rejects a foreign certificate, a missing certificate and plaintext', {
+    it('the broker rejects clients with an untrusted certificate, no certificate or no TLS', {
       skip: !isSecured,
     }, async () => {
       const foreign = path.join(folder, 'foreign');

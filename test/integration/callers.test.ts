@@ -108,7 +108,7 @@ after(async () => {
   await Promise.all([secured.close(), inTheClear.close()]);
 });
 
-it('the access table covers exactly the gRPC methods that are served', () => {
+it('the gRPC access rules cover exactly the methods that are served', () => {
   assert.deepEqual(Object.keys(table).sort(), methods);
 });
 
@@ -155,7 +155,7 @@ it('without TLS, every gRPC method except health checks requires the token', asy
   }
 });
 
-it("the pod's loopback server allows only read-only methods", async () => {
+it("the unencrypted gRPC server on a pod's loopback interface allows only read-only methods", async () => {
   const stamps = /(Jobs\/(Get|Watch)|Health\/(Check|Watch))$/;
   const reasons: CallRefusal[] = [];
   const access = { job, refused: (reason: CallRefusal) => void reasons.push(reason) };

@@ -217,7 +217,7 @@ function strangeMessages(): Uint8Array[][] {
   ];
 }
 
-test('the sums stay bitwise identical across a broker restart', { skip }, async (t) => {
+test('all-reduce results stay exact across a broker restart', { skip }, async (t) => {
   const cluster = await aCluster(t);
   assertExact(1, await exchange(cluster, 1));
   const second = exchange(cluster, 2);
@@ -228,7 +228,7 @@ test('the sums stay bitwise identical across a broker restart', { skip }, async 
   assertExact(3, await exchange(cluster, 3));
 });
 
-test('a killed broker ends every exchange with BrokerLost', { skip }, async (t) => {
+test('all-reduce fails with BrokerLost when the broker is killed', { skip }, async (t) => {
   const cluster = await aCluster(t);
   assertExact(1, await exchange(cluster, 1));
   const start = performance.now();
@@ -245,7 +245,7 @@ test('a killed broker ends every exchange with BrokerLost', { skip }, async (t) 
   await Promise.all(cluster.collectives.map((collective) => collective.close()));
 });
 
-test('wrong credentials are refused at once, with the reason', { skip }, async (t) => {
+test('connecting to the broker with wrong credentials fails with an authorization error', { skip }, async (t) => {
   const server = await startNatsServer(file ?? '', ['--auth', 'secret']);
   t.after(() => server.stop());
   const { port } = new URL(server.url);

@@ -429,7 +429,7 @@ describe('a job under faults', { skip: noNats }, () => {
     assert.deepEqual([last.kind, last.code], ['jobFailed', 'BrokerLost'], 'the file tells it without the stream');
   });
 
-  it('fails with OutputConflict if its event log exists but its state does not', async (context) => {
+  it('fails with OutputConflict if the output folder has an event log but no job state is stored', async (context) => {
     const out = path.join(folder, `out-${runs + 1}`);
     await mkdir(out);
     await writeFile(resultFiles(out).events, '{"sequence":3}\n');

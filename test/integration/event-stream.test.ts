@@ -52,7 +52,9 @@ it('the event log rewrites a truncated last line, and duplicates no complete eve
   assert.equal(await readFile(file, 'utf8'), lines.join(''));
 });
 
-it('a resumed job continues its event numbering after an event that reached only the log file', { skip }, async () => {
+it('a resumed job numbers new events after the last event in the log file, even if NATS missed that event', {
+  skip,
+}, async () => {
   const file = path.join(folder, 'ended.jsonl');
   await writeFile(file, [1, 2, 3].map((sequence) => `${eventLine(event(sequence))}\n`).join(''));
   assert.ok(broker);
@@ -69,7 +71,7 @@ it('a resumed job continues its event numbering after an event that reached only
   assert.deepEqual(sequences, [1, 2, 3, 4]);
 });
 
-it('an event that is already in the stream is not republished, even after the deduplication window', {
+it('an event that is already in the NATS stream is not republished, even after the deduplication window', {
   skip,
 }, async () => {
   assert.ok(broker);

@@ -21,7 +21,7 @@ const examples = [
 ] as const;
 
 for (const [name, folder, digest] of examples) {
-  test(`example:${name} has the content of ${folder}`, async (context) => {
+  test(`the built-in dataset example:${name} has the same content as ${folder}`, async (context) => {
     const cacheDirectory = await temporaryFolder(context);
     await exampleData(name, 'spec.data.source', { cacheDirectory });
     assert.equal(await folderDigest(path.join(cacheDirectory, 'examples', folder)), digest);

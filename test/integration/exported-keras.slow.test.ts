@@ -86,14 +86,14 @@ describe('a model exported for Keras', { skip }, () => {
 
   for (const extension of extensions) {
     for (const layerCase of cases) {
-      it(`.${extension} of ${layerCase.name} gives Thaw's outputs`, async () => {
+      it(`gives Thaw's outputs for ${layerCase.name} when saved as .${extension}`, async () => {
         await tf.setBackend('cpu');
         const expected = layerOutput(layerCase, valuesOf(layerCase)).get('output') as Float32Array;
         requireNear(outputs[`${layerCase.name}.${extension}`] ?? [], [...expected], layerCase.name);
       });
     }
 
-    it(`.${extension} of a job gives the probabilities of thaw predict`, () => {
+    it(`gives the same probabilities as thaw predict when a job saves it as .${extension}`, () => {
       requireNear(outputs[`tiny.${extension}`] ?? [], predicted, 'the job');
     });
   }

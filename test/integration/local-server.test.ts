@@ -69,7 +69,9 @@ test("a trainer's local NATS server delivers messages of any size from a TLS pee
   for (const payload of payloads) assert.ok(payload.equals((await received.next()).value[0]), `${payload.length}`);
 });
 
-test("a peer needs the job's certificate and the password", { skip }, async (context) => {
+test("a trainer's local NATS server requires the job's certificate and password from a peer", {
+  skip,
+}, async (context) => {
   const { toPeerPort, peer, certificates } = await aServer(context);
   const foreign = (await certificatesIn(context)).certificates;
   await assert.rejects(toPeerPort({ ...peer, pass: 'guess' }), /Authorization Violation/);
@@ -80,7 +82,9 @@ test("a peer needs the job's certificate and the password", { skip }, async (con
   }
 });
 
-test('the peer port rejects plaintext connections, even with a valid password', { skip }, async (context) => {
+test("the local NATS server's peer port rejects plaintext connections, even with a valid password", {
+  skip,
+}, async (context) => {
   const { server, toPeerPort, peer, owner } = await aServer(context);
   for (const credentials of [peer, owner]) {
     // One client waits for the server's greeting, and the other does not.
@@ -92,7 +96,9 @@ test('the peer port rejects plaintext connections, even with a valid password', 
   }
 });
 
-test("the trainer's and the peers' passwords are each valid only on their own port", { skip }, async (context) => {
+test("the local NATS server accepts the trainer's and the peers' passwords only on their respective ports", {
+  skip,
+}, async (context) => {
   const { toPeerPort, toInboxPort, peer, owner } = await aServer(context);
   for (const credentials of [peer, { ...owner, pass: peer.pass }, { user: '', pass: '' }]) {
     await assert.rejects(toInboxPort(credentials), /Authorization Violation/);
@@ -100,7 +106,7 @@ test("the trainer's and the peers' passwords are each valid only on their own po
   await assert.rejects(toPeerPort(owner), /Authorization Violation/);
 });
 
-test('the listener without TLS is bound to 127.0.0.1 only', { skip }, async (context) => {
+test('the local NATS server binds its unencrypted port to 127.0.0.1 only', { skip }, async (context) => {
   const { server } = await aServer(context);
   const port = server.inbox.port.toString(16).toUpperCase().padStart(4, '0');
   // Linux lists each socket's local address, remote address and state in hexadecimal. 0A is LISTEN.
@@ -108,7 +114,9 @@ test('the listener without TLS is bound to 127.0.0.1 only', { skip }, async (con
   assert.deepEqual([...new Set(listening)], ['0100007F']);
 });
 
-test('peers may only publish gradients, and the trainer may only subscribe to them', { skip }, async (context) => {
+test('the local NATS server lets peers only publish gradients, and its trainer only subscribe to them', {
+  skip,
+}, async (context) => {
   const { toPeerPort, toInboxPort } = await aServer(context);
   for (const [connect, line] of [
     [toPeerPort, `PUB thaw.${uid}.events 0\r\n`],
@@ -134,6 +142,6 @@ test("a trainer's local NATS server defaults to one thread and a 64 MiB memory l
   await assert.rejects(start({ GOMAXPROCS: '3' }), { code: 'BrokerLost', message: / 3 off 64MiB$/ });
 });
 
-test('a server without certificates refuses by default to listen beyond loopback', async () => {
+test('a local NATS server without certificates refuses by default to listen on a non-loopback address', async () => {
   await assert.rejects(startLocalServer({ ...secure, host: '0.0.0.0', certificates: null }), { code: 'AccessDenied' });
 });

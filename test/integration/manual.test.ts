@@ -91,7 +91,7 @@ describe('the manual', () => {
     assert.deepEqual(wrong, []);
   });
 
-  it('has no command that is neither run by a test nor explicitly exempted', () => {
+  it('contains only commands that a test runs or that are explicitly exempt from testing', () => {
     const lines = pages.flatMap(typedLines);
     const known = [
       ...[...scenes, ...largeScenes, clusterScene, videoScene].flatMap(({ steps }) =>

@@ -30,7 +30,7 @@ async function machineFor(t: { after(cleanUp: () => Promise<void>): void }): Pro
   return machine;
 }
 
-it('a changed source file is recompiled without deleting the previous build', async (t) => {
+it('setup recompiles the CLI after a source change without deleting the previous build', async (t) => {
   const machine = await machineFor(t);
   assert.equal(runCompiled(machine), 'started\n');
   const [first] = folders(machine);
@@ -41,7 +41,7 @@ it('a changed source file is recompiled without deleting the previous build', as
   assert.equal(execFileSync(process.execPath, [before], { encoding: 'utf8' }), 'started\n');
 });
 
-it('touching a source file without changing it creates no new build folder', async (t) => {
+it('setup creates no new CLI build if only the timestamp of a source file changed', async (t) => {
   const machine = await machineFor(t);
   runCompiled(machine);
   await utimes(path.join(machine.root, 'main.ts'), 1, 1);
@@ -49,7 +49,7 @@ it('touching a source file without changing it creates no new build folder', asy
   assert.equal(folders(machine).length, 1);
 });
 
-it("code that reads its own module URL gets the source file's URL", async (t) => {
+it('import.meta.url in the compiled CLI is the URL of the original source file', async (t) => {
   const machine = await machineFor(t);
   const source = path.join(machine.root, 'main.ts');
   const address = ['import', 'meta', 'url'].join('.'); // in one piece it would be this test's own
@@ -57,7 +57,7 @@ it("code that reads its own module URL gets the source file's URL", async (t) =>
   assert.equal(fileURLToPath(runCompiled(machine).trim()), source);
 });
 
-it('a crash trace refers to the source file', async (t) => {
+it('a stack trace from the compiled CLI refers to the original source file', async (t) => {
   const machine = await machineFor(t);
   const source = path.join(machine.root, 'main.ts');
   await writeFile(
@@ -70,7 +70,7 @@ it('a crash trace refers to the source file', async (t) => {
   );
 });
 
-it('a compile error leaves the previous build usable', async (t) => {
+it('a compile error in the CLI sources leaves the previous build usable', async (t) => {
   const machine = await machineFor(t);
   runCompiled(machine);
   await writeFile(path.join(machine.root, 'main.ts'), 'const = 1');

@@ -104,14 +104,14 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
   return { faults, asked, counted, said, readAll, samples: paths.length };
 }
 
-test('a trainer reads samples directly from their server', async (context) => {
+test('a trainer downloads samples directly from the data server, not through the coordinator', async (context) => {
   const { asked, counted, said, readAll, samples } = await served(context, 'well');
   await readAll();
   assert.equal(asked.filter((one) => one.startsWith('trainer')).length, samples);
   assert.deepEqual([counted.bytes, said], [0, []]);
 });
 
-test('a trainer reads only its own samples from a tar', async (context) => {
+test('a trainer fetches each sample from a remote tar archive with one direct request', async (context) => {
   const tar = tarFile(Object.fromEntries(names.flatMap((name) => [[name, contentOf(name)]])));
   const { asked, counted, readAll, samples } = await served(context, 'well', tar);
   const before = asked.length;

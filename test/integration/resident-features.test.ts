@@ -50,7 +50,7 @@ function aCache() {
   return { device, memory, cache, fromHost, prepared, hits };
 }
 
-it('the device feature cache keeps samples on the device while they fit', { skip }, () => {
+it('the GPU feature cache keeps as many samples in GPU memory as fit', { skip }, () => {
   const { cache, fromHost } = aCache();
   assert.deepEqual(fromHost(1, unreadable, 2), [1, unreadable, 2]);
   assert.deepEqual(fromHost(2, 3, 4, 5), [3, 4, 5]);
@@ -61,7 +61,7 @@ it('the device feature cache keeps samples on the device while they fit', { skip
   assert.equal(liveDeviceTensors(), 0);
 });
 
-it('the device feature cache is cleared on out-of-memory, and then keeps half as many samples', { skip }, ({
+it('the GPU feature cache is cleared after an out-of-memory error, and then keeps half as many samples', { skip }, ({
   mock,
 }) => {
   const { device, fromHost } = aCache();
@@ -77,7 +77,7 @@ it('the device feature cache is cleared on out-of-memory, and then keeps half as
   assert.throws(() => fromHost(1, 2), { code: 'GpuOutOfMemory' });
 });
 
-it('the device feature cache adds no samples when free memory is low', { skip }, () => {
+it('the GPU feature cache adds no samples when free memory is low', { skip }, () => {
   const { memory, fromHost } = aCache();
   fromHost(1, 2);
   memory.freeBytes = memory.totalBytes / 5;

@@ -65,7 +65,7 @@ async function served(context: TestContext, files: Readonly<Record<string, Uint8
   return { root, counted, calls, fetch, local, fetched: () => downloadedTexts(opened, positions) };
 }
 
-test('fetching small, large, changed or missing files gives the same bytes or error as a local read', async (context) => {
+test('the sample service returns the same bytes or error as a local read, even for changed or missing files', async (context) => {
   const large = Buffer.alloc(1_300_000, 'large');
   const before = { whole: 'picture', empty: '', gone: 'gone', longer: 'long', other: 'this', folder: 'file' };
   const files = Object.fromEntries(Object.entries(before).map(([name, text]) => [`a/${name}.png`, Buffer.from(text)]));
@@ -87,7 +87,7 @@ test('fetching small, large, changed or missing files gives the same bytes or er
   assert.deepEqual([counted.samples, counted.bytes], [6, 7 + 2 * 4 + large.length + 4], 'a changed one comes twice');
 });
 
-test('200 small files are fetched intact and in order, batched into four calls', async (context) => {
+test('the sample service delivers 200 small files intact and in order in four batched calls', async (context) => {
   const files = Array.from({ length: 200 }, (_, i) => [`${i}.png`, Buffer.from(`picture ${i}`)] as const);
   const { fetched, calls } = await served(context, Object.fromEntries(files));
   assert.deepEqual(

@@ -64,7 +64,10 @@ test('a file dropped anywhere on the serving page gets a prediction', { skip, ti
   assert.ok(text.includes(`${name}\t90.0 %`), text);
 });
 
-test('a question about a text is answered', { skip, timeout: 120_000 }, async () => {
+test("the serving page submits a question with its context and shows the model's answer", {
+  skip,
+  timeout: 120_000,
+}, async () => {
   const type = `{
     document.getElementById('question').value = 'Who?';
     document.getElementById('text').value = 'Me.';
@@ -73,7 +76,10 @@ test('a question about a text is answered', { skip, timeout: 120_000 }, async ()
   assert.match(await answered('questionAnswering', type), /heard\s+8/);
 });
 
-test('generated text streams until the user stops it', { skip, timeout: 120_000 }, async () => {
+test('the serving page streams generated text until the user stops the generation', {
+  skip,
+  timeout: 120_000,
+}, async () => {
   let isLeft = false;
   const writing: GenerationQueue = {
     async write({ text, tokens }, { onText, signal }) {

@@ -98,7 +98,7 @@ async function assertExclusive(folder: string, lockers: readonly Locker[]): Prom
   assert.ok(!existsSync(path.join(folder, 'set-up.lock')), 'the lock is given back');
 }
 
-test('concurrent setups hold the lock one at a time', { timeout }, async (t) => {
+test('only one of several concurrent setup processes holds the setup lock at a time', { timeout }, async (t) => {
   const { folder, start } = await aFolder(t);
   await assertExclusive(folder, [start(writer, 3), start(writer, 3), start(writer, 3)]);
 });
@@ -111,20 +111,20 @@ const stale: [string, string][] = [
 ];
 
 for (const [owner, target] of stale) {
-  test(`the stale lock of ${owner} is taken over by one setup at a time`, { timeout }, async (t) => {
+  test(`only one setup process at a time takes over the stale lock of ${owner}`, { timeout }, async (t) => {
     const { folder, lock, start } = await aFolder(t);
     await symlink(target, lock);
     await assertExclusive(folder, [start(writer, 3), start(writer, 3), start(writer, 3)]);
   });
 }
 
-test('an empty lock file without an owner is taken over', { timeout }, async (t) => {
+test('setup takes over an empty lock file that names no owner', { timeout }, async (t) => {
   const { folder, lock, start } = await aFolder(t);
   await writeFile(lock, '');
   await assertExclusive(folder, [start(writer)]);
 });
 
-test('a lock takeover that was killed midway does not block the next takeover', { timeout }, async (t) => {
+test('a setup process killed while taking over a stale lock does not block the next setup', { timeout }, async (t) => {
   const { folder, lock, start } = await aFolder(t);
   await symlink(`process ${noProcess} started 1 on ${hostname()}`, lock);
   await symlink(`process ${noProcess} started 2 on ${hostname()}`, `${lock}.takeover`);
@@ -144,7 +144,7 @@ test('setup waits for the process that holds the lock and takes over once that p
   await assertExclusive(folder, [second]);
 });
 
-test("setup waits for another host's lock until it is removed", { timeout }, async (t) => {
+test('setup waits until a lock held by another host is removed', { timeout }, async (t) => {
   const { folder, lock, start } = await aFolder(t);
   await symlink(`process ${noProcess} started 1 on another-host`, lock);
   const locker = start(writer);

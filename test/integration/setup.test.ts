@@ -18,7 +18,7 @@ function engineOf(machine: Machine): string {
   return engineDirectory({ THAW_CACHE: machine.cache });
 }
 
-test('setup is silent when nothing is missing', { skip, timeout }, async (t) => {
+test('setup prints nothing when all dependencies are installed', { skip, timeout }, async (t) => {
   const machine = await aMachine();
   t.after(machine.remove);
   await ownCache(machine.cache);
@@ -132,7 +132,9 @@ async function aMachineWithPip(download: string): Promise<Machine> {
   return machine;
 }
 
-test('an interrupted download of TensorFlow starts over, and a failed one reports why', { timeout }, async (t) => {
+test('setup restarts an interrupted TensorFlow download, and reports the cause of a failed download', {
+  timeout,
+}, async (t) => {
   const machine = await aMachineWithPip('echo "no route to the package index" >&2; exit 1');
   t.after(machine.remove);
   const part = `${engineOf(machine)}.part`;
@@ -176,7 +178,7 @@ test('a machine with a GPU gets the CUDA build of TensorFlow, with CUDA on its l
   assert.equal((await stat(path.join(cuda, 'nvidia-cuda-nvcc-cu12', 'bin', 'ptxas'))).mode & 0o111, 0o111);
 });
 
-test('a truncated library is downloaded again', { skip, timeout }, async (t) => {
+test('setup downloads TensorFlow again if one of its shared libraries is truncated', { skip, timeout }, async (t) => {
   const machine = await aMachineWithPip('exit 1');
   t.after(machine.remove);
   const real = engineDirectory(process.env);

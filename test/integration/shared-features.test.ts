@@ -90,7 +90,7 @@ test('the coordinator reads the index of a shared feature file from the bucket o
   assert.deepEqual([await store.read(level, [indexRange(level, pack.name)]), bucket.counts.refused], [first, 0]);
 });
 
-test('trainers write and read shared features through a proxy', async (context) => {
+test('trainers write and read the shared feature cache in S3 through an HTTP proxy', async (context) => {
   const s3 = await startS3Server(await temporaryFolder(context), { 'team/notes.txt': 'x' });
   if (typeof s3 === 'string') return context.skip(s3);
   context.after(() => s3.stop());

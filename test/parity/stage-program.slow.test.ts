@@ -70,8 +70,8 @@ function rowsOf<T extends Uint8Array | Float32Array>(block: T): T[] {
 }
 
 for (const kind of ['cpu', 'wasm', 'tensorflow'] as const) {
-  describe(`memory on ${kind}`, { skip: kind === 'tensorflow' && skip }, () => {
-    it('stays constant across training steps and is freed when the model is disposed', async () => {
+  describe(`the number of live tensors on the ${kind} engine`, { skip: kind === 'tensorflow' && skip }, () => {
+    it('stays constant across training steps and returns to its initial value when the model is disposed', async () => {
       const engine = await createEngine({ kind, threads: 1, gpus: 0 });
       const before = engine.memory().tensors;
       const graph = smallGraph();

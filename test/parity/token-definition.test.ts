@@ -19,7 +19,7 @@ before(async () => {
   await tf.setBackend('cpu');
 });
 
-describe('a transformer layer and its reference', () => {
+describe('a transformer layer versus its reference implementation', () => {
   for (const layerCase of tokenCases) {
     it(`${layerCase.name}: equal outputs and gradients`, () => {
       const found = layerGradients(layerCase);

@@ -17,7 +17,7 @@ for (const path of ['host', 'device'] as const) {
   describe(`a training step with its state on the ${path}`, { skip }, () => {
     const everything = { batchNorm: 'train', emaDecay: 0.9, l2sp: 0.1, clipNorm: 0.5 } as const;
 
-    it('gives the same result if its tensors are released midway through training', async () => {
+    it('gives the same weights if its tensors are released and recreated midway through training', async () => {
       const { digest } = await using(path, everything, ({ train }) => train(4));
       await using(path, everything, async ({ train, step, model, state }) => {
         await train(2);
@@ -52,7 +52,7 @@ for (const path of ['host', 'device'] as const) {
         assert.notDeepEqual(encodeState(state), expected);
       }));
 
-    it('has a state digest that covers the weights, optimizer slots, EMA and batch norm statistics', () =>
+    it('has a state checksum that covers the weights, optimizer state, EMA and batch norm statistics', () =>
       using(path, { ...everything, isSplit: true }, async ({ train, step, state }) => {
         await train(2);
         const trained = step.digest();
@@ -92,7 +92,7 @@ for (const path of ['host', 'device'] as const) {
         });
       }));
 
-    it('has zero weight and zero batch statistics if no sample is readable', () =>
+    it('contributes zero sample weight and zero batch norm statistics if no sample is readable', () =>
       using(path, { batchNorm: 'train', shards: [[0, 0, 0, 0]] }, async ({ exchange, running }) => {
         const { weight, statistics } = await exchange();
         assert.deepEqual([weight, statistics], [0, new BigInt64Array(running.length)]);

@@ -64,7 +64,7 @@ test('the job CRD declares the scale subresource and the columns for kubectl get
   assert.deepEqual(schema.properties?.spec?.properties?.trainers?.default, {}, 'and it is filled in');
 });
 
-test('Kubernetes fills in no default that depends on the dataset', () => {
+test('the job CRD has no defaults for shards, microBatch and localSteps, which depend on the dataset', () => {
   const { data, train } = schema.properties?.spec?.properties ?? {};
   for (const field of [data?.properties?.shards, train?.properties?.microBatch, train?.properties?.localSteps])
     assert.ok(field && field.default === undefined);
@@ -159,14 +159,14 @@ const broken: [string, StructuralSchema | Record<string, unknown>, RegExp][] = [
 ];
 
 for (const [what, field, expected] of broken) {
-  test(`the structural schema check rejects a field with ${what}`, () => {
+  test(`the check for Kubernetes structural schemas rejects a field with ${what}`, () => {
     const { status: _status, ...properties } = schema.properties ?? {};
     const changed = { ...schema, properties: { ...properties, odd: field as StructuralSchema } };
     assert.match(structuralProblems(changed).join('\n'), expected);
   });
 }
 
-test('an unsupported JSON Schema keyword causes an error that names it, instead of being dropped', () => {
+test('CRD generation fails on an unsupported JSON Schema keyword instead of dropping it', () => {
   const odd = { type: 'string', contentEncoding: 'base64' } as JsonSchema;
   assert.throws(() => structural({ type: 'object', properties: { odd } }), /odd: found the keyword contentEncoding/);
 });

@@ -14,7 +14,7 @@ function fieldNames({ properties = {}, items }: JsonSchema, shallow: readonly st
   return items ? [...own, ...fieldNames(items, shallow)] : own;
 }
 
-test("the reference page lists every schema field, in its own row or in its parent's row", () => {
+test('the job file reference page lists every field of the job schema', () => {
   const rows = [...page.matchAll(/^\| \[?`([^`]+)`/gm)].map(([, name = '']) => name.split('.').at(-1) as string);
   const named = [...page.matchAll(/ Has ((?:`\w+`, )+)as /g)].flatMap(([, names = '']) => names.match(/\w+/g) ?? []);
   // Nested fields of the coordinator's pod and of Kubernetes lists are not listed.
@@ -22,7 +22,7 @@ test("the reference page lists every schema field, in its own row or in its pare
   assert.deepEqual([...rows, ...named].toSorted(), fieldNames(jobJsonSchema(), shallow).toSorted());
 });
 
-test('repeated content on the reference page links to its first occurrence', () => {
+test('the reference page refers back to fields that it has already described instead of repeating them', () => {
   assert.match(page, /^\| `adamw` .* Has `learningRate`, .*`sgd`\. Has `beta1`, `beta2`, `epsilon`, .*`adam`/m);
   assert.match(page, /^\| `metric` \| same as \[`metric`\]\(#spectrainschedulestagesadvanceon\) /m);
 });
@@ -59,7 +59,7 @@ const cases: [string, unknown, boolean][] = [
 ];
 
 for (const [path, value, supported] of cases) {
-  test(`the job value ${path}: ${JSON.stringify(value)} is ${supported ? 'supported' : 'not supported yet'}`, () => {
+  test(`the reference page treats ${path}: ${JSON.stringify(value)} as ${supported ? 'supported' : 'not supported yet'}`, () => {
     assert.equal(isSupported(path.split('.'), value), supported);
   });
 }

@@ -29,7 +29,7 @@ async function hungUpAfter(context: TestContext, status: JobStatus) {
   return { link, news };
 }
 
-it('the final status of an ended job survives a disconnect', async (context) => {
+it('the operator keeps the final status of an ended job after the coordinator disconnects', async (context) => {
   for (const state of ['Succeeded', 'Failed', 'Cancelled']) {
     const { link } = await hungUpAfter(context, { state });
     // The reply arrives on the same connection, after the end of the watch.
@@ -38,7 +38,7 @@ it('the final status of an ended job survives a disconnect', async (context) => 
   }
 });
 
-it('the reason why a coordinator was waiting is cleared when it disconnects', async (context) => {
+it("the operator discards a coordinator's Waiting status when the coordinator disconnects", async (context) => {
   const { link, news } = await hungUpAfter(context, { state: 'Waiting', reason: 'NotUploaded', message: 'photos' });
   await once(news, 'changed');
   assert.deepEqual(link.facts(), { reported: null, isReachable: false });

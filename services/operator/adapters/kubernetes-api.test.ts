@@ -72,7 +72,7 @@ describe('the Kubernetes API client', () => {
     await api.remove('/api/v1/namespaces/team/services/one');
   });
 
-  it('reports why a request was rejected, even by a proxy', async () => {
+  it('reports the reason for a rejected request, even if the rejection comes from a proxy', async () => {
     answer = { status: 403, body: '{"reason": "Forbidden", "message": "exceeded quota: small"}' };
     await assert.rejects(api.get('/any'), (refusal: ApiRefusal) => {
       assert.deepEqual([refusal.status, refusal.reason, refusal.message], [403, 'Forbidden', 'exceeded quota: small']);

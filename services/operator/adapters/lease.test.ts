@@ -62,7 +62,7 @@ describe('the operator that holds the leader lease', () => {
   });
 });
 
-describe('acquiring a lease', () => {
+describe('acquiring the leader lease', () => {
   beforeEach(() => mock.timers.enable({ apis: ['setTimeout'] }));
   afterEach(() => mock.timers.reset());
 
@@ -121,7 +121,7 @@ describe('acquiring a lease', () => {
     assert.deepEqual(api.writes, []);
   });
 
-  it('held by another operator succeeds after 30 s without a renewal', async (context) => {
+  it('from another operator succeeds once that operator has not renewed the lease for 30 s', async (context) => {
     for (const [milliseconds, holder] of [
       [29_999, 'another'],
       [30_000, 'me'],

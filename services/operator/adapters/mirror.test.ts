@@ -70,7 +70,7 @@ it('the object cache follows watch events, and relists when its resource version
   assert.deepEqual([...objects.keys()], ['team/c', 'team/d']);
 });
 
-it('a write response is cached immediately, but never overwrites a later watch event', async () => {
+it('the object cache stores the result of a write immediately, unless a watch event is newer', async () => {
   const told: ((line: string) => void)[] = [];
   const api = {
     get: async () => ({ metadata: { resourceVersion: '9' }, items: [pod('a', '8'), pod('b', '9')] }),
@@ -119,7 +119,7 @@ const quietly = (api: object, labelSelector?: string) =>
     signal: controller.signal,
   });
 
-it('list requests are paginated and watches have a timeout, both with the same label selector', async () => {
+it('the object cache sends paginated lists and time-limited watches with its label selector', async () => {
   const asked: string[] = [];
   const api = {
     async get(path: string) {
@@ -140,7 +140,7 @@ it('list requests are paginated and watches have a timeout, both with the same l
   ]);
 });
 
-it('the periodic relist does not replace cached objects with older versions', async (context) => {
+it("the object cache's periodic relist does not replace objects with older versions", async (context) => {
   let now = 0;
   context.mock.method(performance, 'now', () => now);
   const lists = [
@@ -164,7 +164,7 @@ it('the periodic relist does not replace cached objects with older versions', as
   assert.deepEqual(held, ['a 1, b 2', 'a 1, b 2', 'a 12, c 13', 'a 2']);
 });
 
-it('the retry delay doubles up to 30 s, and resets after a successful list', async (context) => {
+it("the object cache's retry delay doubles up to 30 s, and resets after a successful list request", async (context) => {
   context.mock.method(Math, 'random', () => 1);
   context.mock.timers.enable({ apis: ['setTimeout'] });
   // A function that was imported by its name is replaced, and put back, only by this call.

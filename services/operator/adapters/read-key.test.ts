@@ -26,7 +26,7 @@ it('all operators in one namespace share one master key, even if they start conc
   assert.notEqual((await readMasterKey(aServer(), 'b')).fingerprint, keys[0]?.fingerprint);
 });
 
-it('a short master key and a missing RBAC permission are reported with a remedy', async () => {
+it('the operator explains how to fix a master key that is too short or that RBAC forbids it to access', async () => {
   await assert.rejects(readMasterKey(aServer({ data: { key: 'YWJj' } }), 'a'), {
     code: 'SettingInvalid',
     message: /3 bytes.* 32; delete/,
@@ -48,7 +48,7 @@ it('the master key is created as the 32-byte Secret thaw-operator-key', async ()
   assert.equal(api.reads.length, 1);
 });
 
-it('a quota or server error while reading the master key is not blamed on RBAC permissions', async () => {
+it('a quota or server error on the master key Secret is not reported as a missing RBAC permission', async () => {
   const lost = new Error('socket hang up');
   for (const [thrown, expected] of [
     [new ApiRefusal(403, 'Forbidden', 'exceeded quota'), { code: 'SetupMissing', message: /in a: exceeded quota$/ }],

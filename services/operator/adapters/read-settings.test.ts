@@ -63,7 +63,7 @@ function failingWith(failure: Error, data: Record<string, string> = {}): Kuberne
   return { get } as Partial<KubernetesApi> as KubernetesApi;
 }
 
-test('reading the settings fails if the request that detects OpenShift fails', async () => {
+test('reading the operator settings fails if the API request that detects OpenShift fails', async () => {
   for (const failure of [
     new ApiRefusal(503, 'ServiceUnavailable', 'the server is currently unable to handle the request'),
     new ApiRefusal(429, 'TooManyRequests', 'try again later'),
@@ -79,7 +79,7 @@ test('a cluster that forbids access to the OpenShift API is treated as plain Kub
   assert.equal((await readSettings(failingWith(forbidden, { podUsers: 'cluster' }), place)).podUsers, 'cluster');
 });
 
-test('an invalid ConfigMap value is rejected by name', async () => {
+test("an invalid value in the operator's ConfigMap causes an error that names the setting", async () => {
   const data = { image: 'thaw:1', trainerImage: 'thaw-trainer:1', workspaceAccess: 'Everybody' };
   await assert.rejects(
     readSettings(
@@ -93,7 +93,7 @@ test('an invalid ConfigMap value is rejected by name', async () => {
   );
 });
 
-test('an empty environment variable does not override the ConfigMap', async () => {
+test("an empty environment variable does not override a setting in the operator's ConfigMap", async () => {
   const api = apiWith(() => ({ image: 'thaw:1', trainerImage: 'thaw-trainer:1', storageClass: 'fast' }));
   const settings = await readSettings(api, {
     ...place,
@@ -105,7 +105,7 @@ test('an empty environment variable does not override the ConfigMap', async () =
   );
 });
 
-test('an unreadable ConfigMap is an error, not treated as empty', async () => {
+test('the operator treats an unreadable ConfigMap as an error, not as empty settings', async () => {
   const api = apiWith(() => {
     throw new ApiRefusal(403, 'Forbidden', 'forbidden');
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pathOf } from './resource-paths.ts';
 
-test("each kind's path has its API group and plural", () => {
+test('the API path of each Kubernetes kind contains its API group and plural name', () => {
   for (const [kind, path] of Object.entries({
     ConfigMap: '/api/v1/configmaps',
     Event: '/api/v1/events',
@@ -19,6 +19,6 @@ test("each kind's path has its API group and plural", () => {
   assert.throws(() => pathOf('Node', null), /kind Node/);
 });
 
-test('a namespace and a name are one path segment each, whatever characters they contain', () => {
+test('special characters in a namespace or object name are escaped in the API path', () => {
   assert.equal(pathOf('Pod', 'a/b', 'c?d'), '/api/v1/namespaces/a%2Fb/pods/c%3Fd');
 });

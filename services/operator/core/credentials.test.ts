@@ -48,7 +48,7 @@ it("a job with another operator's credentials is not started if suspended, pause
   }
 });
 
-it('a job whose Deployments were deleted gets a new Secret before they are recreated', () => {
+it('a job whose Deployments were deleted gets a new Secret before the Deployments are recreated', () => {
   assert.equal(reconcile({ ...someFacts({ says: null }), deployments: new Map() }).needsCredentials, true);
 });
 

@@ -114,7 +114,7 @@ describe('trainers that are evicted one after the other', () => {
   const stateWith = (gone: SomeFacts['gone'], pods = [aPod('coordinator')]) =>
     reconcile(someFacts({ gone: gone ?? [], pods, says: { trainersReady: 0, state: 'Gathering' } })).status.state;
 
-  it('fail their job if all exceeded a resource limit soon after starting and no trainer is running', () => {
+  it('fail their job if each exceeded a resource limit soon after starting and none is left running', () => {
     assert.equal(stateWith(evicted(overLimit, 7)), 'Failed');
     assert.equal(stateWith(evicted(overLimit, 6)), 'Gathering');
     assert.equal(stateWith(evicted(overLimit, 7), [aPod('trainer')]), 'Gathering', 'another one is at work');
@@ -126,7 +126,7 @@ describe('trainers that are evicted one after the other', () => {
   });
 });
 
-it('a deleted and terminated pod is not reported', () => {
+it('a pod that terminated because it was deleted is not reported as a failure', () => {
   const terminated = { exitCode: 143, message: 'WARNING: All log messages before absl::InitializeLog() is called' };
   const status = { phase: 'Failed', containerStatuses: [{ name: 'trainer', restartCount: 0, state: { terminated } }] };
   assert.deepEqual(partitionByLiveness([pod('trainer', status, at(10))], now), { pods: [], gone: [] });

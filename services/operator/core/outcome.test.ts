@@ -81,7 +81,7 @@ it('a job fails when seven trainers in a row are evicted for exceeding their res
   assert.equal(endAfter(...six, aGonePod('trainer'), over), undefined);
 });
 
-it("a user's cancellation reason and an outcome already in the status are preserved verbatim", () => {
+it("a job's outcome keeps the message from the cancel annotation or from an existing Failed condition", () => {
   const job = annotated({ [annotations.cancelled]: 'enough' });
   assert.equal(outcomeOf(someFacts({ job, replicas: { coordinator: 0 } }))?.message, 'enough');
   const end = { type: 'Failed', reason: 'NonFinite', message: 'the loss is NaN' };

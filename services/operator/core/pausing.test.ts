@@ -20,7 +20,7 @@ describe('a trial of a sweep', () => {
   const says = { state: 'Suspended', trainersReady: 0, standing };
   const pausing = reconcile(someFacts({ job: aTrial(pauseAt(3)), says }));
 
-  it('is scaled to zero and reports its score at the epoch where the sweep pauses it', () => {
+  it('is scaled to zero and reports its score when the sweep pauses it at a given epoch', () => {
     assert.deepEqual([pausing.replicas.trainer, pausing.request], [0, null]);
     assert.equal(pausing.status.state, 'Suspending');
     assert.deepEqual(pausing.status.paused, { at: pauseAt(3), epochs: 3, value: 0.9, loss: 0.4, isTrained: false });
@@ -38,7 +38,7 @@ describe('a trial of a sweep', () => {
     ['to a later epoch', pauseAt(9)],
     ['to its end', null],
   ] as const) {
-    it(`continues ${what} when its pause annotation changes`, () => {
+    it(`resumes and trains ${what} when the sweep changes its pause annotation`, () => {
       const { status, replicas } = reconcile(someFacts({ ...noPods, job: aTrial(next, pausing.status) }));
       assert.deepEqual([status.paused, replicas.coordinator], [undefined, 1]);
       const resumed = reconcile(someFacts({ job: aTrial(next), says: { ...says, standing: null } }));

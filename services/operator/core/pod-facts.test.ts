@@ -41,7 +41,7 @@ describe('the reported reason why a pod is not running', () => {
     assert.deepEqual(problem(unscheduled(message, 'SchedulingGated')), { reason: 'WaitingForQuota', message });
   });
 
-  it('names the job field for the memory request if a trainer does not fit on any node', () => {
+  it('names the memory request setting of the job if no node has enough memory for a trainer', () => {
     const trainer = { ...metadata, labels: { [labels.role]: 'trainer' } };
     const status = unscheduled('0/1 nodes are available: 1 Insufficient memory.');
     const containers = [{ name: 'trainer', resources: { requests: { cpu: '1', memory: '2Gi' } } }];
@@ -68,7 +68,7 @@ describe('the reported reason why a pod is not running', () => {
     assert.equal(problem(unscheduled(`running PreFilter plugin "VolumeBinding": ${lagging}`, 'SchedulerError')), null);
   });
 
-  it('names the command that explains why a claim is unbound', () => {
+  it('suggests `kubectl describe pvc` if a PersistentVolumeClaim is unbound', () => {
     const message = '0/1 nodes are available: pod has unbound immediate PersistentVolumeClaims. not found';
     const volumes = [{}, { persistentVolumeClaim: { claimName: 'thaw' } }];
     const found = problem(unscheduled(message), { volumes });
@@ -129,14 +129,14 @@ describe('the reported reason why a pod is not running', () => {
   });
 });
 
-it('a Deployment reports the quota that rejects its pods', () => {
+it('a Deployment whose pods exceed a ResourceQuota is reported as QuotaExceeded', () => {
   const message = 'pods "x" is forbidden: exceeded quota: small, requested: pods=1, used: pods=0, limited: pods=0';
   const conditions = [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message }];
   const refused: Deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: {}, status: { conditions } };
   assert.deepEqual(deploymentFacts(refused), { replicas: 1, refusal: { reason: 'QuotaExceeded', message } });
 });
 
-it('a quota that requires resource limits is reported with the job fields to set', () => {
+it('the error for a quota that requires resource limits names the job fields that set those limits', () => {
   const message =
     'pods "a" is forbidden: failed quota: q: must specify limits.cpu for: broker; limits.memory for: broker';
   const status = { conditions: [{ type: 'ReplicaFailure', status: 'True', message }] };
@@ -147,7 +147,7 @@ it('a quota that requires resource limits is reported with the job fields to set
   );
 });
 
-it('a container that ran for less than ten minutes counts as having exited soon after its start', () => {
+it('a container exit within ten minutes of the start is classified as an early exit', () => {
   const factsAfter = (finishedAt: string) => {
     const terminated = { exitCode: 0, startedAt: '2026-01-01T00:00:00Z', finishedAt };
     const containerStatuses = [{ name: 'coordinator', restartCount: 2, lastState: { terminated } }];
@@ -165,7 +165,7 @@ it("a pod's error message keeps all its lines, and is truncated to 1000 characte
   assert.equal(problem(unscheduled('x'.repeat(1001)))?.message, `${'x'.repeat(999)}…`);
 });
 
-it("a Deployment's pods count as rejected only if ReplicaFailure is True", () => {
+it('a Deployment is reported as PodsRefused only if its ReplicaFailure condition is True', () => {
   const refusal = (type: string, status: string) => {
     const conditions = [{ type, status, message: 'a webhook says no' }];
     return deploymentFacts({ apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: {}, status: { conditions } })
@@ -190,7 +190,7 @@ it('a pod that is already scheduled does not count as waiting for the workspace 
   assert.equal(podFacts({ apiVersion: 'v1', kind: 'Pod', metadata, spec }).awaitsWorkspace, false);
 });
 
-it('a scheduling failure gets only the remedies that apply to its cause', () => {
+it('the message for an unschedulable pod suggests only the fixes that apply to the cause', () => {
   const trainer = { ...metadata, labels: { [labels.role]: 'trainer' } };
   const said = (message: string) => {
     const spec = { volumes: [{ persistentVolumeClaim: { claimName: 'own' } }] };
@@ -216,7 +216,7 @@ it('a pod without a sandbox is reported as WaitingForVolume after 20 seconds', (
   );
 });
 
-it("the last three lines of a long log are shown, without TensorFlow's startup messages", () => {
+it("a failed pod's message shows the last three log lines, without TensorFlow's startup messages", () => {
   const log = 'one\ntwo\nthree\nI0000 00:00:1.5 device found\nfour\n';
   assertMatches(problem(ended(3, log))?.message, /code 3: two \/ three \/ four$/);
 });

@@ -174,7 +174,7 @@ describe('the Kueue quota of a job', () => {
   }
 });
 
-describe('a queued job that requests more trainers', () => {
+describe('a Kueue-managed job that requests more trainers', () => {
   const cases: readonly [what: string, situation: Situation, scale: number | null, pods: number, said: RegExp][] = [
     [
       'keeps training while it requests quota',

@@ -30,8 +30,8 @@ function decided(queue: QueueFacts, changes: SomeFacts = {}): Decision {
   return reconcile(someFacts({ queue, ...changes }));
 }
 
-describe('a job that waits in a queue', () => {
-  it("has no pods or other objects, and reports Kueue's reason for the wait", () => {
+describe('a job in a Kueue queue', () => {
+  it("has no pods or other objects before admission, and reports Kueue's reason for the wait", () => {
     const { needsObjects, replicas, status } = decided(inQueue({}), noPods);
     assert.deepEqual([needsObjects, replicas], [false, { broker: 0, coordinator: 0, trainer: 0 }]);
     assert.equal(conditionText(status, 'Running'), `False ${problem.reason}: ${problem.message}`);

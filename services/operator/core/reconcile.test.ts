@@ -57,7 +57,7 @@ describe('a starting job', () => {
     assert.equal(blocked({ says: { state: 'Gathering', trainersReady: 0 } }), 'False Gathering');
   });
 
-  it('still reports NotUploaded while a restarted coordinator checks for the data again', () => {
+  it('keeps the reason NotUploaded while its coordinator restarts to look for the dataset again', () => {
     const again = (reason: string): string => {
       const pod = aPod('coordinator', { isReady: false, restarts: 2, problem: { reason, message: 'why' } });
       return condition(reconcile(someFacts({ says: null, pods: [aPod('broker'), pod] })).status, 'Running');
@@ -121,7 +121,7 @@ describe('unschedulable trainers', () => {
   };
   const one = { kind: 'scale', replicas: 1 };
 
-  it('do not delay the start of training, and keep their pods', () => {
+  it('stay Pending while training starts with the trainers that were scheduled', () => {
     assert.deepEqual(asked([placed, pending]), [one, 2]);
     assert.deepEqual(asked([placed, pending], { trainersAsked: 1 }), [null, 2]);
     assert.deepEqual(asked([placed, pending], { trainersAsked: 1, state: 'Training' }), [{ ...one, replicas: 2 }, 2]);
@@ -174,7 +174,7 @@ describe('trainer scaling', () => {
     assert.equal(condition(status, 'Resizing'), 'False AsWanted');
   });
 
-  it('with autoscale applies the recommended trainer count once the previous change is complete', () => {
+  it('applies the recommended trainer count under autoscale, once the previous rescale is complete', () => {
     const advice = { trainers: 6, savedSeconds: 600, limit: 'decoding' };
     const rescale = (trainers: object, says: object = {}) =>
       reconcile(
@@ -190,7 +190,7 @@ describe('trainer scaling', () => {
     assert.equal(reconcile(someFacts({ job, says: { advice, state: 'Suspended' } })).rescale, null, 'it is suspended');
   });
 
-  it('changes nothing while the model is exported', () => {
+  it('is skipped while the model is being exported', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4 } });
     const { request, replicas } = reconcile(someFacts({ job, says: { state: 'Exporting' } }));
     assert.deepEqual([request, replicas], [null, { broker: 1, coordinator: 1, trainer: 2 }]);
@@ -259,7 +259,7 @@ describe('suspending a job', () => {
     assert.deepEqual([trainers('Suspended', 1), trainers('Storing', 59), trainers('Storing', 60)], [0, 2, 0]);
   });
 
-  it('is reversed when spec.suspend is cleared: the trainers restart and training resumes', () => {
+  it('is undone by clearing spec.suspend, which restarts the trainers and resumes training', () => {
     const { request, replicas } = reconcile(someFacts({ replicas: { trainer: 0 }, says: { state: 'Suspended' } }));
     assert.deepEqual([request, replicas.trainer], [{ kind: 'resume' }, 2]);
   });
@@ -328,7 +328,7 @@ describe('a job that ends', () => {
   });
 });
 
-it("a running job's status has the columns of kubectl get", () => {
+it("a running job's status has a value for the progress columns that `kubectl get` shows", () => {
   const { state, progress, trainers, startTime } = reconcile(someFacts()).status;
   assert.equal(startTime, new Date(startedAt + 60_000).toISOString());
   assert.deepEqual(

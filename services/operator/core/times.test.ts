@@ -11,7 +11,7 @@ import { statusOf, timeText } from './status.ts';
 const second = 1000;
 const at = (seconds: number): string => new Date(startedAt + seconds * second).toISOString();
 
-test("a job's active time is the time before its last suspension plus the time since it resumed", () => {
+test("a job's active time is the sum of its running periods, excluding suspensions", () => {
   const now = startedAt + 100 * second;
   assert.equal(activeSeconds(undefined, now), 0);
   assert.equal(activeSeconds({ activeSeconds: 30, activeSince: at(90) }, now), 40);
@@ -113,7 +113,7 @@ test("a job's progress omits an unknown phase and a remaining time that rounds t
   assert.deepEqual(left, [undefined, '1s']);
 });
 
-test('the cancellation timeout starts at the cancellation, however long the job waited before', () => {
+test("a job's cancellation timeout is measured from the cancel request, not from an earlier wait", () => {
   const conditions = conditionsOf(someFacts({ now: startedAt, says: { state: 'Gathering' } }), null);
   const job = annotated({ 'thaw.dev/cancelled': '' }, aJob({}, { conditions } as never));
   const [running] = conditionsOf(someFacts({ job, now: startedAt + 500 * second }), null);

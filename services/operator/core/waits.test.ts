@@ -20,18 +20,18 @@ it('a job starts no trainers while its coordinator waits for data or the broker,
   assert.deepEqual(decided('BrokerUnreachable'), ['Preparing', 'BrokerUnreachable', 'kubectl apply -n team', 0]);
 });
 
-it('an unreachable broker is not reported while its pod is starting', () => {
+it("a job's status does not report an unreachable broker while the broker pod is starting", () => {
   assert.equal(decided('BrokerUnreachable', false)[1], 'Preparing');
 });
 
-it('an unreachable broker is not reported just after its pod became ready', () => {
+it("a job's status does not report an unreachable broker just after the broker pod became ready", () => {
   const facts = someFacts({ replicas: { trainer: 0 } });
   const pods = [aPod('coordinator', { isReady: false }), aPod('broker', { readyAt: facts.now - 2000 })];
   const coordinator = { reported: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
   assert.equal(reconcile({ ...facts, pods, coordinator }).status.reason, undefined);
 });
 
-it('an unreachable broker is reported once its pod has been ready for ten seconds', () => {
+it("a job's status reports an unreachable broker once the broker pod has been ready for ten seconds", () => {
   const facts = someFacts({ replicas: { trainer: 0 } });
   const coordinator = { reported: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
   const reasonAfter = (milliseconds: number) =>
@@ -39,7 +39,7 @@ it('an unreachable broker is reported once its pod has been ready for ten second
   assert.deepEqual([9999, 10_000].map(reasonAfter), ['Starting', 'BrokerUnreachable']);
 });
 
-it('missing data is reported even while the broker starts', () => {
+it("a job's status reports a missing dataset even while the broker is starting", () => {
   assert.equal(decided('NotUploaded', false)[1], 'NotUploaded');
 });
 

@@ -119,7 +119,7 @@ describe('a Kueue Workload', () => {
     ]);
   });
 
-  it("releases its quota as Kueue's own controllers do", () => {
+  it('loses its admission and quota reservation when the operator releases it after an eviction', () => {
     const admission = { podSetAssignments: [{ name: 'trainer', count: 2 }] };
     const conditions = [reserved, is('Admitted'), is('Evicted', 'Preempted', 'for b'), is('PodsReady')];
     const { status } = withQuotaReleased({ ...aWorkload(), status: { conditions, admission } }, now);
@@ -158,7 +158,7 @@ describe('a Kueue Workload', () => {
     assert.deepEqual([dated, { ...dated, status: 'False' }, is('PodsReady')].map(timeAfter), [earlier, later, later]);
   });
 
-  it("has the operator's and Kueue's job labels, and is owned by its job", () => {
+  it('has the job labels of both the operator and Kueue, and is owned by its job', () => {
     const { uid } = aJob().metadata;
     const { labels, ownerReferences } = aWorkload().metadata;
     assert.deepEqual(labels, {
@@ -208,7 +208,7 @@ describe('an extra Workload for more trainers', () => {
     assert.equal(canGrow(placed(first, 'spot', [{ name: 'broker', annotations: { booking: 'one' } }])), true);
   });
 
-  it('is not checked for a flavor mismatch while the original Workload has no quota', () => {
+  it('is not flagged for a different resource flavor while the original Workload is not admitted', () => {
     assert.equal(queueFacts(urgent, aWorkload(), [placed(addition, 'spot')])?.additions[0]?.isElsewhere, false);
   });
 

@@ -49,7 +49,7 @@ it('client certificates derived from the master key are accepted only for the sa
   }
 });
 
-it('derived credentials never change, because running jobs depend on them', async () => {
+it('credentials derived from the master key stay the same across releases, so running jobs keep working', async () => {
   const { token, certificates } = await operatorAccess(job, aKey(1), new Date());
   const { subject } = new X509Certificate(certificates.ca);
   assert.deepEqual(

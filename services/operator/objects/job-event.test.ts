@@ -47,7 +47,7 @@ function eventFor(changes: Partial<Condition>) {
   return Object(eventsOf(aJob(), { conditions: [condition] }, new Date(255))[0]);
 }
 
-it('an event references its job, and truncates the message to 1000 characters', () => {
+it('a Kubernetes event references its job and has a message of at most 1000 characters', () => {
   const { apiVersion, kind, metadata } = aJob();
   const at = '1970-01-01T00:00:00.255Z';
   assert.deepEqual(eventFor({ message: 'x'.repeat(1001) }), {
@@ -58,7 +58,7 @@ it('an event references its job, and truncates the message to 1000 characters', 
   });
 });
 
-it('routine lifecycle reasons are Normal events, and Degraded or Unknown conditions are Warnings', () => {
+it('routine job conditions emit Normal events, while Degraded or Unknown conditions emit Warnings', () => {
   const ordinary = [
     ...['Preparing', 'Gathering', 'Exporting', 'Testing', 'Chosen', 'Suspending', 'Suspended', 'Paused', 'Cancelling'],
     ...['EarlierJobEnding', 'WaitingForQuota', 'TrainersStarting', 'TrainersLeaving', 'NewCredentials', 'Scheduled'],
@@ -68,7 +68,7 @@ it('routine lifecycle reasons are Normal events, and Degraded or Unknown conditi
   assert.deepEqual([eventFor({ type: 'Degraded' }).type, eventFor({ status: 'Unknown' }).type], ['Warning', 'Warning']);
 });
 
-it('a condition emits another event only when its reason changes', () => {
+it("a job condition emits a new Kubernetes event only when the condition's reason changes", () => {
   const statusWith = (state: string) => reconcile(someFacts({ says: { state } })).status;
   const job = aJob({}, statusWith('Preparing'));
   assert.deepEqual(

@@ -139,7 +139,7 @@ test("a sweep trial's restarted coordinator receives the current epoch at which 
   assert.equal(overridesTemplate(paused, coordinatorObjects(paused, settings).at(-1) as Deployment), null);
 });
 
-test('a restarted coordinator may switch compute engines only with the allow-engine-change annotation', () => {
+test("a job's network policies open each port, except the metrics port, only to the pods that need it", () => {
   const job = aJob();
   const deployment = coordinatorObjects(job, settings).at(-1) as Deployment;
   const patchFor = (value: string) => {
@@ -172,7 +172,7 @@ test('network policies restrict every port except metrics to the roles that need
   ]);
 });
 
-test("a coordinator's network policy admits only the operator of the configured namespace", () => {
+test("a job's Deployments start with zero replicas, use the Recreate strategy and select by UID and role", () => {
   const operatorIn = (namespace: string) => ({
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
     podSelector: { matchLabels: { 'app.kubernetes.io/name': 'thaw-operator' } },
@@ -200,7 +200,7 @@ test('a Deployment starts with zero replicas, uses Recreate, and selects pods by
   assert.deepEqual(Object(service).spec.selector, matchLabels);
 });
 
-test('the operator creates the default shared workspace PVC, but not a PVC that the job names', () => {
+test('the certificate files mounted in a pod have the same names as those that `thaw certs` writes', () => {
   const [claim] = workspaceObjects(aJob(), { ...settings, storageClass: 'fast', workspaceSize: '5Gi' });
   const labels = { 'app.kubernetes.io/managed-by': 'thaw-operator', 'app.kubernetes.io/part-of': 'thaw' };
   assert.deepEqual(claim?.metadata, { name: 'thaw', namespace: 'team', labels }, 'no job owns it');

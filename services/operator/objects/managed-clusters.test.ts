@@ -108,12 +108,12 @@ describe("a trainer's disk request, limit and cache budget", () => {
   ];
   for (const [what, sizing, expected] of cases) it(what, () => assert.deepEqual(sized(sizing).disk, expected));
 
-  it('an invalid trainerDiskMax is refused', () => {
+  it('an invalid value for the operator setting trainerDiskMax is rejected', () => {
     assert.throws(() => settingsWith({ trainerDiskMax: '8GB' }), { code: 'SettingInvalid', message: /trainerDiskMax/ });
   });
 });
 
-it("a trainer's estimated CPU and memory override GKE Autopilot's values, but not the job's own", () => {
+it("a trainer's estimated CPU and memory replace GKE Autopilot's defaults, but not user-set requests", () => {
   const { requests, limits } = sized({ admit: autopilot, trainers: { gpus: 1, threads: 4 } }).resources;
   assert.deepEqual([requests?.cpu, requests?.memory, limits?.cpu, limits?.memory], [6, '8320Mi', 6, '8320Mi']);
   const template = inTemplate('trainer', { requests: { memory: '3Gi' } });
@@ -121,7 +121,7 @@ it("a trainer's estimated CPU and memory override GKE Autopilot's values, but no
   assert.deepEqual([own.requests?.memory, own.limits?.memory], ['3Gi', '3Gi']);
 });
 
-it('Karpenter may move trainers, but the coordinator and the broker only if the job allows it', () => {
+it("the coordinator and broker, but not trainers, get Karpenter's do-not-disrupt annotation by default", () => {
   const key = 'karpenter.sh/do-not-disrupt';
   const marks = (job: ReturnType<typeof aJob>) =>
     [coordinatorObjects, brokerObjects, trainerObjects].map(
@@ -144,7 +144,7 @@ it("a broker's PVC defaults to the 4 GiB minimum of Hyperdisk, with a configurab
   assert.deepEqual(claim({ storageClass: 'files', brokerStorageClass: 'blocks' }), ['4Gi', 'blocks']);
 });
 
-it('a coordinator requests its measured memory, but never more than its limits', () => {
+it("a coordinator's default CPU and memory requests are capped at its resource limits", () => {
   const requests = (coordinator: NonNullable<JobSpec['coordinator']>, gpus: 0 | 1 = 0) => {
     const job = aJob({ coordinator, trainers: { ...aJob().spec.trainers, gpus } });
     return containerOf(coordinatorObjects(job, settingsWith()).at(-1) as Deployment).resources?.requests;

@@ -34,7 +34,7 @@ it('only pods that mount a workspace have the workspace label', () => {
   assert.deepEqual(templates({ workspace: { pvc: 'own' } })[1]?.spec?.affinity, workspaceAffinity('own'));
 });
 
-it('each role has its image, command, ports, mounts, readiness probe and grace period', () => {
+it('the pod template of each role has the right image, command, ports, mounts, probe and grace period', () => {
   const shown = templates({}).map(({ spec }) => {
     const [{ image, command, ports = [], volumeMounts = [], readinessProbe } = assert.fail('no container')] =
       spec?.containers ?? [];
@@ -71,7 +71,7 @@ it('each role has its image, command, ports, mounts, readiness probe and grace p
   ]);
 });
 
-it('each role mounts only its own private key, and the workspace PVC if it needs it', () => {
+it('a pod mounts only the private key of its role, and the workspace PVC only if the role needs it', () => {
   const sources = templates({
     workspace: { pvc: 'own' },
     trainers: { ...trainers, cache: { shared: 'file:team' } },

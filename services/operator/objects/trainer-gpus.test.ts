@@ -33,7 +33,7 @@ for (const [what, trainers] of Object.entries({
   'the job sets it next to a claim': { template: claimedBy('trainer'), resources: { limits } },
   'the claim list is empty': { template: { spec: { containers: [{ name: 'trainer', resources: { claims: [] } }] } } },
 })) {
-  it(`the GPU limit stays if ${what}`, () =>
+  it(`a trainer keeps its GPU resource limit if ${what}`, () =>
     assert.deepEqual(podSpec(trainers).containers[0].resources.limits, limits));
 }
 

@@ -25,7 +25,7 @@ it('trainers mount only the workspace subfolder of the shared feature cache', ()
   assert.deepEqual(sharing('file:cache/team', 'ReadWriteOnce', 'own'), { mount, isBeside: false });
 });
 
-it('a shared cache folder whose name starts with two dots is inside the workspace', () => {
+it('a shared cache folder named "..data" is mounted from the workspace, not mistaken for a parent path', () => {
   assert.deepEqual(sharing('file:..data').mount, {
     name: 'features',
     mountPath: '/workspace/..data',
@@ -99,7 +99,7 @@ it('trainers prefer the same node, unless the template sets pod affinity or spre
   }
 });
 
-it("co-located trainers override the scheduler's default topology spread, unless the template sets one", () => {
+it('trainer pods disable the default topology spread, unless their template has its own placement rules', () => {
   const skews = (spec: object) => {
     const [pods] = trainerObjects(aJob({ trainers: { ...aJob().spec.trainers, template: { spec } } }), {} as Settings);
     return Object(pods?.spec.template?.spec).topologySpreadConstraints?.map((one: { maxSkew: number }) => one.maxSkew);

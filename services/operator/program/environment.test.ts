@@ -16,7 +16,7 @@ test('by default an operator serves all namespaces, and is named after its host 
   }
 });
 
-test('every operator environment variable is read', () => {
+test('the operator reads each of its environment variables into its configuration', () => {
   const env = {
     ...{ THAW_NAMESPACE: 'ops', THAW_IMAGE: 'a:1', THAW_TRAINER_IMAGE: 'b:2' },
     ...{ THAW_STORAGE_CLASS: 'fast', THAW_WORKSPACE_SIZE: '3Gi', THAW_WORKSPACE_ACCESS: 'ReadWriteMany' },
@@ -29,7 +29,7 @@ test('every operator environment variable is read', () => {
   });
 });
 
-test('a missing or invalid environment variable is rejected by name', () => {
+test('a missing or invalid operator environment variable causes an error that names the variable', () => {
   for (const [env, message] of [
     [{ THAW_NAMESPACE: '' }, 'THAW_NAMESPACE is not set; expected the namespace of this operator'],
     [{ THAW_METRICS_LISTEN: '9400' }, /^THAW_METRICS_LISTEN: found "9400"/],

@@ -36,12 +36,12 @@ async function podsAfterLook(replicas: Partial<Record<PodRole, number>>) {
   };
 }
 
-it('a Deployment scaled up from zero gets its node placement together with its other template changes', async () => {
+it('scaling a Deployment up from zero applies both the node placement and other pod template changes', async () => {
   const expected = { pools: ['spot', 'spot'], overrides: `{"pause":${pause}}`, processors: 3, disk: '2048Mi' };
   assert.deepEqual(await podsAfterLook({ coordinator: 0, trainer: 0 }), expected);
 });
 
-it('the pod template of a running role is not changed, because that would replace its pods', async () => {
+it('the pod template of a running Deployment is not updated, because that would restart the pods', async () => {
   const expected = {
     pools: [undefined, undefined],
     overrides: '',
@@ -51,7 +51,7 @@ it('the pod template of a running role is not changed, because that would replac
   assert.deepEqual(await podsAfterLook({ trainer: 1 }), expected);
 });
 
-it('nothing is written for a job that already has the desired pods', async () => {
+it('the operator makes no API writes for a job that already has the desired pods', async () => {
   const api = new ApiServer();
   await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'n'), key: someKey });
   api.writes.length = 0;

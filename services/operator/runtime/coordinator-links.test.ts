@@ -67,7 +67,7 @@ it('the operator keeps the last status of a disconnected coordinator and reconne
   assert.deepEqual(again, { reported, isReachable: true });
 });
 
-it('a request to the coordinator is repeated only after a state change or a rejection', async (context) => {
+it('the operator resends a request only if the coordinator rejected it or has changed state', async (context) => {
   const { job, coordinator, links, heard } = await aLink(context);
   const askedTwice = async (what: Parameters<typeof links.send>[1]): Promise<string[]> => {
     await links.send(job, what);

@@ -12,7 +12,7 @@ import { makeObjects, writeCredentials } from './job-objects.ts';
 const key = operatorKey(Buffer.alloc(32, 1));
 const now = new Date(startedAt);
 
-it("a job's Secret is replaced without being read, and a failed replacement names the Secret", async () => {
+it("the operator replaces a job's Secret without reading it, and names the Secret if that fails", async () => {
   const done: string[] = [];
   const remove = async (path: string) => void done.push(`removed ${path}`);
   const create = async ({ kind }: KubernetesObject) => done.push(`made ${kind}`) > 0;
@@ -49,7 +49,7 @@ it("a job's network policies are created before its Deployments, which all get t
   assert.deepEqual(secrets, Array(3).fill([{ name: 'registry' }]));
 });
 
-it("a job keeps its broker's claim when the settings change, because a claim's class is immutable", async () => {
+it("a broker's existing PVC is kept when the settings change, because its storage class is immutable", async () => {
   const api = new ApiServer();
   const images = { image: 'a', trainerImage: 'b' };
   await makeObjects(api, aJob(), { settings: settingsOf({ ...images, brokerSize: '1Gi' }, 'n'), key });

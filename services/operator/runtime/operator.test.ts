@@ -198,7 +198,7 @@ it('a job that another operator has taken over is no longer modified', async (co
   assert.deepEqual(api.writes, []);
 });
 
-it('a rejected API request is reported in the status, and retried after two seconds, then four', async (context) => {
+it('the operator reports a rejected API request in the job status, and retries with backoff', async (context) => {
   const { api, job, start, current, pass } = await aCluster(context);
   api.change(job, { metadata: inQueue });
   api.refuses = (request) => (request === 'create Workload' ? new ApiRefusal(403, 'Forbidden', 'not allowed') : null);
@@ -220,7 +220,7 @@ for (const [what, fail, reason] of [
   ['a NotFound error is not reported', () => Promise.reject(new ApiRefusal(404, 'NotFound', 'gone')), undefined],
   ['a conflict is not reported', () => Promise.reject(new ApiRefusal(409, 'Conflict', 'modified')), undefined],
 ] as const) {
-  it(`${what} in the status`, async (context) => {
+  it(`during reconciliation, ${what} in the job status`, async (context) => {
     const { api, job, start, current } = await aCluster(context);
     api.change(job, { metadata: inQueue });
     await start({ settings: async () => fail() });
@@ -249,7 +249,7 @@ it("the operator skips jobs being deleted, in other namespaces, or served by a t
   assert.deepEqual([operator.jobs().size, states], [2, ['Suspended', undefined, undefined]]);
 });
 
-it('a recurring job has a run instead of pods, and shows its status immediately', async (context) => {
+it('a recurring job creates a child job for its run, and no pods of its own', async (context) => {
   const repeat = { schedule: '0 2 * * *', timeZone: 'UTC', serve: 'ifBetter', keep: 2 } as const;
   const { api, job, start, current } = await aCluster(context, { repeat });
   api.delete(job);

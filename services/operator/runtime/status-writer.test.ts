@@ -27,7 +27,7 @@ function aWriter() {
   return { clock, written, events, writer };
 }
 
-test('progress is written at most every ten seconds, and a state change immediately', async () => {
+test('the operator writes job progress at most every ten seconds, but a state change immediately', async () => {
   const { clock, written, writer } = aWriter();
   const status = statusOf(someFacts(), null);
   const job = aJob({}, status);
@@ -47,7 +47,7 @@ test('progress is written at most every ten seconds, and a state change immediat
   );
 });
 
-test('stage and message changes are written immediately, except the progress message during training', async () => {
+test('a changed stage or message is written to the job status at once, except for training progress', async () => {
   const isWritten = async (before: FineTuneJobStatus, status: FineTuneJobStatus): Promise<boolean> => {
     const { written, writer } = aWriter();
     await writer.write(aJob(), before);

@@ -102,14 +102,14 @@ function aCluster(context: TestContext, changes: object = {}, isOwn = true) {
   return { api, sweep, time, loop, status: () => api.all<SweepObject>('FineTuneSweep')[0]?.status };
 }
 
-it("a sweep that is being deleted, or is another operator's, is left alone", async (context) => {
+it('the operator ignores a sweep that is being deleted or belongs to another operator', async (context) => {
   const deleted = aCluster(context, { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } });
   const foreign = aCluster(context, {}, false);
   await settled();
   assert.deepEqual([deleted.api.writes, foreign.api.writes], [[], []]);
 });
 
-it('a rejected trial job is retried after two seconds, and success clears the reported error', async (context) => {
+it('a sweep retries a rejected trial job after two seconds, and clears its error on success', async (context) => {
   const { api, time, loop, status } = aCluster(context);
   api.refuses = (request) => (request === 'create FineTuneJob' ? new ApiRefusal(403, '', 'a webhook says no') : null);
   await api.until(() => status()?.reason === 'Refused');

@@ -30,7 +30,7 @@ function aCluster() {
   };
 }
 
-it('an operator that takes over a job marks it as its own and adds a network policy for itself', async () => {
+it('an operator that takes over a job records its ownership and adds a network policy for its own access', async () => {
   const { operator, made } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -99,7 +99,7 @@ it("a job needs a takeover if any of its Deployments lacks the operator's key fi
   assert.equal(one.isForeign(job), false);
 });
 
-it('a job without Deployments does not count as taken over', async () => {
+it('a job without Deployments is not considered taken over by another operator', async () => {
   const { operator, held } = aCluster();
   const one = operator('one');
   await one.begin(job);

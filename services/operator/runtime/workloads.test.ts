@@ -74,7 +74,7 @@ it('the operator checks at most once a minute whether Kueue has been installed',
   assert.deepEqual(await workloads.facts(queued), { name: 'night', workload: null, additions: [] });
 });
 
-it('a job requests quota for all its pods with its priority, and updates the request when it changes', async (context) => {
+it("a job's Kueue Workload requests quota for all pods at the job's priority, and follows job changes", async (context) => {
   const { workloads, step } = aKueue(context);
   const wishes = ([{ spec } = assert.fail('no Workload')]: Workload[]) => [
     ...[spec.queueName, spec.priority],
@@ -89,7 +89,7 @@ it('a job requests quota for all its pods with its priority, and updates the req
   assert.deepEqual(await step('withdraw', aJob()), []);
 });
 
-it('Kueue is notified when a job starts, needs less quota, releases it, and ends', async (context) => {
+it("the operator updates a job's Kueue Workload when the job starts, shrinks, releases quota or ends", async (context) => {
   const { step, admit } = aKueue(context);
   await admit();
   assert.equal(said((await step('start'))[0], 'PodsReady'), 'True Started: the required pods are running');

@@ -16,12 +16,12 @@ const flippedAfter = 20;
 
 const folder = await temporaryFolder({ after });
 
-describe('a trainer with a flipped bit', { skip: await skipWithoutEngine() }, () => {
+describe('a trainer whose training state has a flipped bit', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
     await writeChaosJob(folder, { epochs: 12 });
   });
 
-  it('is identified, the job stops, and the corrupt state is not stored', async () => {
+  it('is detected, and the job stops without saving the corrupt state', async () => {
     const env = { THAW_TEST_FLIP_BIT: `trainer-1@${flippedAfter}` };
     const { status, stdout } = await runThaw(['run', 'job.yaml', '--trainers', '3', '--json'], { cwd: folder, env });
     const events = eventsOf(stdout);

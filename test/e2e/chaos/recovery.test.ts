@@ -24,7 +24,7 @@ it('goodput is the fraction of time spent on steps', () => {
   assert.equal(goodput([]), 0);
 });
 
-it('a quantile is an element of the input, without interpolation', () => {
+it('the quantile of recovery times is one of the measured values, without interpolation', () => {
   assert.equal(quantile([3, 1, 2], 0.5), 2);
   assert.equal(quantile([3, 1, 2, 4], 0.99), 4);
   assert.ok(Number.isNaN(quantile([], 0.5)));

@@ -101,7 +101,7 @@ it(`regression training matches Keras' loss in each of ${steps} steps, within ${
   assert.ok(Math.max(...apart) <= lossTolerance, `${apart}`);
 });
 
-it('exports a Keras model that predicts in the unit of the labels', (context) => {
+it('a regression model exported to Keras predicts values in the original unit of the labels', (context) => {
   const labels = [...prepared.manifest.sets.train.labels];
   const error =
     keras.answers.reduce((sum, answer, i) => sum + Math.abs(answer - (labels[i] as number)), 0) / trainSamples;

@@ -69,7 +69,7 @@ function figuresOfMasks({ classes, width, height, pictures: images }: DrawnMasks
 }
 
 describe('detection and segmentation metrics', () => {
-  it('mAP matches pycocotools, including crowds', () => {
+  it('mAP matches pycocotools, including for crowd annotations', () => {
     let compared = 0;
     for (const [set, expected] of golden.boxes.entries()) {
       if (expected === null) continue;

@@ -60,7 +60,7 @@ for (const [title, known, measure] of [
   ['keypoint mAP', golden.keypoints, oksMeasure({ ...cocoPerson, mirrored: [] })],
   ['mask mAP', golden.segm, maskIouMeasure],
 ] as const) {
-  test(`${title} matches pycocotools, including crowds`, () => {
+  test(`${title} matches pycocotools, including for crowd annotations`, () => {
     for (const [set, expected] of known.entries()) {
       if (expected === null) continue;
       const { map, map50 } = figuresOf(sets[set] as DrawnImage[], measure);
@@ -71,7 +71,7 @@ for (const [title, known, measure] of [
   });
 }
 
-test('a polygon has the same pixels and RLE string as in pycocotools', () => {
+test('a rasterized polygon mask has the same pixels and RLE string as in pycocotools', () => {
   assert.deepEqual(
     polygons.map((polygon) => encodeCocoRle(rleCountsOf(outlineOf(polygon), size.width))),
     golden.polygons,

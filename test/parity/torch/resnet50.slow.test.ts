@@ -54,7 +54,7 @@ describe("builtin:resnet50 with torchvision's weights", { skip }, () => {
     });
   }
 
-  it('has the strides, paddings, biases and epsilon of torchvision, and its preprocessing', async () => {
+  it('has the same strides, padding, biases, epsilon and preprocessing as torchvision', async () => {
     const { graph, preprocessing, origin } = await open(64, 64);
     for (const [name, [stride, padding, bias]] of Object.entries(golden.settings.convolutions)) {
       const layer = layerOf(graph, thawLayer(name));

@@ -267,7 +267,7 @@ it('between runs, a recurring job reports why its last run failed', () => {
   );
 });
 
-it('a recurring job clears status.result if the served model comes from an unknown run', () => {
+it('a recurring job clears status.result if the served model was not trained by any of its existing runs', () => {
   const nights = afterFirstNight();
   nights.look('02T01:00:00');
   nights.say({ state: 'Succeeded', serving: { isServed: false, reason: 'worse', before: 'digits-251231-010000' } });

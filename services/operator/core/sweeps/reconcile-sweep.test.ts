@@ -132,7 +132,7 @@ function ended(job: FineTuneJob, type: 'Complete' | 'Failed', reason: string, va
 }
 
 describe('a sweep on a cluster', () => {
-  it('trains every trial of a grid, tests only the best trial, and cancels the others', async () => {
+  it('trains every trial of a grid search, and evaluates only the best trial on the test set', async () => {
     const cluster = new Cluster(aSweep(), (number) => (number === 3 ? 0.9 : 0.5));
     const status = await cluster.play();
     assert.deepEqual(
@@ -146,7 +146,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual(cluster.states(), { 'rates-1': lost, 'rates-2': lost, 'rates-3': 'Trained', 'rates-4': lost });
   });
 
-  it('tests every trial if requested, and reports mean and spread', async () => {
+  it('evaluates every trial on the test set with testAll, and reports mean and standard deviation', async () => {
     const cluster = new Cluster(aSweep({ testAll: true }), (number) => 0.5 + number / 10);
     const status = await cluster.play();
     assert.deepEqual(cluster.done.toSorted(), ['rates-1@test', 'rates-2@test', 'rates-3@test', 'rates-4@test']);
@@ -166,7 +166,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual(cluster.done.slice(-2), ['rates-4@end', 'rates-4@test']);
   });
 
-  it('starts no further trial while one is waiting for capacity, unless atOnce is set', async () => {
+  it('starts no further trial while a trial waits for cluster capacity, unless spec.atOnce is set', async () => {
     const cluster = new Cluster(aSweep(), undefined, 0);
     for (let i = 0; i < 5; i++) await cluster.look();
     assert.equal(cluster.jobs.size, 1);
@@ -176,7 +176,7 @@ describe('a sweep on a cluster', () => {
     assert.equal(told.jobs.size, 3);
   });
 
-  it('continues without a trial that failed, and fails after too many', async () => {
+  it('tolerates a failed trial, but fails if too many trials fail', async () => {
     const one = await new Cluster(aSweep(), (number) => (number === 4 ? null : 0.5)).play();
     assert.deepEqual([one.state, one.trials[3]?.failure], ['Complete', '[NonFinite] NonFinite']);
     const all = await new Cluster(aSweep({ failuresMax: 1 }), () => null).play();
@@ -258,7 +258,7 @@ describe('a sweep on a cluster', () => {
     );
   });
 
-  it('fits a thousand trials with many parameters in its status', async () => {
+  it('keeps its status under 1 MB, even with a thousand trials and many parameters', async () => {
     const range = { logUniform: { min: 1e-5, max: 1e-1 } };
     const names = ['train.l2', 'train.schedule.stages[0].learningRate', 'train.schedule.stages[1].learningRate'];
     const parameters = Object.fromEntries(names.map((name) => [name, range]));
@@ -273,7 +273,7 @@ describe('a sweep on a cluster', () => {
 });
 
 describe('a running sweep', () => {
-  it('pauses while its spec differs from the original', async () => {
+  it('pauses after an edit to its spec until the edit is reverted', async () => {
     const cluster = new Cluster(aSweep({ atOnce: 1 }));
     await cluster.look();
     cluster.sweep = aSweep({ atOnce: 1, seed: 2 }, cluster.sweep.status);
@@ -308,7 +308,7 @@ describe('an inactive sweep', () => {
     assert.deepEqual((await cluster.look({ jobs: new Map() })).status, status);
   });
 
-  it('is Failed if the test of its best trial failed', async () => {
+  it('is Failed if the test-set evaluation of its best trial failed', async () => {
     const cluster = new Cluster(aSweep(two));
     while ((await cluster.look()).status.winner === undefined) cluster.train();
     cluster.jobs.set('rates-2', ended(cluster.jobs.get('rates-2') as FineTuneJob, 'Failed', 'OutOfMemory'));
@@ -369,7 +369,7 @@ describe('a sweep of two trials', () => {
     );
   });
 
-  it('recreates the job of its best trial if that job is deleted before the final test', async () => {
+  it("recreates the best trial's job if that job is deleted before the test-set evaluation", async () => {
     const cluster = new Cluster(aSweep(two));
     while ((await cluster.look()).status.winner === undefined) cluster.train();
     cluster.jobs.clear();
@@ -422,7 +422,7 @@ describe('the jobs of a sweep', () => {
     );
   });
 
-  it('are all cancelled if the sweep is cancelled during the final test', async () => {
+  it('are all cancelled if the sweep is cancelled during the test-set evaluation', async () => {
     const cluster = new Cluster(aSweep(two));
     while ((await cluster.look()).status.winner === undefined) cluster.train();
     cluster.train();

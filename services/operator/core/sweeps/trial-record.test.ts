@@ -26,14 +26,14 @@ const trial: Trial = {
   ...{ settings: { 'train.seed': 7, 'train.l2': 0.5 }, places: { 'train.seed': 0.5, 'train.l2': 0.25 } },
 };
 
-test('a trial round-trips through its status record', () => {
+test('a trial is unchanged after being written to the sweep status and read back', () => {
   const record = recordOf(trial);
   // `places` is in the alphabetical order of the fields.
   assert.deepEqual([record.places, record.settings], [[0.25, 0.5], 'seed 7, l2 0.5']);
   assert.deepEqual(trialOf(plan, record), { ...trial, seconds: 0 });
 });
 
-test('strings in a record are truncated with an ellipsis', () => {
+test("long strings in a trial's status record are truncated with an ellipsis", () => {
   assert.deepEqual([shortened('x'.repeat(160)).length, shortened('x'.repeat(161)).length], [160, 160]);
   assert.ok(shortened('x'.repeat(161)).endsWith('x…'));
   assert.equal(shortened('x'.repeat(160)), 'x'.repeat(160));
