@@ -29,7 +29,7 @@ it('an identity round-trips through subject alternative names', () => {
   }
 });
 
-it('the peer check accepts the expected role, and names the presented role on a mismatch', () => {
+it('the TLS peer check rejects a certificate of the wrong role, and names that role in the error', () => {
   const refusal = (subjectaltname: string) => expectRole('coordinator')('there', { subjectaltname } as never)?.message;
   assert.equal(refusal('URI:thaw:role:coordinator'), undefined);
   assert.match(refusal('URI:thaw:role:trainer') ?? '', /^there .*trainer.*; expected .*coordinator.*thaw certs/);

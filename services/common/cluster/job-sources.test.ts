@@ -23,7 +23,7 @@ test("a job's file: sources are listed for upload with their field names and nor
   assert.deepEqual(fileSources(aJob({})), []);
 });
 
-test('data.source is not treated as a dataset if each split has its own folder', () => {
+test('data.source is only a base location, not a dataset, if train, validation and test each have a source', () => {
   const folders = { train: 'file:a', validation: 'file:b', test: 's3://bucket/c' };
   const sources = uncheckedFileSources(aJob({ data: { source: 'file:all', split: { folders } } }));
   assert.deepEqual(

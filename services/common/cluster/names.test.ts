@@ -4,7 +4,7 @@ import { baseName, resultFolder, roleName, trainerSelector } from './names.ts';
 
 const job = { name: 'flowers', uid: '1a2-b3c4d-5e6f' };
 
-test('object names consist of the job name, five UID digits and the role', () => {
+test("Kubernetes object names consist of the job name, five characters of the job's UID and the role", () => {
   assert.equal(baseName(job), 'flowers-1a2b3');
   assert.equal(roleName(job, 'broker'), 'flowers-1a2b3-broker');
 });

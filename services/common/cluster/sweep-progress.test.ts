@@ -6,7 +6,7 @@ import { settingsText, settingText, shortNames } from '../sweep/settings-text.ts
 import { progressOf } from '../sweep/trial-progress.ts';
 import { sweepProgress } from './sweep-progress.ts';
 
-test('swept fields are shown with their shortest unique names', () => {
+test('sweep progress abbreviates each hyperparameter path to its shortest unique suffix', () => {
   const fields = ['train.optimizer.adam.learningRate', 'train.schedule.stages[0].epochs', 'data.epochs', 'epochs'];
   assert.deepEqual([...shortNames(fields).values()], ['learningRate', 'stages[0].epochs', 'data.epochs', 'epochs']);
   assert.equal(settingsText({ 'train.l2': 0.003, 'data.augment': [{ flip: {} }] }), 'l2 0.003, augment [{flip:{}}]');
@@ -20,7 +20,7 @@ const judged = [
   { epoch: 3, stage: 1, validation: null },
 ];
 
-test("a trial is scored by its last stage's best epoch when finished, and by its best epoch when paused", () => {
+test("a finished trial is scored by its last stage's best epoch, and a paused trial by its best epoch so far", () => {
   const soFar = { judged, epochs: 4, metric: 'accuracy' };
   assert.deepEqual(progressOf({ ...soFar, isTrained: true }).standing, { epochs: 4, value: 0.8, loss: 0.3 });
   assert.deepEqual(progressOf({ ...soFar, isTrained: false }).standing, { epochs: 4, value: 0.9, loss: 0.1 });
@@ -30,7 +30,7 @@ test("a trial is scored by its last stage's best epoch when finished, and by its
   assert.equal(progressOf({ ...soFar, metric: 'macroF1', isTrained: true }).standing, null);
 });
 
-test('sweep progress reports the number of trials with an outcome, and the best trial', () => {
+test('sweep progress reports the best trial and the number of trials that have a score or have failed', () => {
   const plan = {
     parsed: { sweep: { metadata: { name: 'rates' } } },
     rules: { trials: 9, isLessBetter: false },

@@ -9,7 +9,7 @@ const textOf = (names: readonly string[], train: readonly number[]): string => {
   return classSizesText(classSizes(classCounts({ classes: names, sets })));
 };
 
-test('the class summary lists all classes if there are few, and otherwise only the smallest', () => {
+test('the class summary lists every class if there are few, and only the rarest classes if there are many', () => {
   assert.equal(textOf(['dog', 'cat'], [3, 9]), '2 classes (dog: 4, cat: 10)');
   const many = Array.from({ length: 20 }, (_, i) => `c${i}`);
   const counts = many.map((_, i) => 30 - i);

@@ -14,7 +14,7 @@ test('a packed string column supports length, iteration and at() like an array',
   );
 });
 
-test('packed strings are compared string by string, not only by their bytes', () => {
+test('two packed string columns with the same bytes but different string boundaries are not equal', () => {
   const equals = (others: string[]): boolean => column.equals(textColumn(others, (text) => text));
   assert.deepEqual([equals(texts), equals(['a/1.pn', 'g', ...texts.slice(2)])], [true, false]);
   assert.equal(equals(['b/1.png', ...texts.slice(1)]), false);
@@ -27,7 +27,7 @@ test('a column of file hashes supports selecting entries and truncating each has
   assert.deepEqual([digests.at(3), digests.at(-1), digests.at(-4)], [undefined, '8899aabb', undefined]);
 });
 
-test('growable count, string and byte lists can be read while they are being filled', () => {
+test('the growable lists of integers, strings and byte arrays return the appended entries by index', () => {
   const [counts, names, pieces] = [new CountList(), new TextList(), new PieceList()];
   for (let i = 0; i < 1000; i++) {
     counts.push(i);

@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { digestOf } from './digest.ts';
 import { DigestCache } from './digest-cache.ts';
 
-test('a digest is computed once per key and scope', async (context) => {
+test('the digest cache computes a digest only once per key and scope, even after being reopened', async (context) => {
   const cacheDirectory = path.join(await temporaryFolder(context), 'new');
   const opened = (scope: object = {}) => new DigestCache({ cacheDirectory, name: 'a', scope });
   let made = 0;
@@ -18,7 +18,7 @@ test('a digest is computed once per key and scope', async (context) => {
   );
 });
 
-test('a read-only cache stores entries only in memory', async (context) => {
+test('a read-only digest cache stores entries only in memory', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const findings = new DigestCache({ cacheDirectory, name: 'a', keeps: false });
   const found = ['1', '2'].map((text) => findings.once({}, () => digestOf(text)));

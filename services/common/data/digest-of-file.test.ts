@@ -7,7 +7,7 @@ import { digestOf } from './digest.ts';
 import { DigestCache } from './digest-cache.ts';
 import { cachedDigestOf, digestOfFile, rememberDigestOf } from './digest-of-file.ts';
 
-test("a small file's digest covers all of its chunks and is not cached", async (context) => {
+test('a small file is hashed in full each time, without writing to the digest cache', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const [file, bytes] = [path.join(cacheDirectory, 'file'), Buffer.alloc(600_000, 'seven b')];
   await writeFile(file, bytes);

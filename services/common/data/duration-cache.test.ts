@@ -5,7 +5,7 @@ import { DurationCache, type FileSeconds } from './duration-cache.ts';
 
 const probeOf = (seconds: FileSeconds) => async () => seconds;
 
-test("a file's duration is probed once across processes", async (context) => {
+test("a video's duration is probed once, then read from the on-disk cache by later cache instances", async (context) => {
   const folder = await temporaryFolder(context);
   const cache = new DurationCache(folder);
   const found = [cache.of('a', probeOf(3723.45)), cache.of('a', probeOf(1)), cache.of('b', probeOf(2))];

@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { earlierRules, isReadBy } from './earlier-rules.ts';
 
-test('the doc comment on dataset-reading changes covers every earlier version, newest first', () => {
+test('the change history in earlier-rules.ts lists every earlier version of the dataset reader, newest first', () => {
   const source = readFileSync(new URL('earlier-rules.ts', import.meta.url), 'utf8');
   const versions = Array.from(source.matchAll(/^ \* \| (\d+) /gm), ([, version]) => Number(version));
   assert.deepEqual([...new Set(versions)], earlierRules);
 });
 
-test('a run from an older release reads datasets without any of the changes made since that release', () => {
+test("a run from an older release keeps that release's dataset-reading behavior", () => {
   assert.deepEqual(
     [isReadBy(2, 1), isReadBy(2, 2), isReadBy(2, 3), isReadBy(3, undefined)],
     [true, true, false, false],

@@ -34,7 +34,7 @@ test('a split is partitioned for evaluation into one part per batch, up to 64 pa
   assert.deepEqual(sizes(130), [...Array(63).fill(2), 4]);
 });
 
-test('a GPU job divides evaluation into parts of about 128 samples, equally many per shard', () => {
+test('a GPU job divides evaluation into parts of about 128 samples, with the same number of parts per shard', () => {
   const count = (samples: number, shards: number, gpus = 1) =>
     evaluationPartCount(samples, 8, { trainers: { gpus }, data: { shards } });
   assert.deepEqual(

@@ -21,7 +21,7 @@ function asArrays({ ids, paths, labels, byteLengths, contents }: SampleColumns):
   return [[...ids], [...paths], [...labels], [...byteLengths], contents && [...contents]];
 }
 
-test('a manifest round-trips at any buffer offset', () => {
+test('a dataset manifest is deserialized correctly from an unaligned buffer offset', () => {
   const written = writeManifest(manifest);
   for (const before of [0, 3]) {
     const moved = Buffer.concat([Buffer.alloc(before), written]).subarray(before);
@@ -33,7 +33,7 @@ test('a manifest round-trips at any buffer offset', () => {
   }
 });
 
-test('annotations round-trip', () => {
+test("a dataset manifest preserves each sample's annotations when written and read back", () => {
   const pieces = new PieceList();
   for (const piece of [Uint8Array.of(1, 2, 3), new Uint8Array(), Uint8Array.of(4)]) pieces.push(piece);
   const train = {
@@ -71,20 +71,20 @@ test('a manifest round-trips file fingerprints, time ranges and byte offsets tog
   assert.deepEqual([train.contents, asArrays(behind)], [undefined, asArrays(manifest.sets.test)]);
 });
 
-test('clips of one video count as the same file, but members of one archive do not', () => {
+test('clips of one video share a file ID for downloading and caching, but members of one archive do not', () => {
   const { offsets, ...ofOneFile } = { ...stretched, paths: ['a.mp4', 'a.mp4'], stamps: ['00', '00'] };
   const different = (of: typeof identityOf, columns: SampleColumns) => new Set([of(columns, 0), of(columns, 1)]).size;
   assert.deepEqual([different(identityOf, ofOneFile), different(fileIdentityOf, ofOneFile)], [2, 1]);
   assert.equal(different(fileIdentityOf, { ...ofOneFile, offsets }), 2);
 });
 
-test('a sample is identified by its content hash, or else by its file fingerprint and name', () => {
+test('a sample is identified by its file fingerprint and sample ID if present, and otherwise by its content hash', () => {
   assert.deepEqual([identityOf({ ...listed, contents }, 1), identityOf(listed, 1)], [contents[1], undefined]);
   assert.equal(identityOf(stretched, 1), digestOf(`${contents[1]} bé`).slice('sha256:'.length, -32));
   assert.deepEqual([fileNameOf(listed, 0), fileNameOf(stretched, 0)], ['x/a.png', 'x/a.png:512']);
 });
 
-test('a time range round-trips through milliseconds, even with an open end', () => {
+test("a clip's time range is stored in milliseconds and read back unchanged, even without an end time", () => {
   const given = [{ start: 0.5, end: 2 }, { start: 3 }];
   const timeRanges = Uint32Array.from(given.flatMap(timeRangeMilliseconds));
   assert.deepEqual(
@@ -99,7 +99,7 @@ test('a manifest stores sample paths only once if they equal the sample IDs', ()
   assert.throws(() => columnsOf({ sets }, 'retention'), /no split "retention"/);
 });
 
-test("a sample's source file is identified by its content hash, or else by a unique fingerprint", () => {
+test("a sample's file ID is the file's content hash if known, and otherwise depends on the file's fingerprint", () => {
   const { offsets: _offsets, timeRanges, ...looked } = { ...stretched, stamps: ['00', '00'] };
   assert.equal(fileIdentityOf({ ...listed, contents, timeRanges }, 1), contents[1]);
   assert.equal(fileIdentityOf(looked, 1), identityOf(looked, 1));

@@ -13,7 +13,7 @@ test('the listen address defaults to a free port on the loopback interface', () 
   assert.equal(listenAddress('THAW_METRICS', '', ':9464'), '127.0.0.1:0');
 });
 
-test('an address needs a port up to 65535, and may name a host or an IPv6 address in brackets', () => {
+test('a listen address must be host:port or [IPv6]:port, with a port of at most 65535', () => {
   for (const good of ['localhost:65535', '[::1]:0', '10.0.0.1:80']) assert.equal(listenAddress('A', good, ''), good);
   for (const bad of ['localhost', 'localhost:65536', '::1:80', 'http://a:80', 'a b:80', 'a:']) {
     assert.throws(() => listenAddress('A', bad, 'localhost:1'), {
@@ -30,7 +30,7 @@ test('listening on port 0 returns the port that the OS assigned', async (t) => {
   assert.equal((server.address() as { port: number }).port, port);
 });
 
-test('listening retries a busy port for five seconds, and does not retry other errors', async (t) => {
+test('binding a server retries for five seconds if the port is busy, and fails at once on other errors', async (t) => {
   const pauses = withoutPauses(t);
   const [first, second] = [createServer(), createServer()];
   t.after(() => first.close());
@@ -48,7 +48,7 @@ test('listening retries a busy port for five seconds, and does not retry other e
   assert.deepEqual([first.listenerCount('error'), second.listenerCount('listening')], [0, listeners]);
 });
 
-test('a server does not keep its process alive', async (t) => {
+test('a listening HTTP server is unreferenced, so that it does not prevent the process from exiting', async (t) => {
   const server = createServer();
   t.after(() => server.close());
   const unref = t.mock.method(server, 'unref');
@@ -56,7 +56,7 @@ test('a server does not keep its process alive', async (t) => {
   assert.equal(unref.mock.callCount(), 1);
 });
 
-test('a loopback server accepts only local Host headers', () => {
+test('a server on the loopback interface accepts only requests whose Host header is a loopback name', () => {
   for (const own of ['localhost', 'localhost:80', '127.0.0.1:7003', '[::1]:7003'])
     assert.equal(foreignHost(own), null, own);
   for (const other of [undefined, '', 'example.org', '10.0.0.1:80', 'localhost.example.org']) {

@@ -45,7 +45,7 @@ for (const [what, env, expected] of [
   ],
   ['a disabled implicit token', { HF_HUB_DISABLE_IMPLICIT_TOKEN: '1' }, { tokenFile: undefined }],
 ] as const) {
-  test(`reads the Hub settings: ${what}`, () => {
+  test(`Hugging Face Hub settings are read from the environment: ${what}`, () => {
     assert.deepEqual(hubEnvironment(env), { ...nothing, ...expected });
   });
 }

@@ -28,11 +28,11 @@ for (const [what, env, expected] of [
   ],
   ['the global endpoint', { AWS_ENDPOINT_URL: 'http://b' }, { endpoint: 'http://b' }],
 ] as const) {
-  test(`reads the S3 settings: ${what}`, () =>
+  test(`S3 settings are read from the environment: ${what}`, () =>
     assert.deepEqual(s3Environment(env), { ...none, ...expected, variables: env }));
 }
 
-test('processes that do not use S3 get no AWS variables', () => {
+test('AWS variables are removed from the environment of child processes that do not use S3', () => {
   const aws = {
     AWS_ACCESS_KEY_ID: 'id',
     AWS_SECRET_ACCESS_KEY: 'key',

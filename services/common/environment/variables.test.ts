@@ -12,7 +12,7 @@ test('a required environment variable is returned unchanged, and an empty value 
   }
 });
 
-test('a byte count is an integer from 0 to the largest safe integer', () => {
+test('an environment variable for a byte count must be a non-negative safe integer in decimal digits', () => {
   const texts = [undefined, '', '0', '007', '999999999999999', '9007199254740991'];
   assert.deepEqual(
     texts.map((A) => bytesVariable({ A }, 'A')),

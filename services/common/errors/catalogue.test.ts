@@ -9,7 +9,7 @@ for (const [text, code] of [
   ['toString', 'Internal'],
   ['__proto__', 'Internal'],
 ] as const) {
-  it(`reads the code "${text}" as ${code}`, () => assert.equal(errorCodeOf(text), code));
+  it(`the error code string "${text}" is parsed as ${code}`, () => assert.equal(errorCodeOf(text), code));
 }
 
 it('only transient errors are retryable', () => {

@@ -25,7 +25,7 @@ it('an error message with very many lines is truncated, and a short message is u
   assert.equal(messageOf(usual), usual);
 });
 
-it('classifies an unwritable folder as StorageFailed, not Internal', async () => {
+it('an unwritable folder is classified as a StorageFailed error, not as Internal', async () => {
   const thrown = await mkdir('/dev/null/cache', { recursive: true }).catch((cause: unknown) => cause);
   const { code, message, cause } = toThawError(thrown);
   assert.deepEqual([code, cause], ['StorageFailed', thrown]);
@@ -51,7 +51,7 @@ it('toThawError wraps a thrown value with the requested code, and keeps the valu
   assert.equal('cause' in known, false);
 });
 
-it('reports an unexpected case and a broken invariant as Internal', () => {
+it('assertNever and a failed invariant check throw errors with the code Internal', () => {
   assert.throws(() => assertNever({ kind: 'odd' } as never, 'layer'), {
     code: 'Internal',
     message: 'unexpected layer: {"kind":"odd"}',

@@ -6,7 +6,7 @@ import { storageFailed } from './storage-failed.ts';
 import { ThawError } from './thaw-error.ts';
 import { withRetries } from './with-retries.ts';
 
-test('a transient failure gets three attempts, and the last reason is reported', async (context) => {
+test('withRetries attempts a failing operation three times, then reports the last error', async (context) => {
   const pauses = withoutPauses(context);
   let attempts = 0;
   const failing = (error: () => unknown) => async () => {
@@ -47,12 +47,12 @@ for (const [name, work, code] of [
   ['a missing file in a folder named memory-card', () => readFile('memory-card/a.jpg'), 'SourceNotFound'],
   ['a missing file named like an allocation failure', () => readFile('a: out of memory (1).jpg'), 'SourceNotFound'],
   [
-    'a path in an error without a code',
+    'an error that has "out of memory" only in a path',
     throwing(new Error('Input file is missing: /a/out of memory')),
     'SourceNotFound',
   ],
-  ['a quoted value', throwing(new Error('unknown label: "out of memory"')), 'SourceNotFound'],
-  ['user text in a ThawError', throwing(new ThawError('DataInvalid', 'a.csv:3: out of memory')), 'DataInvalid'],
+  ['a quoted "out of memory" label', throwing(new Error('unknown label: "out of memory"')), 'SourceNotFound'],
+  ['"out of memory" in user data', throwing(new ThawError('DataInvalid', 'a.csv:3: out of memory')), 'DataInvalid'],
   ['a killed decoder', throwing(new ThawError('OutOfMemory', 'SIGKILL')), 'OutOfMemory'],
   ['ENOMEM', throwing(Object.assign(new Error('spawn ENOMEM'), { code: 'ENOMEM' })), 'OutOfMemory'],
   ['a failed allocation in V8', async () => new ArrayBuffer(2 ** 52), 'OutOfMemory'],
@@ -60,7 +60,7 @@ for (const [name, work, code] of [
   ['a failed allocation in libjpeg', throwing(new Error('VipsJpeg: Insufficient memory (case 4)')), 'OutOfMemory'],
   ['a failed allocation in libheif', throwing(new Error('heif: Memory allocation error')), 'OutOfMemory'],
 ] as const) {
-  test(`reports ${name} as ${code}`, async (context) => {
+  test(`withRetries classifies ${name} as ${code}`, async (context) => {
     withoutPauses(context);
     await assert.rejects(withRetries<unknown>({ code: 'SourceNotFound', what: 'a' }, work), { code });
   });

@@ -7,7 +7,7 @@ import { partsProblem, sumEvaluated, sumsOfAll } from './evaluation-sums.ts';
 
 const owners = fc.array(fc.nat(3), { minLength: 1, maxLength: 12 });
 
-it('evaluation sums do not depend on the assignment of parts to trainers or the order of reports', () => {
+it('evaluation sums are the same however the work is divided among trainers, in any reporting order', () => {
   fc.assert(
     fc.property(owners, fc.nat(10), fc.nat(), (partOwners, correct, cut) => {
       const members = [0, 1, 2, 3].map((member) => someEvaluated(partOwners, member, correct));

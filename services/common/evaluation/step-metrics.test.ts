@@ -12,7 +12,7 @@ test("a shard's step metrics and statistics round-trip through one fixed-point v
   assert.deepEqual(unpackMetrics(packMetrics(null, statistics)).metrics, { correct: 0 });
 });
 
-test('chat target-token counts give a typical value from the training split and a maximum over all splits', () => {
+test('the typical chat reply length comes from the training split, and the maximum length from all splits', () => {
   const reply = (...classes: readonly number[]) => {
     const size = { width: classes.length, height: 1 };
     return packAnnotations({

@@ -40,7 +40,7 @@ it('evaluation totals do not depend on the order of samples or parts', () => {
   );
 });
 
-it('an evaluation accumulator keeps only the eight highest-ranked example samples', () => {
+it('an evaluation accumulator keeps only the eight worst samples as examples for the report', () => {
   const tally = newTally();
   for (let sample = 0; sample < 12; sample++) tally.keep('worst', { sample, rank: sample % 3, about: {} });
   const { samples: kept = [] } = tally.totals().kept.worst ?? {};

@@ -63,7 +63,7 @@ test('a disk error fails only the current write, and later writes succeed', asyn
   assert.equal(await folder.write(a, aPack(a, 1)), null);
 });
 
-test('reserving feature cache space deletes stale temporary and 0.3.0 files, but not files being written', async (context) => {
+test('reserving feature cache space deletes stale temporary and old-format files, but not files being written', async (context) => {
   const { root, folder } = await aFolder(context, 1e6);
   const pack = aPack(a, 1);
   await folder.write(a, pack);
@@ -94,7 +94,7 @@ for (const [what, budget, [used, free, needed], expected] of [
   });
 }
 
-test('a growable feature cache budget evicts only features that have not been used recently', async (context) => {
+test('a feature cache whose size limit can grow evicts only features that have not been used recently', async (context) => {
   const { root, folder } = await aFolder(context, 1e6);
   for (const level of [a, b]) await folder.write(level, aPack(level, 1));
   utimesSync(path.join(root, b.key, 'level.json'), 0, 0);

@@ -64,7 +64,7 @@ for (const [what, changes, expected] of [
   });
 }
 
-test('pretrained layers get a safe learning rate and a warmup, unless the job sets an optimizer', () => {
+test('unfrozen pretrained layers default to a low learning rate with warmup, unless the job sets an optimizer', () => {
   const last = (changes: Changes) => {
     const stage = resolved({ samples: 800, train: preset('full'), ...changes }).stages.at(-1);
     return [stage?.learningRate, stage?.warmupSteps];
@@ -103,7 +103,7 @@ test('a resumed last-blocks job resolves to the same settings as the original ru
   assert.deepEqual(resolved({ ...changes, overrides: { microBatch: job.train.microBatch } }), job);
 });
 
-test("a resumed job keeps its saved layer-wise LR decay only if it matches the preset's up to rounding", () => {
+test("a resumed job reuses its saved layer-wise LR decay only if that equals the preset's decay up to rounding", () => {
   const decayWith = (...layerDecays: number[]) =>
     resolved({ train: preset('fastai'), overrides: { layerDecays } }).stages[1]?.layerDecay as number;
   const decay = decayWith();

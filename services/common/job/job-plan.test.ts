@@ -5,7 +5,7 @@ import { epochsOf, type StagePlan, stepsInEpoch, totalSteps } from './job-plan.t
 
 const aStage = (steps: number): StagePlan => ({ stepsPerEpoch: 10, steps }) as StagePlan;
 
-test('the last epoch of a stage runs only the remaining steps', () => {
+test("a stage's last epoch is shortened so that the stage runs exactly its planned number of steps", () => {
   assert.deepEqual(
     [20, 21, 9].map((steps) => epochsOf(aStage(steps))),
     [2, 3, 1],

@@ -33,7 +33,7 @@ for (const [samples, shards, head, block] of [
   [200_000, 32, [32, 4e-4, undefined], [8, 2e-5, 64]],
   [2_000_000, 64, [32, 5.7e-4, undefined], [8, 2e-5, 64]],
 ] as const) {
-  test(`a dataset of ${samples} samples defaults to ${shards} shards, with matching training settings`, () => {
+  test(`a dataset of ${samples} samples defaults to ${shards} shards, with a micro-batch, LR and local steps to suit`, () => {
     const { data, stages } = resolved(samples, [lastBlocks]);
     assert.equal(data.shards, shards);
     assert.deepEqual(

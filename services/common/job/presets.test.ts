@@ -59,7 +59,7 @@ test('the fastai preset trains the head for one epoch, then all layers with disc
   }
 });
 
-test('the auto preset trains the head, then unfreezes one more block per stage by gradient-norm rank', () => {
+test('the auto preset trains the head, then unfreezes one block per stage in order of gradient norm', () => {
   const [head, ...ranked] = stagesOf('auto');
   assert.deepEqual(
     ranked.map(({ select }) => select),
@@ -124,7 +124,7 @@ test('an unfreezing stage stops early when the classification loss barely improv
   assert.deepEqual(least(false), [0, 0, 0], 'numbers may be of any size');
 });
 
-test('a model with few blocks gets no stages for blocks that it lacks', () => {
+test('a preset never has more unfreezing stages than the backbone has blocks', () => {
   for (const [preset, blocks, names] of [
     ['last-blocks', 0, ['head']],
     ['last-blocks', 1, ['head', 'last-block']],

@@ -151,7 +151,7 @@ for (const engine of ['tensorflow', 'wasm', 'cpu'] as const) {
   });
 }
 
-test('engine auto with several threads is rejected if it resolves to wasm', () => {
+test('several threads per trainer are rejected if engine: auto falls back to WebAssembly', () => {
   const changes = { spec: { trainers: { engine: 'auto', threads: 2 } } };
   assert.throws(() => resolvedTinyJob(changes, { facts: { hasTensorflow: false } }), {
     code: 'JobInvalid',
@@ -167,7 +167,7 @@ test('augmentation defaults to eight views, unless the job or the resumed run se
   assert.deepEqual([viewsOf(flips, { views: 1 }), viewsOf({ ...flips, views: 3 }, { views: 1 })], [1, 3]);
 });
 
-test("backbone dropout resolves to the pretrained model's rates or to the single configured rate", () => {
+test("model.dropout selects either the pretrained model's dropout rates or one rate set in the job", () => {
   const dropout = (choice: object, own?: object) =>
     resolvedTinyJob({ spec: { model: { dropout: choice } } }, { facts: { dropout: own } }).model.dropout;
   const own = { embedded: 0.1, attention: 0, branches: 0.3 };
@@ -191,7 +191,7 @@ test('multi-crop testing requires resize: crop', () => {
   });
 });
 
-test('the default micro-batch size and trainable layers of an adapter job depend on the task', () => {
+test('a job with adapters gets task-specific defaults for its micro-batch size and trainable layers', () => {
   for (const [task, microBatch, select] of [
     ['textClassification', 16, ['adapters', 'head/**']],
     ['tokenClassification', 4, ['adapters', 'head/**']],
@@ -248,12 +248,12 @@ test("the default optimizer is Adam, at the model's learning rate or 0.001", () 
   }
 });
 
-test('a chat job may take ten epochs while its dataset size is unknown', () => {
+test('a chat job defaults to ten epochs if its dataset size is not yet known', () => {
   const { spec } = parseJobFile('task: chat\nmodel: hf:a/b\ndata: c\n', 'job.yaml').job;
   assert.deepEqual(resolveStages(spec, { blocks: 6 })[0]?.length, { kind: 'epochs', epochs: 10 });
 });
 
-test("a model's default head and feature pooling apply only if the job keeps the default backbone output", () => {
+test("a model's default head and feature pooling are not used if the job cuts the backbone at another layer", () => {
   const facts = { usualFeatures: { grid: 2, precision: 'float16' }, usualHead: [{ flatten: {} }] } as const;
   const stored = (features: object) => ({ kind: 'storedFeatures', ...features });
   for (const [model, layers] of [
@@ -281,7 +281,7 @@ test('cache settings are resolved with sizes in bytes', () => {
   assert.deepEqual(cacheOf(others), others);
 });
 
-test("in a recurring job, a sample's split does not depend on the other samples", () => {
+test('a recurring job assigns samples to train, validation and test by a hash that is stable as data is added', () => {
   const split = { train: 0.7, validation: 0.2, test: 0.1, group: 'patient' };
   const job = resolvedTinyJob({ spec: { data: { split }, repeat: { schedule: '@daily' } } });
   assert.deepEqual(job.data.split, { kind: 'hash', ...split, isStable: true });

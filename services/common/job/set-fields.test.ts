@@ -47,7 +47,7 @@ test('--epochs sets the epoch count of a preset or of a single-stage schedule', 
   assert.deepEqual(set(withSchedule({ stages }), 'epochs=5'), withSchedule({ stages: [{ name: 'a', epochs: 5 }] }));
 });
 
-test('--epochs caps every stage of a multi-stage schedule that is measured in epochs', () => {
+test('--epochs caps the epochs of each stage in a multi-stage schedule, and rejects stages measured in steps', () => {
   const withStages = (...stages: object[]) => ({ spec: { train: { schedule: { stages } } } });
   const capped = set(withStages({ epochs: 8 }, { epochs: 2 }, { epochs: 6 }), 'epochs=5');
   assert.deepEqual(capped, withStages({ epochs: 5 }, { epochs: 2 }, { epochs: 5 }));

@@ -144,7 +144,7 @@ for (const { what, value, factsOf, left } of cases) {
   });
 }
 
-it("a job's settings hash depends on whether splits are explicit, but not on their paths", () => {
+it("a job's settings hash ignores the paths of explicit train, validation and test sets", () => {
   const explicit = (train: string): ResolvedJob => ({
     ...job,
     data: { ...job.data, split: { kind: 'explicit', train, validation: 'file:v', test: 'file:t' } },

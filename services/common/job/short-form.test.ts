@@ -53,7 +53,7 @@ test('expanding a short-form job leaves malformed values unchanged', () => {
   for (const given of [null, 'text', [1]]) assert.equal(completedJob(given, 'pets.yaml').value, given);
 });
 
-test('a short-form job has the spec fields at its top level, while metadata keeps its path', () => {
+test('field paths in a short-form job file omit the spec prefix, but keep the metadata prefix', () => {
   const [bare, long] = [completedJob({ task: 'chat' }, 'a'), completedJob({ spec: { task: 'chat' } }, 'a')];
   assert.deepEqual(bare.pathInFile(['spec', 'task']), ['task']);
   assert.deepEqual(bare.pathInFile(['metadata', 'name']), ['metadata', 'name']);
@@ -72,7 +72,7 @@ test('a file name is converted to a valid Kubernetes name', () => {
     assert.equal(nameOf(file), name);
 });
 
-test('errors are reported at their location in the short form', () => {
+test('an error in a short-form job file reports the line and column in the file as written', () => {
   assert.match(
     refusal(short.replace('imageC', 'imagesC')),
     /^pets\.yaml:1:7: spec\.task: found "imagesClassification"/,

@@ -6,7 +6,7 @@ import { imageModality } from '../modalities/images/images.ts';
 import { parseJobFile } from './parse.ts';
 import { inapplicableFields, taskProblems } from './task-checks.ts';
 
-test('fields of another modality are rejected by name', () => {
+test("input and augmentation fields that the task's modality lacks are rejected, naming each field", () => {
   const changes = {
     spec: { model: { input: { size: 32 } }, data: { augment: [{ flip: {} }, { rotate: { degrees: 5 } }] } },
   };
@@ -32,7 +32,7 @@ function problemsOf(task: string, changes: Fields): readonly string[] {
 
 const plain: Fields = { output: { metric: undefined }, model: { input: undefined }, train: { schedule: undefined } };
 
-test('mixing and class weights are rejected for tasks without class labels', () => {
+test('mixup, CutMix, class weights and calibration are rejected for tasks that do not support them', () => {
   const mixed = { mixup: {}, cutmix: {}, schedule: undefined };
   const found = (task: string) => problemsOf(task, { ...plain, train: mixed }).map((text) => text.split(':')[0]);
   assert.deepEqual(found('imageClassification'), []);
@@ -63,7 +63,7 @@ test('the loss and metrics must belong to the task, and loss is always a valid m
   assert.match(watched, /^train\.schedule\.stages\.0\.advanceOn\.metric: found accuracy/);
 });
 
-test('multi-clip testing is limited to video classifiers, and multi-crop to video and image classifiers', () => {
+test('test-time augmentation allows multiple clips only for video classifiers, and crops also for image classifiers', () => {
   const found = (task: string, testViews: Fields) =>
     problemsOf(task, { ...plain, task: 'videoClassification', data: { testViews } });
   for (const task of ['videoClassification', 'videoTagging']) assert.deepEqual(found(task, { clips: 5, crops: 3 }), []);
@@ -89,7 +89,7 @@ test('a flattening head or a label column setting is rejected for tasks that can
   assert.deepEqual(found('regression', { data: separated }), ['data.columns.separator: found separator']);
 });
 
-test('mixup is allowed only on cached features for text classification, and never for token classification', () => {
+test('text classification allows mixup only on cached features, and token classification never allows mixup', () => {
   const ofMixing = (task: string, train: Fields) => problemsOf(task, { train }).filter((one) => /mix/.test(one));
   for (const kind of ['mixup', 'cutmix']) {
     assert.match(

@@ -19,7 +19,7 @@ test('a field path maps to its line and column, or to those of its nearest exist
   assert.equal(read('# about it\na: 1\n').locate(['b'], false), 'job.yaml:2:1');
 });
 
-test('a trailing --- is allowed, and a second job is not', () => {
+test('a job file may end with ---, but may not contain a second YAML document', () => {
   assert.deepEqual(read('---\na: 1\n---\n').value, { a: 1 });
   assert.throws(() => read('a: 1\n---\nb: 2\n'), /job\.yaml:\d:1: found a second document/);
   assert.throws(() => read('a: 1\n---\nwords\n'), /job\.yaml:2:1: found a second document/);

@@ -28,7 +28,7 @@ function drawnMask(seed: number): Annotations {
 const remapped = (annotations: Annotations, numberOf: (label: number) => number): Annotations =>
   unpackAnnotations(relabeled(packAnnotations(annotations), numberOf));
 
-test('annotations round-trip', () => {
+test('annotations are unchanged after serialization and deserialization', () => {
   for (const regions of [boxes, { ...boxes, boxes: [] }, ...Array.from({ length: 100 }, (_, seed) => drawnMask(seed))])
     assert.deepEqual(unpackAnnotations(packAnnotations(regions)), regions);
 });

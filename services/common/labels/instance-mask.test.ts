@@ -22,7 +22,7 @@ const seeded = { seed: 3, numRuns: 200 };
 const traced = (covered: readonly boolean[]): InstanceMask =>
   maskWithinBox([0, 0, width, height], height, (x, y) => covered[x * height + y] as boolean);
 
-test('pixel lookup and run iteration both return exactly the pixels that a mask was built from', () => {
+test('a run-length mask returns its original pixels, both by point lookup and by iterating over its runs', () => {
   const holds = (covered: boolean[]): void => {
     const instanceMask = traced(covered);
     const visited = covered.map(() => false);
@@ -63,7 +63,7 @@ test('overlapping or adjacent mask runs are merged, and empty runs are dropped',
   );
 });
 
-test('a mask round-trips through COCO RLE, which counts every pixel', () => {
+test('a mask round-trips through COCO RLE, with run lengths that sum to the image area', () => {
   const holds = (covered: boolean[]): void => {
     const counts = rleCountsOf(traced(covered), width);
     assert.equal(
@@ -75,7 +75,7 @@ test('a mask round-trips through COCO RLE, which counts every pixel', () => {
   fc.assert(fc.property(pixels, holds), { ...seeded, examples: [[Array(35).fill(true)], [Array(35).fill(false)]] });
 });
 
-test('objects round-trip with their instance masks or keypoints', () => {
+test('object annotations keep their instance masks or keypoints when serialized and read back', () => {
   const box = { label: 300, isIgnored: true, edges: [0.5, 1, 6, 4.25] } as const;
   const instanceMask = maskFromRuns(
     [
@@ -111,7 +111,7 @@ test('a mask built from a box includes partly covered pixels', () => {
   );
 });
 
-test('run lengths are written as pycocotools writes them', () => {
+test('a compressed COCO RLE string is encoded and decoded in the format of pycocotools', () => {
   // 40 is 8 + 32, and from the fourth count on the differences are -2 and 16, whose highest bit needs another character.
   const [counts, text] = [[3, 40, 5, 38, 21], '3X15N`0'];
   assert.deepEqual([encodeCocoRle(counts), decodeCocoRle(text)], [text, counts]);

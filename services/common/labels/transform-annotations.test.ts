@@ -20,7 +20,7 @@ const posed = {
 const movedPose = (map: object, width = 10) =>
   transformBoxes([posed], { width, height: 10, map: { ...identityAffine, ...map } }, skeleton).boxes[0]?.pose;
 
-test('one flip swaps paired keypoints, and two flips (a rotation) do not', () => {
+test('a horizontal flip swaps left and right keypoints, but flipping both axes does not', () => {
   assert.deepEqual(movedPose({ xx: -1, left: 10 })?.points, [
     [7, 1, 1],
     [10, 0, 0],
@@ -87,7 +87,7 @@ test('a diagonal flip swaps paired keypoints, and a 90-degree rotation does not'
   assert.deepEqual(movedPose({ xx: 0, xy: -1, yx: 1, yy: 0, left: 10 })?.points[1], [8, 5, 1]);
 });
 
-test('a flip keeps the keypoint order without a skeleton', () => {
+test('a flip does not swap keypoints if no skeleton defines left/right pairs', () => {
   const [moved] = transformBoxes([posed], { ...row, map: { ...identityAffine, xx: -1, left: 10 } }).boxes;
   assert.deepEqual(moved?.pose?.points[1], [5, 2, 1]);
 });
@@ -102,7 +102,7 @@ test('an instance mask is rotated and scaled together with its box', () => {
   assert.deepEqual(boxToOriginal(edges, placement), box.edges);
 });
 
-test('input pixels outside the mask get the fill value', () => {
+test('transforming a segmentation mask gives the fill value to pixels outside the original mask', () => {
   const mask = { kind: 'mask', width: 3, height: 2, classes: Uint8Array.of(1, 2, 3, 4, 5, 6) } as const;
   const { classes } = transformMask(mask, { width: 5, height: 4, map: { ...identityAffine, left: 1, top: 1 } }, 9);
   assert.deepEqual(classes.join('').match(/.{5}/g), ['99999', '91239', '94569', '99999']);

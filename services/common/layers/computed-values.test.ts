@@ -55,7 +55,7 @@ for (const [what, kind, config, shape, expected] of moved) {
   test(what, () => assertNear(computed(kind, config, [counted(...shape)]).dataSync(), expected));
 }
 
-test('JoinWindows normalizes consecutive video windows separately and concatenates them', () => {
+test('the JoinWindows layer normalizes the features of each video window, then concatenates the windows', () => {
   const windows = tf.tensor([1, 3, 9, 5, 7, 2, 0, 8], [4, 2]);
   const joined = computed('JoinWindows', { windows: 2 }, [windows]);
   assert.deepEqual(joined.shape, [2, 1, 2, 2]);
@@ -92,7 +92,7 @@ test('a 3D convolution kernel is collapsed to 2D only if it is constant over tim
   }
 });
 
-test('shifted-window attention masks wrapped positions along both axes', () => {
+test('shifted-window attention masks out positions that wrapped around the top or side of the image', () => {
   const [alike, weights] = [tf.zeros([1, 1, 4, 1]), { distances: tf.zeros([9, 1]) }];
   const seen = (wrapped: readonly number[]) => {
     const config = { heads: 1, window: 2, windows: 1, wrapped };
@@ -115,7 +115,7 @@ function turnedHead(head: readonly number[], at: readonly number[]): number[] {
   });
 }
 
-test('attention over patches applies 3D RoPE per head, and dropout in training', () => {
+test('attention over video patches matches a 3D RoPE reference, with and without dropout', () => {
   const places = [0, 1].flatMap((frame) => [0, 1].flatMap((row) => [0, 1, 2].map((column) => [frame, row, column])));
   const vectors = places.map((_, place) => Array.from({ length: 32 }, (_, i) => Math.sin(i * i + 3 * place)));
   const expected = places.flatMap((_, place) =>
@@ -195,7 +195,7 @@ for (const [what, kind, config, places, isTaped, convolutions] of [
   });
 }
 
-test('a grouped convolution merges small groups into equal convolutions of up to 64 channels', () => {
+test('a grouped convolution runs its small groups together, in equal-sized convolutions of up to 64 channels', () => {
   for (const [groups, inputs, bundles] of [
     [8, 16, [64, 64]],
     [6, 16, [48, 48]],

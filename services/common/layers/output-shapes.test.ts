@@ -151,7 +151,7 @@ test('Keras configs contain exactly the options that affect the output', () => {
   }
 });
 
-test('same padding gives ceil(size / stride) outputs and pads more at the end', () => {
+test('"same" padding gives ceil(size / stride) outputs, and puts any odd padding pixel at the end', () => {
   assert.equal(slidingLength(7, 3, { stride: 2, padding: 'same' }), 4);
   assert.equal(slidingLength(8, 3, { stride: 2, padding: 'valid' }), 3);
   assert.deepEqual(sameSliding(6, 3, 2), { pad: [0, 1], inside: [3, 3, 2] });
@@ -166,7 +166,7 @@ test('same padding gives ceil(size / stride) outputs and pads more at the end', 
   assert.equal(repeatsFrames(layerOf('Conv3D', {})), false);
 });
 
-test('training-only augmentation layers are skipped, but RandomCrop is not', () => {
+test('RandomFlip and GaussianNoise are classified as training-only layers, but RandomCrop and Dropout are not', () => {
   assert.deepEqual(['RandomFlip', 'GaussianNoise', 'RandomCrop', 'Dropout'].map(isOnlyInTraining), [
     true,
     true,
@@ -214,13 +214,13 @@ test('text layers and primitive ops export only the config options that they use
   }
 });
 
-test("the sequence length may equal the model's maximum", () => {
+test('position embedding and RoPE layers accept a sequence of exactly the maximum length', () => {
   for (const layer of [layerOf('Positions', { input_dim: 8, offset: 2 }), layerOf('Rotary', { heads: 2, places: 6 })]) {
     assert.deepEqual(kindOf(layer).outputShape(layer, [[6, 4]]), [6, 4]);
   }
 });
 
-test('each layer trait, such as custom or random, is declared by exactly the expected layer kinds', () => {
+test('each layer flag, such as isCustom or takesList, is set on exactly the expected layer types', () => {
   const kindsWith = (trait: keyof LayerKind) =>
     new Set(Object.keys(layerKinds).filter((kind) => layerKinds[kind]?.[trait]));
   const ofAxes = ['Take', 'Table', 'Arithmetic', 'Reduction', 'MatrixProduct'];

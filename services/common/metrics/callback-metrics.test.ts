@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { Registry } from 'prom-client';
 import { callbackCounters, callbackGauges, labeledCallbackCounter, labeledCallbackGauge } from './callback-metrics.ts';
 
-it('a metric is omitted whenever its value is unknown', async () => {
+it('a Prometheus gauge is omitted from a scrape while its callback returns null', async () => {
   const registry = new Registry();
   let loss: number | null = null;
   callbackGauges(registry)('loss', 'A loss.', () => loss);
@@ -22,7 +22,7 @@ it('a metric is omitted whenever its value is unknown', async () => {
   assert.deepEqual(await told(), ['lost{who="a"} 2'], 'and what is counted elsewhere is not counted twice');
 });
 
-it('each scrape has the current labels and counts', async () => {
+it('each Prometheus scrape reads the current labels and values from the metric callbacks', async () => {
   const registry = new Registry();
   let [who, steps] = ['a', 2];
   labeledCallbackGauge(registry, { name: 'busy', help: 'Who.', labelNames: ['who'], read: () => [[{ who }, 1]] });

@@ -16,7 +16,7 @@ for (const [given, listen, ofThirdTrainer] of [
 }
 
 for (const given of ['9400', '0.0.0.0', '0.0.0.0:', '0.0.0.0:65536', '::1:9400', 'http://0.0.0.0:9400']) {
-  it(`refuses to serve metrics on "${given}"`, () => {
+  it(`THAW_METRICS_LISTEN="${given}" is rejected`, () => {
     assert.throws(() => metricsListen({ THAW_METRICS_LISTEN: given }), {
       code: 'SettingInvalid',
       message: /^THAW_METRICS_LISTEN: found ".*"; expected host:port, such as 0\.0\.0\.0:9400/,

@@ -5,7 +5,7 @@ import { createRegistry, startMetricsServer } from './metrics-server.ts';
 
 const listen = '127.0.0.1:0';
 
-it('serves metrics, liveness and readiness', async () => {
+it('the metrics server has endpoints for Prometheus metrics, liveness and readiness', async () => {
   const registry = createRegistry();
   new Gauge({ name: 'thaw_test', help: 'A gauge.', registers: [registry] }).set(3);
   let reason: string | null = null;
@@ -32,7 +32,7 @@ it('serves metrics, liveness and readiness', async () => {
   }
 });
 
-it("exports Node's metrics under the standard names and as thaw_…", async () => {
+it('Node.js process metrics are exported both under their standard names and with a thaw_ prefix', async () => {
   const names = new Set((await createRegistry().getMetricsAsJSON()).map(({ name }) => name));
   const standard = [...names].filter((name) => !name.startsWith('thaw_'));
   for (const name of ['process_cpu_seconds_total', 'process_resident_memory_bytes', 'nodejs_eventloop_lag_seconds']) {
@@ -68,7 +68,7 @@ it('a scrape that hangs does not keep the server from closing', { timeout: 60_00
   await isCutOff;
 });
 
-it('readiness defaults to health', async () => {
+it("the metrics server's /ready endpoint uses the health check if no readiness check is given", async () => {
   const server = await startMetricsServer({ registry: createRegistry(), listen, unhealthy: () => 'the job is over' });
   try {
     const response = await fetch(`http://${server.address}/ready`);

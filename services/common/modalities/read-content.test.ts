@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { lengthOf, withReader } from './read-content.ts';
 
-test('reads the same bytes from memory, a file and a byte range, and none past the end', async (context) => {
+test("a sample's bytes are read identically from memory, from its own file and from part of a larger file", async (context) => {
   const folder = await folderWith(context, { own: 'sample', larger: '<<<sample>>>>' });
   const piece = { file: path.join(folder, 'larger'), offset: 3, bytes: 6 };
   for (const content of [Buffer.from('<<<sample>>>>').subarray(3, 9), path.join(folder, 'own'), piece]) {

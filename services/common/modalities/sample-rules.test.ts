@@ -13,7 +13,7 @@ import { withoutResampling } from './resampling.ts';
 import { spotCheckWarnings } from './spot-check.ts';
 import { textModality } from './texts/texts.ts';
 
-test("parses video streams, the duration and the first error from ffmpeg's log", () => {
+test('the ffmpeg log parser extracts the video streams, the duration and the first error', () => {
   const said = [
     '[mov,mp4 @ 0x5f] [warning] odd',
     '[info] Input #0, mov, from "fd:":',
@@ -41,7 +41,7 @@ test('frame timestamps in the ffmpeg log of a batch are assigned to the right vi
   );
 });
 
-test('video frames are resized like images', () => {
+test('the ffmpeg filters for video frames implement the image resize modes squash, pad and crop', () => {
   const size = { width: 8, height: 6 };
   const flags = 'flags=bicubic+accurate_rnd+bitexact';
   assert.deepEqual(resizeFilters({ ...size, resize: 'squash' }), [`scale=8:6:${flags}`]);
@@ -112,7 +112,7 @@ test('conflicting image settings are reported at their field paths', () => {
   );
 });
 
-test('a 90-degree rotation is clockwise and fills with black', () => {
+test('image warping rotates clockwise for a positive angle, and fills uncovered pixels with black', () => {
   const pixels = Uint8Array.from([1, 2, 3, 4].flatMap((grey) => [grey, grey, grey]));
   const size = { width: 2, height: 2 } as Parameters<typeof warped>[1];
   const greys = (warp: Parameters<typeof warped>[2]) => [...warped(pixels, size, warp)].filter((_, i) => i % 3 === 0);
@@ -162,13 +162,13 @@ test('the first 20 classes have distinct colors', () => {
   assert.equal(new Set(Array.from({ length: 20 }, (_, label) => colorOf(label))).size, 20);
 });
 
-test('the interpolation and antialias fields are dropped when stored settings are read', () => {
+test('the interpolation and antialias fields are removed from stored image settings when they are read', () => {
   assert.deepEqual(withoutResampling({ width: 3, interpolation: 'bicubic', antialias: true }), { width: 3 });
   assert.equal(withoutResampling(null), null);
   assert.equal(withoutResampling('width'), 'width');
 });
 
-test('warns about unreadable samples, and about samples that are all one color', async () => {
+test('the data check warns about unreadable images, and about a dataset whose images are all one color', async () => {
   const warn = (...levels: readonly (readonly number[] | string)[]) =>
     spotCheckWarnings(
       { set: 'train', noun: 'image' },

@@ -12,7 +12,7 @@ const side = 16;
 const ofImages = { height: side, width: side, resize: 'crop', ...pixelPresets.unit } as const;
 const ofClips = { ...ofImages, frames: 2, framesPerSecond: 5 };
 
-test('test-time augmentation spaces its clips and crops evenly around the unmodified sample', () => {
+test('test-time augmentation spaces its clips and crops evenly from start to end, around the center view', () => {
   assert.deepEqual(framingsOf(), [undefined]);
   assert.deepEqual(framingsOf({ clips: 1, crops: 3 }), [{ crop: 0 }, undefined, { crop: 1 }]);
   assert.deepEqual(

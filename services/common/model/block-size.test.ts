@@ -7,7 +7,7 @@ const layer = (kind: string, outputShape: readonly number[]): Layer => {
   return { path: kind, kind, config: {}, inputs: [], weights: [], outputShape };
 };
 
-test('the inference batch size shrinks for long sequences while staying SIMD-aligned', () => {
+test('the inference batch size shrinks for long sequences, in sizes that suit the SIMD width', () => {
   const sizes = [16, 32, 64, 100, 128, 197, 512].map((tokens) =>
     blockSizeOf({ layers: [layer('InputLayer', [tokens]), layer('Embedding', [tokens, 768])] }),
   );

@@ -18,7 +18,7 @@ const matrices = fc
     fc.array(fc.array(fc.integer({ min: -99, max: 99 }), { minLength: width, maxLength: width }), { minLength: 1 }),
   );
 
-it('mean, max, first and last pooling reduce the positions separately for each dimension', () => {
+it('mean, max, first and last pooling reduce a sequence of vectors to the expected embedding', () => {
   const property = fc.property(matrices, (rows) => {
     const columns = (rows[0] ?? []).map((_, i) => rows.map((row) => row[i] as number));
     const expected = {
@@ -35,7 +35,7 @@ it('mean, max, first and last pooling reduce the positions separately for each d
   fc.assert(property, { seed: 1 });
 });
 
-it('L2-normalizes a vector, and leaves a zero vector unchanged', () => {
+it('L2 normalization scales an embedding to unit length, and leaves a zero vector unchanged', () => {
   assert.deepEqual(l2Normalize(Float32Array.of(3, -4)), Float32Array.of(0.6, -0.8));
   assert.deepEqual(l2Normalize(new Float32Array(2)), new Float32Array(2));
 });
@@ -55,7 +55,7 @@ it("the embedding is the classifier's input before dropout, and later layers are
   assert.deepEqual(upToEmbedding(graph, layer), layerChain([5, 3], ['hidden', 'Dense', { units: 4 }]));
 });
 
-it('token embeddings are the hidden states before the LM head or token selection', () => {
+it('per-token embeddings are the last hidden states before the output layer or token pooling', () => {
   for (const [name, kind] of [
     ['predictions', 'Dense'],
     ['vocabulary', 'Dense'],

@@ -11,7 +11,7 @@ function shapeAt({ graph, cut }: { readonly graph: Graph; readonly cut: string }
   return graph.layers.find(({ path }) => path === `backbone/${cut}`)?.outputShape ?? [];
 }
 
-test('a CNN backbone ends at its last feature map that does not exceed the requested stride', () => {
+test('for dense prediction, a CNN backbone is cut at its last feature map with the requested stride', () => {
   for (const [name, height, width, grid] of [
     ['resnet50', 336, 448, '21,28,1024'],
     ['vgg16', 320, 320, '20,20,512'],
@@ -54,7 +54,7 @@ test('a text model has no spatial feature map', () => {
   );
 });
 
-test('a feature map qualifies only if its height and width both match the requested stride', () => {
+test('the backbone is cut only at a feature map whose height and width both match the requested stride', () => {
   for (const [kind, config, cut] of [
     ['LayerNormalization', {}, 'last'],
     ['MaxPooling2D', { pool_size: [2, 1] }, 'fine'],

@@ -22,7 +22,7 @@ function aGraph(...layers: readonly Layer[]): Graph {
 const weightsOf = (...names: readonly string[]): Layer['weights'] =>
   names.map((name) => ({ name, shape: [1], role: 'kernel' }));
 
-test("the job's dropout rate replaces the source's rates and disables stochastic depth", () => {
+test("a dropout rate set in the job replaces the pretrained model's rates and disables stochastic depth", () => {
   const own = { embedded: 0.1, attention: 0.2, branches: 0.3 };
   assert.deepEqual(chosenRates(own, { source: {} }), own);
   assert.deepEqual(chosenRates(own, { rate: 0.5 }), { embedded: 0.5, attention: 0.5 });
@@ -46,7 +46,7 @@ test('dropout applies after the position embeddings, in attention, and after bot
   assert.deepEqual(dropped({ attention: 0 }), []);
 });
 
-test("a model's output shape is read as spatial axes followed by the outputs per position", () => {
+test("a model's output grid, channel count and regression scale are derived from its last layer", () => {
   const outputOf = (outputShape: number[], given: Partial<Layer> = {}) =>
     modelOutput(aGraph(aLayer('a'), aLayer('b', { outputShape, ...given })));
   assert.deepEqual(outputOf([7]), { outputs: 7, scale: { scale: 1, offset: 0 } });
@@ -72,7 +72,7 @@ test('the context length is the minimum over all position embeddings', () => {
   assert.equal(contextLengthOf(aGraph(aLayer('a'))), Number.POSITIVE_INFINITY);
 });
 
-test('attention for packed sequences takes the token IDs as a fourth input, which can be removed again', () => {
+test('enabling sequence packing adds the token IDs as an input of each attention layer, reversibly', () => {
   const attention = aLayer('look', { kind: 'Attention', config: { heads: 2 }, inputs: ['q', 'k', 'v'] });
   const graph = aGraph(aLayer('tokens'), attention, aLayer('end', { inputs: ['look'] }));
   const apart = withPackedAttention(graph);
@@ -100,7 +100,7 @@ test("the source model's original loss is inferred from its classifier's final a
   );
 });
 
-test("evaluating the source model's original task needs the trained weights plus the original classifier", () => {
+test("evaluation on the pretraining task needs only the fine-tuned weights and the original classifier's weights", () => {
   const shared = [
     aLayer('a', { weights: weightsOf('a/kernel') }),
     aLayer('b', { weights: weightsOf('b/kernel', 'b/bias') }),
@@ -115,7 +115,7 @@ test('Keras layer names contain no slashes', () => {
   assert.deepEqual(['backbone/block/conv', 'head/output'].map(kerasName), ['block_conv', 'head_output']);
 });
 
-test("evaluating the original task requires a multi-class classifier that accepts the job's input size", () => {
+test("evaluation on the pretraining task requires a multi-class classifier that accepts the job's input size", () => {
   const source = (middle: string, units: number) =>
     layerChain([4, 4, 3], ['middle', middle], ['end', 'Dense', { units, activation: 'sigmoid' }]);
   assert.deepEqual(previousTaskGraph(source('GlobalMaxPooling2D', 2), [8, 8, 3]).layers[0]?.outputShape, [8, 8, 3]);

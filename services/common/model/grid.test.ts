@@ -9,11 +9,11 @@ import { inflate } from './inflate.ts';
 const layers = [kerasInput([6, 5, 3]), convolution('conv', ['input'], 2)];
 const images = readLayersModel(functional(layers), { prefix: 'backbone' }).graph;
 
-test('an image input has one spatial grid', () => {
+test('an image input is described as a single height x width x channels grid', () => {
   assert.deepEqual(inputGrids(images), [{ offset: 0, height: 6, width: 5, channels: 3 }]);
 });
 
-test('a clip input has one spatial grid per frame, at consecutive offsets', () => {
+test('a video clip input is described as one height x width grid per frame, at consecutive offsets', () => {
   const { graph } = inflate(images, new Map(), 2);
   const image = { height: 6, width: 5 };
   assert.deepEqual(inputGrids(graph), [
@@ -29,7 +29,7 @@ test('a clip input has one spatial grid per frame, at consecutive offsets', () =
   ]);
 });
 
-test('cached features have no spatial grid if their tensors are flat or differ in height or width', () => {
+test('cached features are not treated as a spatial grid if their tensors are flat or differ in height or width', () => {
   for (const [kind, config] of [
     ['MaxPooling2D', { pool_size: [2, 1] }],
     ['MaxPooling2D', { pool_size: [1, 2] }],

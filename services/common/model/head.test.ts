@@ -233,14 +233,14 @@ test("a language model's LM head keeps the source model's weight tying and logit
   assert.deepEqual(addedTo(own, 'vocabulary'), [{ activation: 'softmax' }]);
 });
 
-test('a head may have 500 million parameters, excluding the backbone', () => {
+test('a head with more than 500 million parameters is rejected', () => {
   const wide = { ...dense, units: 25_000_000, useBias: false };
   const ending = (units: number) => tinyGraph({ head: [pooling, wide, { ...wide, units }] }).output;
   assert.equal(ending(4), 'head/output');
   assert.throws(() => ending(5), { message: /^head\/output \(Dense\): found 525000000 parameters/ });
 });
 
-test('only the head is initialized', () => {
+test("head initialization creates weights only for the head's layers, not for the backbone", () => {
   assert.deepEqual([...initialHeadWeights(tinyGraph(), 7).keys()], ['head/output/kernel', 'head/output/bias']);
 });
 

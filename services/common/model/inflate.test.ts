@@ -31,7 +31,7 @@ const outputs: readonly (readonly [name: string, build: Architecture['build'], o
   ['EfficientNetB0', architectures.efficientnetB0.build, [2, 4, 4, 1280]],
 ];
 for (const [name, build, output] of outputs) {
-  test(`${name} inflated to 3D reduces 16 frames to 2 and keeps its blocks`, () => {
+  test(`inflating ${name} to 3D downsamples 16 frames to 2 and keeps the backbone's block structure`, () => {
     const graph = build({ height: 112, width: 112 });
     const { graph: clips } = inflated(graph, 16);
     assert.deepEqual(shapeOf(clips, clips.output), output);
@@ -78,7 +78,7 @@ test('inflation rejects an image transformer and asks for a convolutional model'
   assert.throws(() => inflate(graph, new Map(), 16), /transformer; .*convolutional/);
 });
 
-test('a reshape to one pixel, as in squeeze-and-excitation, gains a time axis of one frame', () => {
+test('inflation adds a time axis of length 1 to the 1x1 Reshape of a squeeze-and-excitation block', () => {
   const graph = layerChain(
     [4, 4, 3],
     ['mean', 'GlobalAveragePooling2D'],
@@ -87,7 +87,7 @@ test('a reshape to one pixel, as in squeeze-and-excitation, gains a time axis of
   assert.deepEqual(shapeOf(inflated(graph, 4).graph, 'backbone/pixel'), [1, 1, 1, 3]);
 });
 
-test('inflation downsamples time at the first spatial downsampling, then again from the fourth onward', () => {
+test('an inflated model halves the frame count at its first spatial downsampling, and again from the fourth on', () => {
   const halving = ['MaxPooling2D', { pool_size: 2 }] as const;
   for (const [kind, config, frames] of [
     ['Conv2D', { filters: 1, kernel_size: 1 }, [16, 8, 8]],

@@ -74,7 +74,7 @@ for (const { kind, config, message } of cases) {
   });
 }
 
-test('a missing input layer is reported with both names', () => {
+test('the error for a layer whose input does not exist names both the layer and the missing input', () => {
   assert.throws(() => addLayer(new Map(), { path: 'backbone/b', kind: 'ReLU', config: {}, inputs: ['backbone/a'] }), {
     code: 'ModelInvalid',
     message: 'backbone/b: its input backbone/a does not exist',

@@ -18,7 +18,7 @@ const backbone: Graph = { version: graphVersion, layers: [input], input: path, o
 const dense = { kind: 'dense', units: 3, activation: 'softmax', useBias: true } as const;
 const graph = replaceHead(backbone, { cut: path, head: [{ kind: 'standardization' }, dense], inputShape: [2] });
 
-test("export folds the feature standardization into the head's weights", () => {
+test("export merges the feature mean and variance into the head's kernel and bias", () => {
   assert.deepEqual(withoutStandardization(graph), replaceHead(backbone, { cut: path, head: [dense], inputShape: [2] }));
   const trained = new Map([
     ['head/standardization/mean', { shape: [2], data: Float32Array.of(10, -1) }],

@@ -70,6 +70,6 @@ test('model.features.grid pools height and width with separate pool sizes', () =
   );
 });
 
-test('looking up the unpooled features returns null for a model without a stored-features layer', () => {
+test('a model that does not pool its cached features has no separate cache boundary for unpooled features', () => {
   assert.equal(beforeStoredFeatures(layerChain([4, 7, 7, 3])), null);
 });

@@ -12,7 +12,7 @@ test("the features of a video's windows are spatially averaged and concatenated 
   assert.deepEqual([graph.output, windowsOfSample(graph), windowsOfSample(trunk)], ['backbone/time_line', 5, 1]);
 });
 
-test('a backbone that outputs one vector per window gives one timeline step per window', () => {
+test('a backbone that outputs one vector per video window yields a sequence with one time step per window', () => {
   assert.deepEqual(outputShapeOf(withTimeLine(layerChain([7]), 5)), [1, 5, 7]);
 });
 

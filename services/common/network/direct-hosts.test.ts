@@ -10,7 +10,7 @@ for (const [noProxy, direct, others] of [
   ['0.0.0.0/0', ['8.8.8.8'], ['[::1]']],
   ['192.0.2.1/32,fd00::1/128,fd00::2/129,fd00::4', ['192.0.2.1', '[fd00::1]', '[fd00::4]'], ['192.0.2.0', '[fd00::2]']],
 ] as const) {
-  test(`hosts that bypass the proxy: ${noProxy}`, () => {
+  test(`NO_PROXY="${noProxy}" bypasses the proxy only for the IP addresses that it covers`, () => {
     const isDirect = directHosts(noProxy);
     const hosts = [...direct, ...others];
     assert.deepEqual(

@@ -40,7 +40,7 @@ test('a corporate CA from SSL_CERT_FILE or similar variables is trusted, directl
   assert.deepEqual(asked, ['CONNECT models.invalid:443']);
 });
 
-test('an untrusted certificate error names the variable to set and the missing file', async (context) => {
+test('the error for an untrusted certificate suggests SSL_CERT_FILE, and says if that CA file is missing', async (context) => {
   const { port } = await companyServer(context);
   const reason = (): Promise<unknown> => textAt(`https://127.0.0.1:${port}/`).catch(reasonOf);
   assert.match(String(await reason()), /^fetch failed: self-signed certificate; .*SSL_CERT_FILE[^(]*$/);

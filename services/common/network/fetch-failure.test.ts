@@ -21,7 +21,7 @@ test('a failed fetch reports its cause, with a remedy if one is known', () => {
   }
 });
 
-test('every untrusted-certificate error gets the remedy, and an expired certificate does not', () => {
+test('errors for untrusted certificates suggest SSL_CERT_FILE, but the error for an expired certificate does not', () => {
   const hasRemedy = (code: string): boolean => reasonOf(withRemedy(failure('no', code), [])).includes('SSL_CERT_FILE');
   const untrusted = [
     'CERT_UNTRUSTED',

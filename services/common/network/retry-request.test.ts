@@ -44,13 +44,13 @@ test("retrying stops if the server's delays add up to more than five minutes", a
   assert.deepEqual(pauses, [200_000]);
 });
 
-test('uses exponential backoff if the server gives no delay', async () => {
+test('a request is retried with exponential backoff if the server specifies no delay', async () => {
   const { outcome, pauses, said } = await meeting([busy({}), new Error('cut off'), busy({}, 500)]);
   assert.equal((outcome as Error).message, 'the hub says 500 (3 tries)');
   assert.deepEqual([pauses, said], [[100, 200], []]);
 });
 
-test('does not retry a permanent error', async () => {
+test('a request that fails with a permanent error is not retried', async () => {
   const answer = new ThawError('SourceNotFound', 'there is no such model');
   assert.deepEqual(await meeting([answer]), { outcome: answer, pauses: [], said: [] });
 });

@@ -27,7 +27,7 @@ test('a range response that lacks the first or last requested bytes is an error'
   assert.equal(await read(async () => partial('23', '2-3/4')), '23');
 });
 
-test('a download stalls only if the server is silent, not on a long transfer or a slow consumer', async (context) => {
+test('a download times out only if the server sends no data, not because of a long transfer or a slow consumer', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const server = writable.getWriter();

@@ -227,7 +227,7 @@ test('the language modeling loss is the next-token cross-entropy over all positi
   });
 });
 
-test('the chat loss covers the selected positions and excludes padding', () => {
+test('the chat loss is averaged over the reply token positions only, excluding padding', () => {
   const foretold = [[2, 0], [0, 1]]; // biome-ignore format: a table
   tf.tidy(() => {
     const lossPositions = { at: tf.tensor1d([1, 2, 5, 5], 'int32'), count: tf.tensor2d([1, 1, 1, 0], [2, 2]) };

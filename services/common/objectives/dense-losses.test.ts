@@ -26,7 +26,7 @@ function lossOf(
   return (losses(tf, batch, { kind: '', gamma: 2, labelSmoothing: 0 }).dataSync() as Float32Array)[0] as number;
 }
 
-test('the mask loss is the cross-entropy of labeled pixels, averaged over all pixels', async () => {
+test('the segmentation loss sums the cross-entropy of labeled pixels and divides by the total pixel count', async () => {
   await tf.setBackend('cpu');
   const classes = 3;
   const network = { outputs: classes, grid, scale: unscaled };
@@ -82,7 +82,7 @@ test('the box loss is focal loss plus GIoU, normalized by the positive cells', a
   assert.ok(Math.abs(lossOf(learning, outputs, { target, channels }) - expected) < 1e-4);
 });
 
-test('the quality loss trains scores toward the IoU, and passes no gradient through that target', async () => {
+test("the quality focal loss uses the predicted box's IoU as the score target, with no gradient through the IoU", async () => {
   await tf.setBackend('cpu');
   const targets = tf.tensor([[1, 2, 2, 2, 2, 1, 1]]);
   // The score is 0.5, and the box is twice as wide and high as the true one.

@@ -27,7 +27,7 @@ const cases: readonly (readonly [task: Task, outputs: number, cells: Readonly<Re
 ];
 
 for (const [task, outputs, cells] of cases) {
-  test(`reported ${task} totals need a loss, valid sample indices and valid count indices`, () => {
+  test(`a trainer's ${task} evaluation report is rejected for a missing loss or an out-of-range index`, () => {
     const problem = (changes: object) => problemOf(task, outputs, changes);
     assert.equal(problem(keeping(2)), null);
     assert.equal(problem({ sums: {} }), 'reported part 1, which has no sum of loss');

@@ -24,7 +24,7 @@ test('annotations saved for the report decode to null if oversized or missing', 
   assert.equal(decodeRetainedAnnotations({ bytes: 1e12 }), null);
 });
 
-test('objects with oversized masks keep their boxes', () => {
+test('an object whose instance mask is too large for the report is saved with its box only', () => {
   const box = { label: 1, edges: [0, 0, 100, 100], isIgnored: false } as const;
   const instanceMask = { height: 100, borders: Array.from({ length: 4000 }, (_, i) => i) };
   const regions = { kind: 'boxes', width: 100, height: 100, boxes: [box] } as const;

@@ -53,7 +53,7 @@ test('classification, QA and token classification targets are one-hot, scaled by
   assert.deepEqual(targetOf(tokenClassification, 6, words), [0, 0, 0, 0.25, 0.25, 0]);
 });
 
-test('multi-label targets are independent, and predictions apply the thresholds', () => {
+test("a multi-label prediction contains each label whose probability reaches that label's threshold", () => {
   assert.deepEqual(targetOf(multiLabel, 3, tagSet([2, 0])), [0.5, 0, 0.5]);
   const { format: answer } = multiLabel.predictions;
   const names = ['run', 'jump', 'fly'];
@@ -103,7 +103,7 @@ test('only dense prediction tasks default to small micro-batches', () => {
 
 const skeleton = { names: ['nose', 'tail'], mirrored: [0, 1], sigmas: [1, 1], links: [] };
 
-test("each task's output layer has the expected size for three classes, and its loss's activation", () => {
+test("each task's output layer has the expected size and activation for a three-class dataset", () => {
   for (const [task, numbers, activation] of [
     ['objectDetection', 3 + 4, 'linear'],
     ['keypointDetection', 3 + 4 + 2 * 5, 'linear'],
@@ -133,7 +133,7 @@ test("a keypoint model's last layer stores the skeleton, and requires one", () =
   assert.throws(() => keypoints.learning.targetSize?.({ outputs: 15, scale, skeleton }), { code: 'HeadMismatch' });
 });
 
-test('keypoint targets hold regression values inside the object, and offsets near each keypoint', () => {
+test("keypoint regression targets cover the object's grid cells, and offset targets cover cells near each keypoint", () => {
   // The object covers 2 x 2 cells, with its nose at the center of the first. The tail is unlabeled.
   const pose = { area: 64, points: [[2, 2, 1], [6, 6, 0]] }; // biome-ignore format: a table
   const label = { width: 16, height: 16, boxes: [{ label: 0, isIgnored: false, edges: [0, 0, 8, 8], pose }] };

@@ -7,6 +7,6 @@ test('a run is named after its job and its start time, to the second', () => {
   assert.deepEqual([name, jobOfRun(name), jobOfRun('films-300131')], ['films-300131-020304', 'films', null]);
 });
 
-test('pruning old runs keeps the newest runs and the served run', () => {
+test('pruning the old runs of a recurring job keeps the newest runs and the run whose model is being served', () => {
   assert.deepEqual(runsToRemove(['a-5', 'a-1', 'a-3', 'a-2', 'a-4'], 2, 'a-2'), ['a-1', 'a-3']);
 });

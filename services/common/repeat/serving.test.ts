@@ -17,7 +17,7 @@ for (const [what, own, served, isServed, words] of [
   ['has a lower error', { mae: 1, loss: 2, count: 9 }, { mae: 2, loss: 1, count: 9 }, true, 'MAE'],
   ['has NaN metrics', figures(Number.NaN, Number.NaN), figures(0.1, 9), false, 'no better'],
 ] as const) {
-  it(`${isServed ? 'serves' : 'does not serve'} a new model that ${what}`, () => {
+  it(`a recurring job ${isServed ? 'serves' : 'does not serve'} a new model that ${what}`, () => {
     const judged = decideServing(plan, own, served);
     assert.equal(judged.isServed, isServed);
     assert.ok(judged.reason.includes(words), judged.reason);
@@ -29,7 +29,7 @@ it("the serving decision uses the job's metric", () => {
   assert.equal(decideServing({ ...plan, metric: 'macroF1' }, own, served).isServed, false);
 });
 
-it('a worse or uncompared model is served only with serve: always', () => {
+it('a new model that is worse than the served model, or cannot be compared, is served only with serve: always', () => {
   for (const served of [figures(1, 0), undefined]) {
     const judged = (serve: 'ifBetter' | 'always') =>
       decideServing({ ...plan, serve }, figures(0.5, 1), served).isServed;

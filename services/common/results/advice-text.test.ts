@@ -5,14 +5,14 @@ import { adviceText } from './advice-text.ts';
 const said = (trainers: number, savedSeconds: number, trainersAsked = 2) =>
   adviceText({ trainersAsked, advice: { trainers, savedSeconds, limit: 'decoding' } });
 
-it('reports the time that more trainers would save, and the bottleneck', () => {
+it('the scaling advice states the time that more trainers would save, and the bottleneck', () => {
   assert.equal(said(10, 1140), '+8 trainers would save 19 min; bottleneck: decoding');
   assert.equal(said(3, 42), '+1 trainer would save 42 s; bottleneck: decoding');
   assert.equal(said(10, 7500), '+8 trainers would save 2 h 5 min; bottleneck: decoding');
   assert.equal(said(1, 0), '1 trainer would be as fast; bottleneck: decoding');
 });
 
-it('gives no advice to add trainers if the gain is small or unknown, or they are already requested', () => {
+it('no scaling advice is shown if the gain is small or unknown, or if the extra trainers are already requested', () => {
   assert.equal(said(10, 5), null);
   assert.equal(said(10, 1140, 10), null);
   assert.equal(adviceText({ trainersAsked: 2, advice: null }), null);

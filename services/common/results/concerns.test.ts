@@ -16,7 +16,7 @@ const empty = { loss: 0.5, count: 20, epoch: 0, badSamples: 0, worstMistakes: []
 const kindsOf = (metrics: object, more: object = {}) =>
   concernsOf({ test: { ...empty, ...metrics }, ...more }).map(({ kind }) => kind);
 
-test('a constant model scores exactly the trivial baseline, and is flagged', () => {
+test('a model with constant predictions scores exactly the trivial baseline, and causes a warning', () => {
   const size = { width: 2, height: 2 };
   const cases: [Objective, number[], Label[]][] = [
     [classification, [0.25, 0.75], [0, 1, 1]],
@@ -48,7 +48,7 @@ test('a constant model scores exactly the trivial baseline, and is flagged', () 
   }
 });
 
-test('a gain over the trivial baseline is flagged as noise if the confidence interval includes the baseline', () => {
+test('a score is flagged as possible noise if its confidence interval includes the trivial baseline', () => {
   const from = (low: number) =>
     kindsOf({
       accuracy: 0.75,
@@ -58,7 +58,7 @@ test('a gain over the trivial baseline is flagged as noise if the confidence int
   assert.deepEqual([from(0.41), from(0.6)], [['withinNoise'], []]);
 });
 
-test('a loss above that of uniform probabilities is flagged', () => {
+test('a classifier is flagged if its loss is worse than that of predicting uniform probabilities', () => {
   const chanceLoss = classification.evaluation.chanceLoss?.({ kind: 'crossEntropy' }, { outputs: 2, scale: unscaled });
   assert.deepEqual(
     [0.7, 0.69].map((loss) => kindsOf({ loss, chanceLoss })),

@@ -142,7 +142,7 @@ test('a job-start event with warnings is displayed in full, as a warning', () =>
   assert.ok(isMinor(anEvent({ kind: 'generationStarted' })));
 });
 
-test('a reopened watch yields only new events', () => {
+test('after a reconnect, watching a job skips the events that were already received', () => {
   const lines = [1, 2, 3].map((sequence) => JSON.stringify({ kind: 'x', sequence }));
   assert.deepEqual(
     newEvents(lines, 2).map(({ text }) => text),
@@ -154,7 +154,7 @@ test('a reopened watch yields only new events', () => {
   assert.throws(() => newEvents(['x'.repeat(999)], 0), { message: /^found the job event x{200}; expected/ });
 });
 
-test("the event for a reused stage yields the validation metrics of that stage's best epoch", () => {
+test('the event for a stage reused from an earlier run provides the validation metrics of its best epoch', () => {
   assert.equal(validatedEpoch(anEvent({ kind: 'epochTrained', epoch: 1 })), null);
   const reused = { kind: 'stageReused', stage: 1, bestEpoch: 4, lastEpoch: 9, validation };
   assert.deepEqual(validatedEpoch(anEvent(reused)), { epoch: 4, stage: 1, validation });

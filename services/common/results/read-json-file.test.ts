@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readJsonFile, readResultFile, readVersionedFile } from './read-json-file.ts';
 
-test('an output file is read, or reported as missing, truncated, of another version or invalid', async (context) => {
+test('reading a JSON output file gives distinct errors for a missing, truncated, wrong-version or invalid file', async (context) => {
   const folder = await temporaryFolder(context);
   const text = { good: '{"version":2,"n":1}', torn: '{"version":2,', later: '{"version":3}', wrong: '{"version":2}' };
   await writeFiles(folder, text);
@@ -25,7 +25,7 @@ test('an output file is read, or reported as missing, truncated, of another vers
   }
 });
 
-test('a JSON schema error names at most three invalid fields, and no field if the root is invalid', async (context) => {
+test('a JSON validation error lists at most three invalid fields, and no field path if the root value is invalid', async (context) => {
   const folder = await folderWith(context, { list: '[1, 2, 3, 4]' });
   const file = path.join(folder, 'list');
   await assert.rejects(readJsonFile(file, z.array(z.string())), { message: /found 1; .*found 3; expected a string$/ });

@@ -14,18 +14,18 @@ const costs = {
 
 for (const [name, changes, localSteps, limitedBy] of [
   ['the smallest power of two that keeps the exchange within 5% of a round', {}, 16, null],
-  ['none if the gradient exchange is fast', { exchangeSeconds: 0.005 }, 1, null],
+  ['1 if the gradient exchange is fast', { exchangeSeconds: 0.005 }, 1, null],
   ['more if the last round of an epoch is short', { stepsPerEpoch: 17 }, 32, null],
   ['at most 64', { exchangeSeconds: 10 }, 64, 'maximum'],
-  ['at most a minute per round', { computeSeconds: 10, exchangeSeconds: 100 }, 4, 'roundTime'],
-  ['16 rounds per stage', { steps: 128 }, 8, 'stageLength'],
-  ['no fewer than 16 rounds per stage', { steps: 127 }, 4, 'stageLength'],
-  ['100 rounds per stage for a chat model', { task: 'chat', steps: 399 }, 2, 'stageLength'],
-  ['100 rounds per stage for language modeling', { task: 'languageModeling', steps: 400 }, 4, 'stageLength'],
-  ['at least one round per epoch', { stepsPerEpoch: 4 }, 4, 'epochLength'],
-  ['none with more shards than local steps support', { shards: 257 }, 1, 'shards'],
+  ['at most a minute of steps per round', { computeSeconds: 10, exchangeSeconds: 100 }, 4, 'roundTime'],
+  ['few enough to leave 16 rounds per stage', { steps: 128 }, 8, 'stageLength'],
+  ['halved if a stage would have under 16 rounds', { steps: 127 }, 4, 'stageLength'],
+  ['few enough for 100 rounds per stage in chat', { task: 'chat', steps: 399 }, 2, 'stageLength'],
+  ['few enough for 100 rounds per LM stage', { task: 'languageModeling', steps: 400 }, 4, 'stageLength'],
+  ['at most the steps of one epoch', { stepsPerEpoch: 4 }, 4, 'epochLength'],
+  ['1 with more shards than local steps support', { shards: 257 }, 1, 'shards'],
 ] as const) {
-  it(`advises local steps: ${name}`, () => {
+  it(`the advised number of local SGD steps: ${name}`, () => {
     assert.deepEqual(adviseLocalSteps({ ...costs, ...changes }), { localSteps, limitedBy });
   });
 }

@@ -89,7 +89,7 @@ it("the step time estimate amortizes each round's exchange over its steps, inclu
   assertNear([exchange, stepSeconds], [0.3 * 1.002, 2.5 + 0.3 * 1.002], 1e-9);
 });
 
-it('the exchange estimate reduces within a node first, and uses the network only between nodes', () => {
+it('the gradient exchange estimate counts network traffic only between nodes, not within a node', () => {
   const topology = { ...defaultTopology, trainersPerNode: 4, sharesMemory: true };
   const counts = [2, 4, 5, 16];
   const within = latencySeconds + 125e6 * sharedMemorySecondsPerByte;
@@ -104,7 +104,7 @@ it('the exchange estimate reduces within a node first, and uses the network only
   );
 });
 
-it('advises no more trainers than there are shards', () => {
+it('the advised trainer count never exceeds the number of data shards', () => {
   const stage = { shards: 2, stepsPerEpoch: 10, localSteps: 1, wireBytes: 1e6, passes: 0 };
   const estimates = [1, 2, 4].map((trainers) => estimateStage(stage, times, trainers));
   assert.deepEqual([bestTrainers(estimates), estimates[2]?.epochSeconds], [2, estimates[1]?.epochSeconds]);

@@ -22,7 +22,7 @@ for (const [standard, alias, specWith] of [
     (metric: string) => ({ ...actions, output: { metric }, train: { schedule: { stages: [stageWith(metric)] } } }),
   ],
 ] as const) {
-  test(`${standard} and ${alias} give the same job`, () => {
+  test(`the field names ${standard} and ${alias} are interchangeable in a job file`, () => {
     assert.deepEqual(parsed(specWith(standard)), parsed(specWith(alias)));
     assert.ok(JSON.stringify(parsed(specWith(standard))).includes(`"${alias}"`));
   });

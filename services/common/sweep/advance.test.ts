@@ -50,7 +50,7 @@ function play(
 }
 
 describe('a sweep', () => {
-  it('runs successive halving: nine trials for one epoch, the best three for three, and the best to the end', () => {
+  it('that uses successive halving trains nine trials for one epoch, the top three for three epochs and the winner fully', () => {
     const { done, winner } = play(aPlan(), (number) => (number * 5) % 9);
     assert.deepEqual(done.slice(0, 9), ['1@1', '2@1', '3@1', '4@1', '5@1', '6@1', '7@1', '8@1', '9@1']);
     assert.deepEqual(done.slice(9), ['7@3', '5@3', '3@3', '7@9']);
@@ -86,7 +86,7 @@ describe('a sweep', () => {
     assert.equal(winner, 2);
   });
 
-  it('promotes no other trial when the time is up', () => {
+  it('promotes only the best trial once the time limit is reached', () => {
     const { done } = play(aPlan({ minutes: 1 }), (number) => number, { runsMax: 9 });
     assert.deepEqual(done.slice(9), ['9@3', '9@9']);
   });
@@ -102,7 +102,7 @@ describe('a sweep', () => {
     assert.match(failure ?? '', /^2 trials .*\ntrial 1: out of memory$/);
   });
 
-  it('pauses a trial for comparison only after the stages that all trials share', () => {
+  it('pauses a trial for comparison only after the training stages that are identical in all trials', () => {
     const plan = aPlan();
     const sharing = { ...plan, shape: { ...plan.shape, sharedStages: 2 } };
     const { trials } = advance(sharing, [], { atOnce: 2, seconds: 0 });

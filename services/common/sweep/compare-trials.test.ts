@@ -81,7 +81,7 @@ for (const [what, told, expected] of [
   });
 }
 
-test('a tie promotes the first trial, regardless of list order', () => {
+test('successive halving promotes the lower-numbered of two tied trials, regardless of list order', () => {
   const trials = trialsOf([['paused', 0.5], ['paused', 0.5]]).toReversed(); // biome-ignore format: a table
   assert.deepEqual([promoted(trials, rules)?.number, ranked(trials, rules)[0]?.number], [1, 1]);
 });

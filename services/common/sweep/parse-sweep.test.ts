@@ -4,7 +4,7 @@ import { latestDefaults } from '../job/defaults-version.ts';
 import { isSweep, namedJob, overridesWithDefaults, parseSweep, sweepIdentity, trialName } from './parse-sweep.ts';
 import { sweepSchema } from './schema.ts';
 
-test("trials with other models keep the job's input settings", () => {
+test("a sweep over pretrained models keeps the job's model.input settings in each trial", () => {
   const text = `kind: FineTuneSweep
 spec:
   job: {task: imageClassification, model: {source: hf:a/b, input: {size: 64}}, data: photos}
@@ -43,7 +43,7 @@ test('an invalid value is rejected before training, with its location', () => {
     assert.throws(() => parsedWith(`train.l2: ${range}`, '  search: {grid: {}}\n'), /train\.l2: grid .*range/);
 });
 
-test('a sweep file is recognized only by its top-level kind', () => {
+test('a YAML file is recognized as a sweep only by a top-level kind: FineTuneSweep', () => {
   for (const text of ['kind: FineTuneSweep', 'a: 1\nkind: "FineTuneSweep" # so\n']) assert.equal(isSweep(text), true);
   for (const text of ['kind: FineTuneJob', '# kind: FineTuneSweep', '  kind: FineTuneSweep', 'kind: FineTuneSweeps'])
     assert.equal(isSweep(text), false, text);

@@ -64,7 +64,7 @@ describe('suggested trial settings', () => {
 });
 
 describe('a hyperparameter search', () => {
-  it('is Bayesian if any parameter is a range, and covers a grid of any size', () => {
+  it('defaults to Bayesian if any parameter is a range, while an explicit grid search tries every combination', () => {
     assert.equal(searchOf({ parameters: { ...parameters, rate } }), 'bayesian');
     const large = { seed: { integers: { min: 1, max: 25 } } };
     assert.equal(trialCount({ parameters: large, search: { grid: {} } }), 25);
@@ -100,13 +100,13 @@ describe('the density estimate of Bayesian search', () => {
     return ranges.map(([from, to]) => drawn.filter((place) => place >= from && place < to).length / drawn.length);
   }
 
-  it('is a histogram with a uniform prior for listed values', () => {
+  it('is a histogram with a uniform prior for a categorical parameter', () => {
     const density = densityOf([0.1, 0.2, 0.9], 4);
     assertNear([0, 0.3, 0.8, 1].map(density.at), [9 / 4, 1 / 4, 5 / 4, 5 / 4]);
     assertNear(sharesDrawn(density, [0, 0.25], [0.25, 0.75]), [9 / 16, 2 / 16], 0.03);
   });
 
-  it('has a Gaussian kernel per number, truncated to the range', () => {
+  it('is a sum of Gaussian kernels, truncated to the range, for a numeric parameter', () => {
     const around = (place: number) => densityOf(new Array<number>(32).fill(place), null);
     // Scott's rule gives a bandwidth of 0.15 for 32 positions.
     const peak = 1 / (0.15 * Math.sqrt(2 * Math.PI));

@@ -23,14 +23,14 @@ const trying = (parameters: object, more: object = {}): string =>
   JSON.stringify({ kind: 'FineTuneSweep', spec: { job, parameters, ...more } });
 
 describe('a sweep plan derived from job files alone', () => {
-  it("shares the digits example's first stage between trials with the same augmentation", async () => {
+  it('trains the first stage of the digits example once for all trials with the same augmentation', async () => {
     const shape = await shapeOf(text);
     assert.deepEqual([shape.sharedStages, shape.sharedEpochs, shape.epochs], [1, 8, 9]);
     assert.deepEqual([shape.order[0], shape.early], ['data.augment', ['data.augment']]);
     assert.equal(shape.metric, 'accuracy');
   });
 
-  it('shares no stage if a range parameter affects every stage', async () => {
+  it('shares no stage between trials if a continuous hyperparameter affects every stage', async () => {
     const range = text.replace(
       /values: \[\[\{rotate.*\n/,
       'values: [[{crop: {}}]]\n    train.l2: {uniform: {min: 0, max: 1}}\n',

@@ -5,7 +5,7 @@ import os from 'node:os';
 import { test } from 'node:test';
 import { lowerCpuPriority } from './cpu-priority.ts';
 
-test('lowers the priority of the process and its session, and ignores failures', (context) => {
+test('lowerCpuPriority sets nice 19 for the process and its autogroup, and ignores a failed write', (context) => {
   const setPriority = context.mock.method(os, 'setPriority', () => undefined);
   const write = context.mock.method(fs, 'writeFileSync', () => {
     throw new Error('read-only file system');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { freeBytes } from './free-bytes.ts';
 
-test('freeing a view frees its whole buffer at once', () => {
+test('freeBytes on a typed array view immediately releases the whole underlying buffer', () => {
   const whole = new Uint8Array(1024);
   const part = whole.subarray(8, 16);
   freeBytes(part);

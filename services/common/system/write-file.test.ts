@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { makeFolder, writeAtomicWith, writeFileAtomic, writeJsonAtomic } from './write-file.ts';
 
-test('a file atomically replaces the old one, and missing folders are created', async (context) => {
+test('an atomic write replaces an existing file and creates missing parent folders', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'a', 'b.json');
   await writeFileAtomic(file, 'old', 'writing');

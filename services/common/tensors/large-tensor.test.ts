@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { bytesOfFloats, floatPieces, floatsOfBytes, largeTensor } from './large-tensor.ts';
 
-test('values are little-endian, and can be read at any alignment', () => {
+test('float32, float16 and bfloat16 values are stored little-endian, and can be read at any byte offset', () => {
   const values = Float32Array.of(1, -2.5);
   for (const [type, hex] of [
     ['F32', '0000803f000020c0'],

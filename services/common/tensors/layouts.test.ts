@@ -8,7 +8,7 @@ const counted = (...shape: number[]) => ({
   data: Float32Array.from({ length: shape.reduce((product, size) => product * size) }, (_, i) => i),
 });
 
-test('transposes matrices whose sides are not multiples of the tile size', () => {
+test('the tiled matrix transpose is correct for dimensions that are not multiples of the tile size', () => {
   for (const rows of [1, 7, 8, 21]) {
     for (const columns of [1, 63, 64, 131]) {
       const data = Float32Array.from({ length: rows * columns }, (_, i) => (i % rows) * columns + Math.floor(i / rows));
@@ -39,7 +39,7 @@ test("channelsLast orders a kernel's values by position, input channel and outpu
   }
 });
 
-test('transposing a lazy tensor changes its cache identity', () => {
+test('a lazily loaded tensor and its transpose have different cache keys', () => {
   const { shape, data } = counted(3, 3);
   const large = largeTensor(shape, { type: 'F32', origin: 'a file' }, () => data);
   const origins = [large, transposed(large), channelsLast(large)].map((tensor) => storedFormOf(tensor)?.origin);
@@ -47,7 +47,7 @@ test('transposing a lazy tensor changes its cache identity', () => {
   assert.equal(transposed(transposed(large)), large);
 });
 
-test('transposing a lazy tensor that has no cache identity does not give it one', () => {
+test('the transpose of a lazily loaded tensor without a cache key has no cache key either', () => {
   const { shape, data } = counted(3, 3);
   const large = largeTensor(shape, { type: 'F32' }, () => data);
   for (const moved of [transposed(large), channelsLast(large)]) assert.deepEqual(storedFormOf(moved), { type: 'F32' });

@@ -63,7 +63,7 @@ test('transposing a loaded tensor keeps its stored dtype, but replacing its valu
   assert.equal(storedFormOf({ ...large, data: values.map((value) => value / 3) }), undefined);
 });
 
-test('streaming reuses one buffer, for any dtype and layout', async (context) => {
+test('streaming a tensor from a safetensors file reuses one buffer, for any dtype and layout', async (context) => {
   const file = path.join(await temporaryFolder(context), 'model.safetensors');
   // These are more than two pieces, and the last one ends within eight rows.
   const kernel = { shape: [203, 330, 3, 3], data: Float32Array.from({ length: 203 * 330 * 9 }, (_, i) => i % 251) };
@@ -84,7 +84,7 @@ test('streaming reuses one buffer, for any dtype and layout', async (context) =>
   }
 });
 
-test('concurrent streams use separate buffers', async (context) => {
+test('concurrent tensor streams from a safetensors file use separate buffers', async (context) => {
   const large = openSafetensors(await fileOf(context, 'F32'), 'it').get('large') as Tensor;
   for (const piece of floatPieces(large)) {
     const before = piece.slice();
@@ -110,7 +110,7 @@ test('a safetensors file that was modified after opening is rejected', async (co
   assert.throws(() => tensors.get('large')?.data, { code: 'ModelInvalid', message: /^the model was modified/ });
 });
 
-test('rejects a missing file, a folder and integer tensors', async (context) => {
+test('openSafetensors rejects a missing file, a folder and a file with integer tensors', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'model.safetensors');
   assert.throws(() => openSafetensors(file, 'it'), { code: 'SourceNotFound', message: /^it cannot be read: ENOENT/ });
@@ -120,7 +120,7 @@ test('rejects a missing file, a folder and integer tensors', async (context) => 
   assert.equal(openSafetensors(file, 'it', (name) => name === 'ids').size, 0);
 });
 
-test('rejects a file whose size changed, even with its mtime restored', async (context) => {
+test('reading a tensor fails if the safetensors file changed size after opening, even with its mtime restored', async (context) => {
   const file = await fileOf(context, 'F16');
   await utimes(file, 1, 1);
   const tensors = openSafetensors(file, 'the model');

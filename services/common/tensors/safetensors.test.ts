@@ -121,12 +121,12 @@ for (const [what, file, message] of refused) {
   });
 }
 
-test('an empty tensor may be listed after one with the same offset', () => {
+test('a safetensors header may list an empty tensor after another tensor with the same offset', () => {
   const { tensors } = readSafetensors(fileWith({ a: f32(0, 8), empty: f32(0, 0) }), 'file');
   assert.deepEqual(Object.fromEntries([...tensors].map(([name, { shape }]) => [name, shape])), { a: [2], empty: [0] });
 });
 
-test('overlapping entries are rejected before any is copied', () => {
+test('a safetensors file with overlapping tensors is rejected before any tensor is copied', () => {
   const names = Array.from({ length: 256 }, (_, i) => `a${i}`);
   const file = fileWith(Object.fromEntries(names.map((name) => [name, f32(0, 2 ** 20)])), 2 ** 20);
   collectGarbage();
@@ -193,13 +193,13 @@ test('16-bit floats are read as float32', () => {
   }
 });
 
-test('a skipped tensor may have an unsupported dtype', () => {
+test('the safetensors reader accepts an unsupported dtype in a tensor that the caller skips', () => {
   const file = fileWith({ a: f32(0, 4), mask: { dtype: 'BOOL', shape: [4], data_offsets: [4, 8] } });
   assert.throws(() => readFloatTensors(file, 'file'), /file: mask: found dtype "BOOL"; expected F32, /);
   assert.deepEqual([...readFloatTensors(file, 'file', (name) => name === 'mask').keys()], ['a']);
 });
 
-test('tensors read from an owned buffer are views if aligned, and copies otherwise', () => {
+test('given ownership of the buffer, the safetensors reader copies only the tensors that are unaligned', () => {
   const tensor = { shape: [2], data: BigInt64Array.of(-1n, 2n ** 40n) };
   const written = writeSafetensors(new Map([['a', tensor]]));
   for (const before of [8, 4]) {

@@ -24,7 +24,7 @@ async function changeUnseen(file: string, bytes: Uint8Array): Promise<void> {
   await utimes(file, atime, mtime);
 }
 
-test('a value memoized on model weights is recomputed only if the weights or the query change', async (context) => {
+test('a cached result computed from model weights is recomputed only if the weights or the cache key change', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const file = path.join(cacheDirectory, 'model.safetensors');
   await writeFile(file, bytesOf(1));

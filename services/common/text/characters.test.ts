@@ -4,7 +4,7 @@ import { charactersIn, hasAmbiguousOffsets, offsetConventions, offsetConverter }
 
 const [family, windows] = ['👩‍👩‍👧', 'a\r\n'];
 
-test('text offsets convert correctly from code points, UTF-16 units and graphemes, with emoji and CRLF', () => {
+test('offsets in code points, UTF-16 units or graphemes convert to string indices in text with emoji and CRLF', () => {
   const text = `${windows}🙂 ${family} e\u0301 Ann`;
   const places = { characters: 14, units: 18, letters: 8, plainCharacters: 13, plainUnits: 17 };
   assert.equal(charactersIn(text), 14 + 3);
@@ -17,18 +17,18 @@ test('text offsets convert correctly from code points, UTF-16 units and grapheme
   }
 });
 
-test('character offsets are unambiguous in text without emoji or CRLF', () => {
+test('all offset conventions agree for a text without emoji or CRLF', () => {
   assert.ok(!hasAmbiguousOffsets('Grüße,\nAnn') && hasAmbiguousOffsets(windows) && hasAmbiguousOffsets('🙂'));
   assert.deepEqual([-1, 0, 3, 4].map(offsetConverter('Ann', 'letters')), [undefined, 0, 3, undefined]);
 });
 
-test('combining characters merge only when counting graphemes', () => {
+test('a letter and its combining mark count as one character only if offsets are in graphemes', () => {
   for (const joined of ['e\u0301', 'a\u200D', '\u1100\u1161']) {
     const second = (['letters', 'characters'] as const).map((counting) => offsetConverter(`${joined}x`, counting)(1));
     assert.deepEqual([hasAmbiguousOffsets(joined), second], [true, [2, 1]], joined);
   }
 });
 
-test('LF is one character, even in a text with CRLF', () => {
+test('an offset convention that counts CRLF as one character also counts a lone LF as one', () => {
   assert.equal(offsetConverter(`b\n${windows}Ann`, 'plainCharacters')(4), 5);
 });

@@ -12,12 +12,12 @@ const cafe = [
   'Ca\u00ADfé\u200B \u2066no\u2060ir\u200E\u200F',
 ];
 
-test('names that differ only in Unicode form or invisible characters share a key, and other names do not', () => {
+test('names are treated as equal if they differ only in Unicode normalization or invisible characters', () => {
   assert.deepEqual([...new Set(cafe.map(nameKey))], ['Café noir']);
   assert.equal(new Set(['a', 'A', 'ab', 'a b', '1', '01', 'å'].map(nameKey)).size, 7);
 });
 
-test('a name is normalized only if it occurs in two different spellings', () => {
+test('a name is rewritten to its normalized spelling only if the list spells that name in two ways', () => {
   assert.deepEqual(unifySpellings(['b ', 'a\u0301', 'b ', 'c']), ['b ', 'a\u0301', 'b ', 'c']);
   assert.deepEqual(unifySpellings(['b ', 'b', 'b ', 'c\u00A0']), ['b', 'b', 'b', 'c\u00A0']);
 });

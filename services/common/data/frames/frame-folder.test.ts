@@ -62,7 +62,7 @@ test('a frame folder has the same size and bytes whether read synchronously, asy
   assert.equal(contentOf(bytes), 'b25fb97c2f31414215b32167cfda6d7e');
 });
 
-test('adding or reordering frames in a frame folder changes the sample', async (context) => {
+test('adding or reordering images in a folder of video frames is detected as a change to the sample', async (context) => {
   const sample = await frameFolder(context, 3);
   const before = await readSampleFile(sample);
   await rename(path.join(sample.file, 'frame0.png'), path.join(sample.file, 'frame9.png'));
@@ -71,7 +71,7 @@ test('adding or reordering frames in a frame folder changes the sample', async (
   await assert.rejects(sampleStamp({ ...sample, bytes: before.length }), { code: 'DataInvalid' });
 });
 
-test("a folder's video frames are its longest numbered image sequence, preferring non-optical-flow files", () => {
+test('the longest numbered image sequence in a folder is used as the video, with optical flow as a last resort', () => {
   const names = (...given: string[]) => framesAmong(given).map(({ name }) => name);
   const flow = ['flow_x_1.jpg', 'flow_x_2.jpg', 'flow_x_3.jpg'];
   assert.deepEqual(names(...flow, 'img_10.jpg', 'img_9.jpg', 'cover1.jpg', '._img_9.jpg'), ['img_9.jpg', 'img_10.jpg']);

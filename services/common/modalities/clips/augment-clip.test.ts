@@ -6,7 +6,7 @@ import { sampleClipCrop } from './augment-clip.ts';
 
 const drawing = (...numbers: number[]) => ({ uniform: () => numbers.shift() }) as RandomStream;
 
-test("samples the temporal offset, then the crop's area, log-uniform aspect ratio and position", () => {
+test('clip augmentation draws its random values in a fixed order: time offset, crop area, aspect ratio, position', () => {
   const augment = [{ kind: 'crop', area: [0.2, 0.6], aspect: [1, 16] }, { kind: 'moment' }] as const;
   const { moment, window } = sampleClipCrop({ augment, stream: drawing(0.1, 0.75, 0.25, 0.3, 0.9) });
   assertNear([moment, window?.area, window?.aspect, window?.left, window?.top], [0.1, 0.5, 2, 0.3, 0.9]);

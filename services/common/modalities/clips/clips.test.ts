@@ -56,7 +56,7 @@ test('augmentation is the same for all frames of a clip, and differs between vie
   assert.deepEqual([...new Set(views)].sort(), ['left', 'right']);
 });
 
-test('augmentation crops the video in time and space', async (context) => {
+test('temporal crop augmentation starts a clip at a random, reproducible frame within its time range', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const timeRange = { start: 0.2, end: 1.8 };
   const read = async (augment: Parameters<typeof clipModality.open>[0]['augment'], view: number): Promise<Uint8Array> =>

@@ -155,7 +155,7 @@ test('without a time range, the clip is taken from the middle of the video', asy
   assert.deepEqual(await framesOf(video), await framesOf(video, { start: 0.1, end: 1.9 }));
 });
 
-test('a short clip is looped, and one that is far too short is rejected', async (context) => {
+test('a clip with slightly too few frames is looped, and a clip with far too few is rejected', async (context) => {
   const video = await aVideo(context);
   const frames = await framesOf(video, { start: 1, end: 1.5 });
   assert.deepEqual(frames.slice(5), frames.slice(0, 3));
@@ -165,7 +165,7 @@ test('a short clip is looped, and one that is far too short is rejected', async 
   });
 });
 
-test('applies rotation metadata and non-square pixels, like a player', async (context) => {
+test('video decoding applies the rotation metadata and pixel aspect ratio, as a video player does', async (context) => {
   const folder = await temporaryFolder(context);
   const [flat, turned, wide] = ['flat.mp4', 'turned.mp4', 'wide.mp4'].map((name) => path.join(folder, name)) as [
     string,
@@ -242,7 +242,7 @@ test('a corrupt video in a batch is reported without affecting the others', asyn
   );
 });
 
-test('rejects a truncated download whose header is intact', async (context) => {
+test('video decoding rejects a truncated file even if its header is intact', async (context) => {
   const folder = await temporaryFolder(context);
   const video = await smallVideo(folder, {
     name: 'a.mp4',
@@ -273,7 +273,7 @@ test("the middle frames are sampled even if the header lacks the video stream's 
   }
 });
 
-test('skips cover art and still images that precede the video stream', async (context) => {
+test('video decoding skips cover art and still images that precede the video stream', async (context) => {
   const folder = await temporaryFolder(context);
   const [film, cover, both] = ['film.mkv', 'cover.png', 'both.mkv'].map((name) => path.join(folder, name)) as [
     string,
@@ -296,7 +296,7 @@ test('a frame of a variable-rate screen recording is repeated until the next fra
   assert.deepEqual(shown.map(Math.abs), [0, 0, 0, 0, 0, 0, 30, 30]);
 });
 
-test('a playlist cannot open other files', async (context) => {
+test('an HLS playlist given as a video is rejected, so that it cannot make ffmpeg open other files', async (context) => {
   const folder = await temporaryFolder(context);
   await writeVideo(folder, { name: 'secret.ts', encoder: ['-c:v', 'mpeg2video'] });
   const list = `#EXTM3U\n#EXT-X-TARGETDURATION:2\n#EXTINF:2,\nfile://${folder}/secret.ts\n#EXT-X-ENDLIST\n`;

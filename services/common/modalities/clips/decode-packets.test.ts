@@ -64,7 +64,7 @@ for (const [what, name, codec, frame, clip, verdicts] of [
   ['in a frame that an earlier B-frame refers to', 'a.mp4', h264(3), 41, center, '...xx...'],
   ['in Matroska', 'a.mkv', h264(0), 30, center, '...xx...'],
 ] as const) {
-  test(`corruption ${what} invalidates only the clips that depend on that frame`, async (context) => {
+  test(`video corruption ${what} invalidates only the clips that need the corrupt frame`, async (context) => {
     const { whole, packets } = await encode(context, name, codec);
     const start = packetAt(packets, frame).position + (name === 'a.mkv' ? 4 : 0);
     // An impossible length for the first NAL unit.

@@ -75,7 +75,7 @@ function filmed(colour: readonly number[], transfer: HdrTransfer): Uint8Array {
   return Uint8Array.from(wide, (light) => Math.round(255 * signalOf[transfer](light, luminance)));
 }
 
-test('colors darker than reference white survive a round trip', () => {
+test('an sRGB color darker than reference white is recovered after conversion to HDR and back', () => {
   for (const transfer of ['arib-std-b67', 'smpte2084'] as const) {
     for (const colour of [
       [200, 120, 90],

@@ -15,7 +15,7 @@ const model = (shape: readonly number[], stated: object = {}) => {
 };
 const said = <Input extends ClipInput>(input: Input) => ({ source: 'file:a', input, augment: [] });
 
-test("the frame count comes from the job, else the model's input shape, else the model's metadata", () => {
+test("a clip's frame count is taken from the job first, then the model's input shape, then its metadata", () => {
   const stated = { frames: 10, framesPerSecond: 4 };
   for (const [input, facts, expected] of [
     [{}, model(ofImages), [16, 12.5]],
@@ -28,7 +28,7 @@ test("the frame count comes from the job, else the model's input shape, else the
   }
 });
 
-test('rejects a model that takes neither clips nor images', () => {
+test('a video task rejects a model whose input is neither a clip nor an image', () => {
   for (const shape of [[16], [8, 3], [6, 8, 1], [2, ...ofClips]]) {
     const message = new RegExp(`takes an input of shape \\[${shape}\\]; expected \\[frames`);
     assert.throws(() => clipModality.resolve(said({}), model(shape)), { code: 'ModelInvalid', message });
@@ -39,7 +39,7 @@ test('rejects a model that takes neither clips nor images', () => {
   );
 });
 
-test("a size in the job sets the clip's shape", () => {
+test('a job determines the clip input shape only if it sets size, or both height and width', () => {
   for (const input of [{ height: 6 }, { width: 8 }]) assert.equal(clipModality.wantedShape(input), undefined);
   assert.deepEqual(
     [{ frames: 4 }, { size: 8 }, { frames: 4, height: 6, width: 8 }].map((input) => clipModality.wantedShape(input)),
@@ -56,7 +56,7 @@ test('clip augmentations keep the order given in the job', () => {
   assert.match(clipModality.resolve(said({}), { ...model(ofClips), graph }).warnings.join(), /rescales.* layer first/);
 });
 
-test("the cache key contains exactly the settings that change a clip's bytes", async () => {
+test('the clip cache key depends on size, resize mode and frame sampling, but not on pixel normalization', async () => {
   const { settings } = clipModality.resolve(said({ resize: 'crop' }), model(ofClips));
   const keyOf = async (more: object) =>
     (await clipModality.open({ settings: { ...settings, ...more }, augment: [] })).key;
@@ -66,7 +66,7 @@ test("the cache key contains exactly the settings that change a clip's bytes", a
   assert.equal(await keyOf({ ...pixelPresets.caffe, cropFraction: 1 }), await keyOf({}));
 });
 
-test('recognizes common video extensions', () => {
+test('common video file extensions are recognized as video samples', () => {
   for (const ending of 'mp4 m4v mov avi mkv webm mpg mpeg ts mts wmv flv ogv 3gp'.split(' ')) {
     assert.ok(clipModality.extensions.has(`.${ending}`), ending);
   }

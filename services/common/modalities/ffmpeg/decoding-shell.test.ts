@@ -114,7 +114,9 @@ test("closing a decoder's shell process kills the decoder and deletes its tempor
   while (existsSync(folder)) await delay(1, null, { signal: context.signal });
 });
 
-test('a closed decoder shell rejects new inputs and commands', { timeout: 60_000 }, async (context) => {
+test('the shell process that runs ffmpeg rejects new inputs and commands after it is closed', {
+  timeout: 60_000,
+}, async (context) => {
   const { shell, folder } = await shellIn(context, '/bin/sh');
   shell.end();
   while (existsSync(folder)) await delay(1, null, { signal: context.signal });
@@ -122,7 +124,9 @@ test('a closed decoder shell rejects new inputs and commands', { timeout: 60_000
   await assert.rejects(shell.run(['-c', 'exit 0']), { message: /shell .*exited/ });
 });
 
-test('a decoder shell that is killed externally leaves no temporary files', { timeout: 60_000 }, async (context) => {
+test('the shell process that runs ffmpeg leaves no temporary files when it is killed externally', {
+  timeout: 60_000,
+}, async (context) => {
   const { shell, folder } = await shellIn(context, '/bin/sh');
   await assert.rejects(shell.run(['-c', 'kill -KILL $PPID; exec sleep 600']), { message: /shell .*exited/ });
   while (existsSync(folder)) await delay(1, null, { signal: context.signal });

@@ -28,7 +28,7 @@ test('a model with its own 1/255 rescaling layer causes a double-rescaling warni
   assert.match(warningsOf(1 / 255).join(), /rescales.* layer first/);
 });
 
-test("the cache key contains exactly the settings that change an image's bytes", async () => {
+test('the image cache key depends on size, resize mode and crop fraction, but not on pixel normalization', async () => {
   const keyOf = async (more: object) =>
     (await imageModality.open({ settings: { ...settings, ...more }, augment: [] })).key;
   for (const more of [{ height: 7 }, { width: 7 }, { resize: 'pad' }, { cropFraction: 0.9 }]) {
@@ -69,7 +69,7 @@ test('stored image settings are validated when they are read back', () => {
   }
 });
 
-test('recognizes common image extensions', () => {
+test('common image file extensions are recognized as image samples', () => {
   for (const ending of 'jpg jpeg jpe jfif png webp gif bmp tif tiff avif heic heif hif'.split(' ')) {
     assert.ok(imageModality.extensions.has(`.${ending}`), ending);
   }

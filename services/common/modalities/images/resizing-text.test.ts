@@ -16,7 +16,7 @@ for (const [resize, cropFraction, pil, keras] of [
   ['crop', 0.9, 'ImageOps.fit(image, (133, 100), Image.BICUBIC).crop((7, 5, 127, 95))', null],
   ['pad', undefined, 'ImageOps.pad(image, (120, 90), Image.BICUBIC)', null],
 ] as const) {
-  test(`resize code snippets are generated for mode ${resize}, crop fraction: ${cropFraction ?? 'whole'}`, () => {
+  test(`the PIL and Keras code examples match resize mode ${resize} (crop fraction: ${cropFraction ?? 'whole'})`, () => {
     const text = resizingText({ ...size, resize, cropFraction });
     assert.ok(text.includes(pil), text);
     assert.equal(text.includes('load_img(file, target_size=(90, 120), '), keras !== null);
@@ -24,7 +24,7 @@ for (const [resize, cropFraction, pil, keras] of [
   });
 }
 
-test('the code snippet for sharp passes the width first, and calls extract only for a fractional crop', () => {
+test('the resize code example for the sharp library matches each resize mode and crop fraction', () => {
   const callsOf = (resize: 'squash' | 'crop' | 'pad', cropFraction?: number) =>
     resizeSnippets({ ...size, resize, cropFraction });
   assert.equal(callsOf('squash', 0.87).sharp, ".resize(120, 90, { fit: 'fill', kernel: 'cubic' })");

@@ -48,7 +48,7 @@ for (const [preset, order, black, white] of [
   });
 }
 
-test('pixel values are mapped to the range first, then normalized by mean and std', () => {
+test('pixel values are first scaled to the configured range, then normalized by mean and std', () => {
   const settings = settingsOf({ range: [-1, 1], mean: [0.5, 0, 0], std: [2, 1, 1], channels: 'bgr' });
   assert.equal(settings.channelOrder, 'bgr');
   assertNear(valuesOf(settings, 0), [-0.75, -1, -1]);
@@ -92,7 +92,7 @@ test("the model's crop fraction applies unless the job sets resize", () => {
   assert.equal(settingsOf({ resize: 'crop' }, { stated }).cropFraction, undefined);
 });
 
-test("size, or height and width, override the model's native size", () => {
+test("a job's size setting, or its height and width settings, override the model's native input size", () => {
   const sizeOf = (input: ImageInput): number[] => {
     const { height, width } = settingsOf({ preset: 'unit', ...input });
     return [height, width];
@@ -112,7 +112,7 @@ test('a model that takes no images is rejected', () => {
   });
 });
 
-test("the preprocessing preset is suggested from the model's layers, else its name, else its file name", () => {
+test("the suggested preprocessing preset is inferred from the model's layers, name or file name, in that order", () => {
   const net = layerBuilder({ height: 24, width: 24 });
   const rescaling = net.graph(net.add('Rescaling', net.input, { scale: 1 / 255, offset: 0, name: 'first' }));
   const source = 'file:models/vgg16.h5';
@@ -149,7 +149,7 @@ test('unknown preprocessing is rejected with a suggested preset', () => {
   }
 });
 
-test('image settings are formatted as text, with or without a size', () => {
+test('image preprocessing settings are formatted as readable text, with or without an image size', () => {
   golden('with a size', settingsText(settingsOf({ preset: 'unit' })));
   golden('with a crop fraction', settingsText({ ...own, resize: 'crop', cropFraction: 0.875 }));
   const uneven = { channelOrder: 'bgr', scale: 2, mean: [3, 4, 5], std: [6, 7, 8] } as const;

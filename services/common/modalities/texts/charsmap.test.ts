@@ -18,7 +18,7 @@ function tableOf(letter: string, text: string): string {
   return Buffer.concat([length, Buffer.from(units.buffer), Buffer.from(`\0${text}\0`)]).toString('base64');
 }
 
-test('the SentencePiece charsmap replaces short graphemes whole, and long ones character by character', () => {
+test('the SentencePiece normalizer replaces a grapheme of up to five bytes whole, and a longer one per character', () => {
   const replaced = openCharsmap(tableOf('a', 'æ'));
   assert.equal(replaced('abba, Äther'), 'æbbæ, Äther');
   assert.equal(replaced('a\u0316b'), 'æb');

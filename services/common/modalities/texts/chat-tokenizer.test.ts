@@ -7,7 +7,7 @@ import { writeTinyChat } from '../../../../test/support/fixtures/tiny-texts.ts';
 import { openTemplate } from './chat-template.ts';
 import { openChatTokenizer, openTokenizer } from './tokenize.ts';
 
-it('takes the end-of-turn token from the template, regardless of the EOS token', async (context) => {
+it('the chat tokenizer takes the end-of-turn token from the chat template, regardless of the EOS token', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   const [tokenizer, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
@@ -42,7 +42,7 @@ it('the chat template receives a fixed date, regardless of the current day', () 
   assert.throws(() => openTemplate({ chat_template: '{% foo %}' }), /chat template .*parsed \(.*foo.*\); expected/);
 });
 
-it('tokenizes a special token inside a turn as plain text', async (context) => {
+it('the chat tokenizer encodes a special token inside a message as plain text', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   const [tokenizer, config] = [

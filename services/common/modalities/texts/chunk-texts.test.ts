@@ -52,7 +52,7 @@ test('the default sequence length for text classification fits 95% of the texts'
   assert.equal((await aCutter(context, texts, { input: { tokens: 24 } })).settings.tokens, 24);
 });
 
-test('a chat model is prompted with the system prompt that all conversations share', async (context) => {
+test("a system prompt that all training conversations share becomes the chat model's default system prompt", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   const [file, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) => path.join(folder, 'llama', name));
@@ -93,7 +93,7 @@ test('language modeling concatenates texts, but never across splits', async (con
   );
 });
 
-test('the prompt for sample generation is cut from a text at a word boundary', async (context) => {
+test('the prompt for generating example text is the start of a document, cut at a word boundary', async (context) => {
   const cutter = await aCutter(context, [], { labels: 'none' as const, input: { tokens: 40 } });
   const promptOf = (text: string): string => String.fromCharCode(...(cutter.promptOf?.(Buffer.from(text)) ?? []));
   assert.equal(promptOf('All rights of the author are reserved.'), 'All rights of the');
@@ -132,7 +132,7 @@ test('<|endoftext|> inside a text file ends a document like the end of the file'
   assert.notEqual(await keyOf({}), await keyOf({ dataRules: 3 }));
 });
 
-test('warns if many texts have unknown tokens', async (context) => {
+test('a warning is given if many texts contain characters that the tokenizer maps to the unknown token', async (context) => {
   const tokenizer = await writtenTokenizer(context, wordTokenizer('fine', '[UNK]'));
   const warningsOf = async (...texts: string[]) =>
     (await aCutter(context, texts, { tokenizer })).vocabularyWarnings?.();

@@ -37,7 +37,7 @@ test('the warning about a truncated conversation states the sequence length that
   }
 });
 
-test('if a conversation is split into one sequence per answer, the suggested length fits the longest', () => {
+test("the truncation warning suggests a length that fits the longest of a conversation's per-answer sequences", () => {
   const marking: ChatTemplate = (turns, isAsking) => (turns.length > 2 ? '!' : '') + plain(turns, isAsking);
   assert.match(
     doubtsOf('user assistant user assistant', 10, marking).join('\n'),

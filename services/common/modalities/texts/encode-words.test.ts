@@ -38,7 +38,7 @@ test('grouping tokens by word yields the same tokens as encoding the whole text'
   }
 });
 
-test('words that share a token are merged, and others stay separate', () => {
+test('adjacent words are merged into one word only if a token spans both', () => {
   assert.deepEqual(wordsOf('I don\'t know "Ada Lee"...', joining), [
     'I',
     'don',
@@ -61,7 +61,7 @@ test('a word next to an emoji is tokenized separately instead of being lost in a
   assert.deepEqual([wordsBy(), wordsBy(3)], [[12, 12, 3, 3], [12, 12, 13, 3, 11, 3]]); // biome-ignore format: one line
 });
 
-test('a long run of punctuation takes linear time', () => {
+test('grouping tokens by word takes linear time on a long text without spaces', () => {
   let read = 0;
   const encode = (text: string): number[] => {
     read += text.length;

@@ -8,7 +8,7 @@ const tokenizer = {
   id_to_token: (id: number) => tokens[id],
 };
 
-it('finds the EOS token by name, by its ID in config.json, or as <|endoftext|>', () => {
+it('the EOS token is found by its configured name, by its ID in config.json, or as <|endoftext|>', () => {
   const found = (settings: object, endId?: number) => endOfText(tokenizer, settings, endId)?.name;
   assert.equal(found({ eos_token: '</s>' }, 1), '</s>');
   assert.equal(found({ eos_token: { content: '</s>' } }), '</s>');

@@ -82,7 +82,7 @@ test('an unanswerable question targets the first token', () => {
   assert.deepEqual([label?.first, label?.last, label?.right], [0, 0, []]);
 });
 
-test('line endings do not change the tokens', () => {
+test('CRLF and CR line endings in a QA context are tokenized as LF', () => {
   const read: string[] = [];
   const encodePart = (text: string): number[] => {
     read.push(text);
@@ -128,7 +128,7 @@ test('the numbers of questions that were split into windows or truncated are rep
   golden('windowed and truncated questions', questionWarnings({ all: 9, inWindows: 2, cutOff: 3 }, 21));
 });
 
-test('a question and its context are recovered from their joined text, with the question on one line', () => {
+test("joining a question with its context and splitting them again changes only the question's whitespace", () => {
   assert.deepEqual(splitQuestion(joinQuestion(' Who\n came? ', ' Ada\ndid.')), {
     question: 'Who came?',
     text: ' Ada\ndid.',

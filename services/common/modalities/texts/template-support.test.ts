@@ -55,7 +55,7 @@ test('content that the chat template would drop is rejected with an error that n
     assert.throws(() => encoded(body, turns), { code: 'NotSupported', message: new RegExp(`a:1 has ${name}`) });
 });
 
-test("converts arguments, call ids and reasoning to a template's notation", () => {
+test('tool call arguments, call IDs and reasoning are converted to the format that the chat template expects', () => {
   const strings = eachCall('{{ c.function.arguments if c.function.arguments is string }}');
   assert.deepEqual(encoded(strings, [asked, calling]), ['u:;a:«{"year":1815};»']);
   const ids = eachCall("{{ c.id if c.id | length == 9 else raise_exception('id') }}") + calls;

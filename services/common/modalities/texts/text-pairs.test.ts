@@ -32,7 +32,7 @@ test('a text pair with a missing or blank text is rejected', () => {
     assert.throws(() => rowOf(sample, 10), { message: /found one text; expected two/ });
 });
 
-test('the decoded pair shows where the second text starts', () => {
+test('a decoded text pair is displayed with a slash between its two texts', () => {
   const ids = [...encodePair('ab\ncd', 8, encoder).ids];
   const decode = (some: readonly number[]): string => String.fromCharCode(...some.filter((id) => id > 3));
   assert.equal(quotePair(ids, { ...encoder, decode }), 'ab / cd');

@@ -112,7 +112,7 @@ test('the prompt for sample generation is the first words of a text, at most hal
   assert.equal(question('abcdef')?.text, 'abc');
 });
 
-test('the sample prompt of a chat model keeps as many turns as fit with room for an answer', async () => {
+test('the example prompt for a chat model keeps as many turns as leave room for a reply', async () => {
   const cutter = await aCutter({ labels: 'replies', tokenizer: filesOf('plain'), input: { tokens: 16 } });
   const question = (...contents: string[]) => cutter.questionOf?.(spoken(...contents))?.text;
   assert.equal(question('A', 'B', 'C', 'D'), 'u:A;a:B;u:C;a:');
@@ -129,7 +129,7 @@ test('long conversations are truncated, or skipped if no answer starts within th
   assert.match(cutter.warnings().join('\n'), /^1 conversation is truncated to 8 .*\n1 conversation is skipped.*$/);
 });
 
-test("inference reads up to the model's context length, for texts and pairs", async () => {
+test("at inference, texts and text pairs are truncated at the model's context length, not the training length", async () => {
   const read = async (text: string, more: Partial<TextSettings> = {}) => {
     const whole = await textModality.openFullLength?.({ tokens: 8, tokenizer: filesOf('pairs'), ...more }, graph);
     const row = await whole?.read({ bytes: Buffer.from(text) });
@@ -146,7 +146,7 @@ test("inference reads up to the model's context length, for texts and pairs", as
   assert.equal(await textModality.openFullLength?.({ tokens: 8 }, graph), null);
 });
 
-test('a model takes text if its input has rank 1', () => {
+test('a text task accepts a model with a one-dimensional input, and rejects an image model', () => {
   const said = { source: 'file:a', input: {}, augment: [] };
   const ofImages = { source: 'file:a', graph: layerChain([8, 8, 3]) };
   assert.deepEqual(textModality.resolve(said, { source: 'file:a', graph }).settings, { tokens: 8 });
@@ -160,7 +160,7 @@ test('a model takes text if its input has rank 1', () => {
 /** A model with an unlimited context length. */
 const unplaced = layerChain([8]);
 
-test("the default sequence length fits most texts with their separators, within the task's limits", async (context) => {
+test("the default sequence length is long enough for most texts, including special tokens, within the task's limits", async (context) => {
   const tokensOf = async (wishes: Parameters<typeof aCutter>[0], ...samples: readonly (string | Buffer)[]) => {
     const some = async function* () {
       for (const sample of samples) yield Buffer.from(sample);
@@ -241,7 +241,7 @@ test('conversations are packed, except in the test set or with absolute position
   }
 });
 
-test('the sample prompt of a chat model ends before an answer or a literal special token', async () => {
+test('the example prompt for a chat model stops before a repeated assistant turn or a literal special token', async () => {
   const cutter = await aCutter({ labels: 'replies', input: { tokens: 64 } });
   const twice = ['user', 'assistant', 'assistant'].map((role) => ({ role, content: 'A' }));
   const first = { turns: [{ role: 'user', content: 'A' }], text: 'u:A;a:', tokens: [...Buffer.from('u:A;a:')] };

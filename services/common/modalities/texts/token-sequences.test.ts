@@ -4,7 +4,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
 import { sequenceReader, tokensInput } from './token-sequences.ts';
 
-test('token IDs become the input, one sequence per row', async () => {
+test('token IDs are converted to an input tensor of shape [batch, sequence length]', async () => {
   await tf.setBackend('cpu');
   const rows = new Uint8Array(Int32Array.of(9, 70_000, 0, -1, 4, 5, 6, 9).buffer).subarray(4, 28);
   const input = tokensInput({ tokens: 3 })(tf, rows);

@@ -16,7 +16,7 @@ const digits = (individual_digits: boolean) => ({
   pre_tokenizer: { type: 'Sequence', pretokenizers: [{ type: 'Digits', individual_digits }] },
 });
 
-test('finds the special tokens around and between texts, and omits them when decoding', async (context) => {
+test('the tokenizer identifies the special tokens that it adds around and between texts, and decodes without them', async (context) => {
   const { ends, between, encode, decode, spell } = await openTokenizer(
     await writtenTokenizer(context, pairTokenizer(2)),
   );
@@ -25,7 +25,7 @@ test('finds the special tokens around and between texts, and omits them when dec
   assert.deepEqual([decode(ids), spell(ids), decode([]), spell([])], ['a .', '<|endoftext|>a .<|endoftext|>', '', '']);
 });
 
-test('finds the unknown token by ID or by name', async (context) => {
+test("the tokenizer's unknown token is found from either unk_id or unk_token", async (context) => {
   for (const [said, unknown] of [
     [{ unk_id: 0 }, 0],
     [{ unk_token: '?' }, 63],
@@ -36,7 +36,7 @@ test('finds the unknown token by ID or by name', async (context) => {
   }
 });
 
-test('splits off digits of all scripts, individually if the tokenizer requires it', async (context) => {
+test('the Digits pre-tokenizer splits off non-Latin digits too, as a group or individually', async (context) => {
   for (const [isSingly, ids] of [
     [true, [0, 1, 1]],
     [false, [0, 2]],
@@ -47,7 +47,7 @@ test('splits off digits of all scripts, individually if the tokenizer requires i
   }
 });
 
-test('a tokenizer that needs a compatibility patch gets a different digest than its files', async (context) => {
+test("a tokenizer's cache hash changes if a compatibility patch is applied to the tokenizer", async (context) => {
   for (const [changes, isOfFiles] of [
     [{}, true],
     [digits(true), false],
@@ -76,7 +76,7 @@ test('the end-of-turn token comes from the chat template, falling back to the EO
   }
 });
 
-test('special tokens in message content stay text, and other added tokens are unaffected', async (context) => {
+test('escaping makes special tokens in a message tokenize as plain text, and leaves other added tokens alone', async (context) => {
   for (const [json, ids] of [
     [withAdded('[x]', true), [...Buffer.from('x[x]')]],
     [{ ...withAdded('[x]', true), pre_tokenizer: null }, [...Buffer.from('x[x]')]],

@@ -49,7 +49,7 @@ test('a text file is decoded with the given encoding, and a blank file is reject
   assert.throws(() => readText(Buffer.from(' \n')), /whitespace/);
 });
 
-test('the overlap between sequences shrinks so that the next word fits', () => {
+test('the overlap between token classification sequences shrinks if the next word would not fit otherwise', () => {
   assert.deepEqual(
     wordSequences('a b cde', 6, { ...encoder, overlap: 2 }).map(({ ids }) => [...ids]),
     [
@@ -59,7 +59,7 @@ test('the overlap between sequences shrinks so that the next word fits', () => {
   );
 });
 
-test('a word that the tokenizer drops is omitted', () => {
+test('a word that produces no tokens is omitted from the token classification sequence', () => {
   const [row] = wordSequences('ab ~ c', 8, { ...encoder, encodePart: (text) => encodePart(text.replace('~', '')) });
   assert.deepEqual(row?.words, [
     { start: 0, end: 2, token: 1, tokens: 2 },

@@ -70,7 +70,7 @@ test("a stage may not train both a layer and that layer's adapter", () => {
   assert.throws(() => selectTrainable(plain, ['adapters']), { message: /set model\.adapters/ });
 });
 
-test('a frozen layer with an adapter is recomputed each step if that makes the cached features smaller', () => {
+test('a frozen layer with an adapter is recomputed each step if caching only its input takes less space', () => {
   const last = withAdapters(plain, adaptersFor(plain, { ...rules, layers: ['last(1)'] }));
   const [down, up] = ['down', 'up'].map((part) => `backbone/block3_conv_adapter_${part}/kernel`) as [string, string];
   const { boundary, suffix } = partitionFor(last, [down, up]);
@@ -80,7 +80,7 @@ test('a frozen layer with an adapter is recomputed each step if that makes the c
   assert.deepEqual(everything.boundary, [adapted.input]);
 });
 
-test('an adapter is inserted before the activation, and removing it restores the fused activation', () => {
+test("an adapter is inserted before the layer's activation, and removing the adapter restores the original layer", () => {
   const graph = layerChain([4], ['dense', 'Dense', { units: 3, activation: 'relu' }]);
   const both = withAdapters(graph, adaptersFor(graph, rules));
   const [dense, last] = [both.layers[1], both.layers.at(-1)];
@@ -114,7 +114,7 @@ test("an adapter is a down-projection with the layer's kernel size, a scale and 
   }
 });
 
-test("adding an adapter moves the layer's dropout after the sum of layer and adapter outputs", () => {
+test('a layer with an adapter applies its dropout to the sum of the layer and adapter outputs', () => {
   const graph = layerChain([4], ['a', 'Dense', { units: 3 }], ['b', 'Dense', { units: 3 }]);
   const layers = graph.layers.map((layer) => (layer.kind === 'Dense' ? { ...layer, dropout: { rate: 0.1 } } : layer));
   const own = { layer: 'backbone/a', rank: 2, scale: 1 };

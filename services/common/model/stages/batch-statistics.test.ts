@@ -25,7 +25,7 @@ for (const [batchNorm, select, moved, adapted] of [
   });
 }
 
-test("the batch statistics layout has each layer's means followed by its variances", () => {
+test("the flat vector of batch norm statistics holds each layer's means followed by its variances", () => {
   const { moved } = statisticsOf('train', '**');
   assert.deepEqual(
     moved.entries.map(({ offset, channels, valuesPerSample }) => [offset, channels, valuesPerSample]),
@@ -60,7 +60,7 @@ for (const [batchNorm, select, message] of [
   });
 }
 
-test('the batch statistics layout lists layers by path, each with its momentum and epsilon', () => {
+test("batch norm statistics are ordered by layer path, and record each layer's momentum and epsilon", () => {
   const own = { momentum: 0.9, epsilon: 1e-5 };
   const { layers } = layerChain([2, 5, 3], ['b', 'BatchNormalization', own], ['a', 'BatchNormalization']);
   assert.deepEqual(

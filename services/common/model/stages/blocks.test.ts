@@ -20,7 +20,7 @@ const blocks = (...layers: KerasLayer[]): string[] =>
 
 const normalisation = (name: string, from: string): KerasLayer => kerasLayer('BatchNormalization', name, [from]);
 
-test('adjacent layers with the same name stem form one block, as in VGG', () => {
+test('adjacent layers with the same name prefix, such as block1_ in VGG, form one block', () => {
   assert.deepEqual(
     blocks(
       convolution('block1_conv1', ['input']),
@@ -74,7 +74,7 @@ test('the head belongs to no block', () => {
   );
 });
 
-test('densely connected source blocks merge into one block named after their parent module', () => {
+test('DenseNet-style connected layers merge into one block that is named after their parent module', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input'], 4, { block: 'stem' }),
@@ -100,7 +100,7 @@ test('a skip connection from the model input does not merge backbone blocks', ()
   );
 });
 
-test('a merged block is named after the common parent module, even if its first part has several layers', () => {
+test('a block merged from modules with several layers is named after their common parent module', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input']),

@@ -111,7 +111,7 @@ test('a stage that re-estimates batch norm statistics invalidates earlier cached
   assert.equal(upcomingBoundaries(cuts, 1).length, 1);
 });
 
-test("feature extraction also caches the frozen layers' outputs that other jobs need", () => {
+test('feature extraction also caches the intermediate activations needed by jobs that unfreeze more blocks', () => {
   const [ofHead, ofOne, ofTwo] = stageCuts(
     graph,
     [head, lastOne, lastTwo].map((select) => ({ select, batchNorm: 'frozen' as const })),
@@ -146,7 +146,7 @@ test('re-estimating batch norm statistics after the first stage requires the raw
   }
 });
 
-test('the frozen layers count as doing work only if they output more than the raw input', () => {
+test('the feature cache holds computed features only if the cache boundary is after the model input', () => {
   const crossing = (...prefix: string[]) => prefixComputes({ prefix, boundary: prefix, suffix: [], boundaryFloats: 1 });
   assert.deepEqual([crossing('input'), crossing('input', 'tokens')], [false, true]);
 });

@@ -27,7 +27,7 @@ const boundaryOf = (graph: Graph, ...trainable: string[]) => {
   return [boundary.map((path) => path.replace('backbone/', '')), boundaryFloats];
 };
 
-test('the frozen prefix includes layers without weights, up to the pooled feature vector', () => {
+test('when only the head trains, features are cached after global pooling', () => {
   assert.deepEqual(boundaryOf(tinyGraph(), 'head/output/kernel'), [['head/global_average_pooling'], 16]);
 });
 
@@ -52,7 +52,7 @@ test('dropout in the backbone is outside the frozen prefix only if gradients flo
   assert.deepEqual(partitionFor(graph, ['backbone/b/kernel']).suffix, ['backbone/b', 'backbone/second', 'backbone/c']);
 });
 
-test('a padding layer stays out of the frozen prefix, because it only enlarges the features', () => {
+test('features are cached before a padding layer, because padding only makes them larger', () => {
   const padded = graphOf(
     convolution('a', ['input']),
     kerasLayer('ZeroPadding2D', 'pad', ['a'], { padding: 1 }),
@@ -90,7 +90,7 @@ const networks = fc.array(fc.tuple(fc.nat(3), fc.nat(20), fc.nat(20)), { minLeng
   return graphOf(...layers);
 });
 
-test('the frozen prefix and the suffix partition the model, and only boundary tensors connect them', () => {
+test('a model splits into a frozen prefix and a trained suffix that are connected only by the cached tensors', () => {
   fc.assert(
     fc.property(networks, fc.nat(), (graph, pick) => {
       const names = graph.layers.flatMap(({ weights }) => weights.map(({ name }) => name));
@@ -123,7 +123,7 @@ function boundaryBeside(graph: Graph): string[] {
   return boundary.map((path) => path.replace('backbone/', '')).sort();
 }
 
-test("features are cached before an adapter's branch point only if they are smaller there", () => {
+test('features are cached before a layer with an adapter only if that makes the cache smaller', () => {
   const branched = (filters: number): Graph =>
     graphOf(
       convolution('stem', ['input'], filters),

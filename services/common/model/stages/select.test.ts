@@ -9,7 +9,7 @@ const graph = tinyGraph();
 const layersOf = (...patterns: string[]): string[] =>
   selectTrainable(graph, patterns).layers.map((path) => path.replace('backbone/', ''));
 
-test('globs match whole paths', () => {
+test('a layer glob must match the whole layer path, with * for one level and ** for several', () => {
   for (const [glob, path, matches] of [
     ['head/**', 'head/output', true],
     ['head/**', 'head/a/b', true],

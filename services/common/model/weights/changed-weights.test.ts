@@ -53,7 +53,7 @@ function chain(...layers: readonly Partial<Layer>[]): Graph {
   } as unknown as Graph;
 }
 
-test('an input channel permutation is folded into the first convolution and any rescaling before it', () => {
+test("reordering input channels (RGB to BGR) permutes the first convolution's kernel and any rescaling before it", () => {
   const kernel = { name: 'k', shape: [1, 1, 3, 2], role: 'kernel' } as const;
   const rescaling = { kind: 'Rescaling', config: { scale: [1, 2, 3], offset: 0 } };
   const graph = chain({ kind: 'InputLayer' }, rescaling, { weights: [kernel] });
@@ -67,7 +67,7 @@ test('an input channel permutation is folded into the first convolution and any 
   assert.deepEqual(turned.graph.layers[1]?.config.scale, [2, 3, 1]);
 });
 
-test('a channel permutation that no convolution can absorb is rejected', () => {
+test('reordering input channels is rejected if the model has no first convolution to apply the order to', () => {
   const order = { after: 'layer0', order: 'reversed' } as const;
   for (const kind of ['Flatten', 'BatchNormalization']) {
     const network = { graph: chain({ kind: 'InputLayer' }, { kind }), weights: new Map() };
@@ -84,7 +84,7 @@ const ordered = (order: readonly number[], ...layers: readonly Partial<Layer>[])
   return withChannelOrder({ graph: chain({ kind: 'InputLayer' }, ...layers), weights }, { after: 'layer0', order });
 };
 
-test('a channel permutation is folded through padding, activation and pooling layers', () => {
+test('reordering input channels reaches the first convolution through padding, activation and pooling layers', () => {
   const kinds = ['ZeroPadding2D', 'Cropping2D', 'Dropout', 'Activation', 'ReLU', 'MaxPooling2D', 'AveragePooling2D'];
   const shifting = { kind: 'Rescaling', config: { scale: 2, offset: [4, 5, 6] } };
   const { graph, weights } = ordered([2, 0, 1], ...kinds.map((kind) => ({ kind })), shifting, {
@@ -97,7 +97,7 @@ test('a channel permutation is folded through padding, activation and pooling la
   );
 });
 
-test('a channel permutation is rejected if it is invalid or does not lead to one ungrouped convolution', () => {
+test('an input channel order is rejected unless it is a permutation that feeds exactly one ungrouped convolution', () => {
   const convolution = { weights: [wideKernel] };
   for (const [order, layers, blamed] of [
     [[1, 0], [convolution], 'layer1'],
@@ -114,7 +114,7 @@ test('a channel permutation is rejected if it is invalid or does not lead to one
   }
 });
 
-test('only large weights of sequence layers are passed to the graph as runtime inputs', () => {
+test('only large weights of layers that output a sequence are passed as runtime inputs instead of constants', () => {
   const weight = (name: string, floats: number) => ({ name, shape: [2, floats / 2], role: 'kernel' }) as const;
   const text = { outputShape: [5, 4], weights: [weight('small', 2 ** 18), weight('large', 2 ** 18 + 2)] };
   const image = { outputShape: [5, 5, 4], weights: [weight('convolution', 2 ** 20)] };

@@ -25,7 +25,7 @@ const whole = (): Map<string, Tensor> =>
     ['last/bias', tensor(4)],
   ]);
 
-test('a nested model’s weights are found with and without the outer name', () => {
+test("a nested model's weights are matched whether or not their names include the outer model's name", () => {
   const stored = whole();
   const names = [
     'backbone/outer/conv/kernel',

@@ -31,7 +31,7 @@ const candidates = fc
     }),
   );
 
-test('local Soft-NMS equals the all-pairs reference', () => {
+test('the optimized Soft-NMS gives the same result as a reference that compares all pairs', () => {
   const rounded = (all: readonly Candidate[]) => all.map((one) => ({ ...one, score: one.score.toFixed(9) }));
   fc.assert(
     fc.property(candidates, (all) => {

@@ -20,7 +20,7 @@ function counted(probabilities: readonly number[], temperatures: readonly number
   return sumEvaluated([{ parts: [part], counts: {} }]);
 }
 
-it('reports accuracy per confidence bin', () => {
+it('the calibration report gives the accuracy and mean confidence of each confidence bin', () => {
   const calibration = calibrationOf(counted([0.75, 0.75, 0.25, 1]), 'confidence');
   assert.equal(calibration.length, 10);
   assert.deepEqual(calibration[7], { count: 3, correct: 2, confidence: 0.75 });
@@ -29,7 +29,7 @@ it('reports accuracy per confidence bin', () => {
   assert.deepEqual(calibrationMetrics(calibration), { meanConfidence: 0.8125, accuracy: 0.75, error: 0.0625 });
 });
 
-it('reports temperature-scaled confidence bins only if a temperature is given', () => {
+it('the calibration report has temperature-scaled confidence bins only if a temperature is given', () => {
   assert.deepEqual(calibrationOf(counted([0.75]), 'temperedConfidence'), []);
   const [plain, tempered] = (['confidence', 'temperedConfidence'] as const).map((name) =>
     calibrationOf(counted([0.95], [2]), name).findIndex(({ count }) => count > 0),
@@ -37,7 +37,7 @@ it('reports temperature-scaled confidence bins only if a temperature is given', 
   assert.deepEqual([plain, tempered], [9, 8]);
 });
 
-it('lists the most confident errors first', () => {
+it('misclassified samples are listed with the most confident prediction first', () => {
   assert.deepEqual(worstMistakes(counted([0.25, 0.75, 0, 0.25])), [
     { sample: 2, truth: 0, prediction: 1, probability: 1 },
     { sample: 0, truth: 0, prediction: 1, probability: 0.75 },

@@ -52,7 +52,7 @@ test('probabilities are converted back to softmax or sigmoid logits, which stay 
   assertNear(logits('binaryCrossEntropy'), [Math.log(0.2 / 0.8), -126 * Math.LN2, 24 * Math.LN2]);
 });
 
-test('errors and confidences are collected only for the test set', () => {
+test('misclassified samples and confidence histograms are collected only for the test set', () => {
   const { sums } = evaluated(classification, { outputs: 2, scale, isTest: false }, [{ label: 0, outputs: [0.2, 0.8] }]);
   assert.deepEqual(
     [sums.kept, Object.keys(sums.counts).sort()],

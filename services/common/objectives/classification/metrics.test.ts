@@ -22,7 +22,7 @@ function countedBy(answers: readonly { readonly truth: number; readonly guess: n
   return { ...tally.totals(), count: answers.length, badSamples: 0 };
 }
 
-it('computes macro-F1 over the classes that occur or are predicted', () => {
+it('macro-F1 is averaged over the classes that occur in the labels or the predictions', () => {
   const cells = fc.array(fc.nat(1000), { minLength: 9, maxLength: 9 });
   fc.assert(
     fc.property(cells, (confusion) => {
@@ -48,7 +48,7 @@ it('computes macro-F1 over the classes that occur or are predicted', () => {
 /** Predictions split across three trainers. Any of the four classes may have no sample. */
 const dealt = fc.array(fc.record({ truth: fc.nat(3), guess: fc.nat(3), trainer: fc.nat(2) }), { maxLength: 60 });
 
-it('computes balanced accuracy over the classes that have samples', () => {
+it('balanced accuracy is averaged over the classes that have samples', () => {
   fc.assert(
     fc.property(dealt, (answers) => {
       const shares = [0, 1, 2, 3].flatMap((label) => {
@@ -78,7 +78,7 @@ it('fixed-point sums are converted to the mean loss and accuracy', () => {
   );
 });
 
-it('reports top-5 accuracy only with more than five classes', () => {
+it('top-5 accuracy is reported only if there are more than five classes', () => {
   const five = sumsOf([4], { topFive: 3 * fixedPointScale });
   assert.equal(metricsOf(five, 6).top5, 0.75);
   assert.equal('top5' in metricsOf(five, 5), false);

@@ -10,7 +10,7 @@ it('predicted labels are sorted by probability, with ties in class order', () =>
   assert.deepEqual(shown, [['dog', '50.0 %'], ['cat', '25.0 %'], ['emu', '25.0 %']]); // biome-ignore format: one pair a label
 });
 
-it('rejects a non-finite probability, naming the file and label', () => {
+it('a prediction with a NaN probability fails with an error that names the file and the class', () => {
   const nan = Float32Array.of(0.5, Number.NaN, 0.5);
   assert.throws(() => classPredictions.format('a.png', nan, labels), {
     code: 'NonFinite',
@@ -25,7 +25,7 @@ it('a prediction includes every class probability, even for labels such as "10" 
   assert.deepEqual(Object.entries(probabilities as object).sort(), [['10', 0.25], ['2', 0.25], ['__proto__', 0.5]]); // biome-ignore format: one pair a label
 });
 
-it('a label suggestion is the top class, with the top-two margin as its uncertainty measure', () => {
+it('a suggested label is the top class, with an uncertainty of 1 minus the top-two probability margin', () => {
   assert.deepEqual(classPredictions.suggest?.(Float32Array.of(0.25, 0.625, 0.125), labels, {} as PredictionContext), {
     doubt: 1 - (0.625 - 0.25),
     label: { kind: 'classes', name: 'dog', score: 0.625 },

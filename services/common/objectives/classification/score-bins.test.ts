@@ -16,7 +16,7 @@ describe('the score histogram bin', () => {
     );
   });
 
-  it('is one of 256, and symmetric under 1 - p', () => {
+  it('is an index below 256, with mirrored indices for probabilities p and 1 - p', () => {
     fc.assert(
       fc.property(probability, (p) => {
         const bin = scoreBin(p);
@@ -39,7 +39,7 @@ describe('the score histogram bin', () => {
     [1, 255],
     [1.0000001, 255],
   ];
-  for (const [p, bin] of cases) it(`of ${p} is ${bin}`, () => assert.equal(scoreBin(p), bin));
+  for (const [p, bin] of cases) it(`of the probability ${p} is ${bin}`, () => assert.equal(scoreBin(p), bin));
 });
 
 interface Sample {

@@ -62,7 +62,7 @@ test('confidence bins and the most confident errors do not depend on the sample 
   );
 });
 
-test('rejects a NaN probability', () => {
+test('classification evaluation fails on a NaN probability, and names the sample', () => {
   const one = { sample: 3, truth: 0, probabilities: Float32Array.of(Number.NaN, Number.NaN) };
   assert.throws(() => tallied([one]), { name: 'ThawError(NonFinite)', message: /test sample 3 is NaN/ });
 });

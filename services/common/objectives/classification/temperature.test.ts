@@ -67,14 +67,14 @@ describe('the best temperature', () => {
     });
   }
 
-  it('is accurate to 0.1% between grid points', () => {
+  it('is interpolated to within 0.1% between the candidate temperatures', () => {
     for (const wanted of [0.3, 0.77, 1.234, 5.4, 11.9]) {
       const losses = temperatureGrid.map((t) => Math.cosh(Math.log(t / wanted)));
       assert.ok(Math.abs(bestTemperature(losses) / wanted - 1) < 1e-3, `${wanted}: ${bestTemperature(losses)}`);
     }
   });
 
-  it('is the end of the grid for a monotonic loss, and 1 for a constant loss', () => {
+  it('is the lowest or highest candidate if the loss is monotonic, and 1 if the loss is constant', () => {
     assert.equal(bestTemperature(temperatureGrid.map((t) => -t)), 16);
     assert.equal(bestTemperature(temperatureGrid.map((t) => t)), 0.25);
     assert.equal(bestTemperature(temperatureGrid.map(() => 7)), 1);

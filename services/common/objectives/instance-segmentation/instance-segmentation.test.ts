@@ -20,7 +20,7 @@ function block(edges: LabeledBox['edges'], isIgnored = false): LabeledBox {
   return { label: 0, isIgnored, edges, instanceMask: maskWithinBox(edges, 8, () => true) };
 }
 
-test('IoU with a crowd is the fraction of the detection inside it', () => {
+test('mask IoU with a COCO crowd region is the fraction of the detected mask that lies inside the region', () => {
   const overlap = (found: LabeledBox['edges'], isCrowd: boolean) =>
     maskIouMeasure.similarityOf(block(found), block([0, 0, 4, 4], isCrowd));
   assert.deepEqual([overlap([3, 0, 5, 2], false), overlap([3, 0, 5, 2], true)], [2 / 18, 2 / 4]);
@@ -68,7 +68,7 @@ function answerOf(objects: readonly Upright[], ownerAt: (x: number, y: number) =
 const row = { width: 32, height: 16 };
 const network = { outputs: 85, grid: { height: 1, width: 2 }, scale };
 
-test('a mask is mapped back to an image that was stretched and cropped', () => {
+test('a predicted mask is mapped back to original image coordinates after stretching and cropping', () => {
   const object: Upright = [0.5, 1, 2];
   const outputs = answerOf([[0, 0, 1], object], (x, y) => (x > 1 && y < 0.5 ? object : undefined));
   const placement = { ...row, map: { ...identityAffine, xx: 0.5, yy: 2, left: -4, top: -2 } };
@@ -80,7 +80,7 @@ test('a mask is mapped back to an image that was stretched and cropped', () => {
   assert.deepEqual(found(0.51), []);
 });
 
-test('only detections above the confidence threshold can claim mask pixels', () => {
+test('a detection below the confidence threshold does not take mask pixels from an overlapping detection', () => {
   const edgesAt = (score: number) => {
     const [wide, narrow]: [Upright, Upright] = [[0.9, 0, 2], [score, 1.25, 2]]; // biome-ignore format: a table
     const outputs = answerOf([wide, narrow], (x) => (x > 1.25 ? narrow : wide));

@@ -27,12 +27,12 @@ function targetsAt(number: number, ...boxes: LabeledBox[]): number[] {
   return [...row.subarray(12 * 7)].filter((_, i) => i % 8 === number);
 }
 
-test("cells inside a crowd have no keypoint targets, not even for the crowd's own keypoints", () => {
+test('grid cells inside a COCO crowd region have zero weight in the keypoint heatmap loss', () => {
   const crowd = withNose([12, 6, 1], { isIgnored: true, edges: [8, 4, 24, 8] });
   assert.deepEqual(targetsAt(nearWeight, crowd), [...[1, 1, 1, 1], ...[1, 0, 0, 1], ...[1, 1, 1, 1]]);
 });
 
-test('cells around a labeled keypoint have targets even inside a crowd', () => {
+test('grid cells near a labeled keypoint count in the heatmap loss even inside a COCO crowd region', () => {
   const weights = targetsAt(nearWeight, withNose([0, 0, 0], { isIgnored: true }), withNose([12, 6, 1]));
   // Five cells are near the nose.
   assertNear(weights, [...[0.2, 0.2, 0.2, 0], ...[0.2, 0.2, 0.2, 0], ...[0.2, 0.2, 0.2, 0]]);
@@ -62,7 +62,7 @@ test("a decoded keypoint is the score-weighted mean of the nearby grid cells' pr
   assert.deepEqual(found(0.51), []);
 });
 
-test('OKS decreases with the distance to the true keypoint, or to an enlarged box if none is labeled', () => {
+test('OKS decreases with the distance to the true keypoint, or to an enlarged box for an object without keypoints', () => {
   const { similarityOf: overlapOf } = oksMeasure(skeleton);
   const unposed = withNose([0, 0, 0], { edges: [10, 20, 30, 30] });
   const ofFive = Math.exp(-(5 ** 2) / (2 * 50));
@@ -84,7 +84,7 @@ test('per-keypoint OKS uses confident detections of the same class, and excludes
   assert.deepEqual(rowsOf({ ...truth, score: 1 }, truth, { ...truth, label: 1 }), [['nose', 2, 0.5]]);
 });
 
-test("a grid cell's keypoint vote is down-weighted by its distance from the object's regressed keypoint", () => {
+test("keypoint decoding down-weights heatmap cells that are far from the object's regressed keypoint", () => {
   const [grid, size] = [
     { width: 10, height: 5 },
     { width: 20, height: 15 },
@@ -105,7 +105,7 @@ test("a grid cell's keypoint vote is down-weighted by its distance from the obje
   assertNear(poseWith(0.3), [5, 4.5, 0.3, 18 * 12]);
 });
 
-test("the regression weight depends on the object's size, not its position", () => {
+test("the keypoint regression loss weight depends on the object's size, not its position", () => {
   // A 2 x 2 object has four positive cells, and regression is in units of four cells.
   const weights = targetsAt(guessWeight, withNose([12, 6, 1], { edges: [8, 4, 24, 12] }));
   assertNear(weights, [...[0, 0, 0, 0], ...[0, 0.5, 0.5, 0], ...[0, 0.5, 0.5, 0]]);

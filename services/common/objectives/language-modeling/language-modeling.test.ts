@@ -23,7 +23,7 @@ function evaluated(samples: readonly (readonly [loss: number, right: number])[],
   return { parts: [{ part: 0, count: samples.length, badSamples: 0, ...part.totals() }], counts: {} };
 }
 
-it('computes perplexity from the mean loss, and lists the texts with the highest loss', () => {
+it('language model evaluation reports perplexity and the texts with the highest loss', () => {
   const found = evaluated([[1, 0.5], [3, 0], [2, 0.25]]); // biome-ignore format: a table
   assert.equal(evaluation.problem(found, { ...network, temperatures: [], samples: 3 }), null);
   const sums = sumEvaluated([found]);
@@ -37,7 +37,7 @@ it('computes perplexity from the mean loss, and lists the texts with the highest
   ]);
 });
 
-it('retains individual texts only for the test set', () => {
+it('language model evaluation keeps per-text results only for the test set', () => {
   assert.deepEqual(evaluated([[1, 0.5]], false).parts[0]?.kept, {});
 });
 

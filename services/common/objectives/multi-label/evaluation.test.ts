@@ -54,7 +54,7 @@ test('a multi-label output that is NaN or outside [0, 1] is rejected', () => {
   }
 });
 
-test('labels without positives are excluded from the means, and probabilities of 0 and 1 are valid', () => {
+test('a label without positive samples is excluded from mean average precision and macro-F1', () => {
   const certain = [{ label: tagSet([0]), outputs: [1, 0] }];
   const { metrics, details } = evaluated(multiLabel, { ...network, thresholds: [0.5, 0.5] }, certain);
   assert.deepEqual(metrics, { loss: 0, averagePrecision: 1, microF1: 1, macroF1: 1, count: 1 });
@@ -69,7 +69,7 @@ test('labels without positives are excluded from the means, and probabilities of
   ]);
 });
 
-test('a tuned threshold is a round number between the two scores where F1 is best', () => {
+test('the tuned threshold of a label is a round number within the score interval that maximizes F1', () => {
   for (const [own, others, threshold] of [
     [[0.875, 0.5], [0.75, 0.625], 0.81],
     [[0.875, 0.75, 0.5], [0.625, 0.25], 0.38],

@@ -5,7 +5,7 @@ import { decodeRetainedPrediction, encodeRetainedPrediction } from './retained-p
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
 
-test('a prediction saved for the report can be thresholded afterward', () => {
+test('a multi-label prediction saved for the report can be decoded with thresholds that are chosen later', () => {
   const about = encodeRetainedPrediction(tagSet([3, 1, 3]).tags, Float32Array.of(0.5, 0.25, 0.75, 0.75, 0.125));
   assert.deepEqual(decodeRetainedPrediction(about, [0.5, 0.5, 0.5, 0.5, 0.25]), {
     truth: [1, 3],

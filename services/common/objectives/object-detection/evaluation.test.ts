@@ -139,7 +139,7 @@ test('keypoints are evaluated by OKS in original image coordinates', () => {
   ]);
 });
 
-test("a keypoint's OKS comes from the best confident detection, and is 0 without one", () => {
+test('per-keypoint OKS uses the best detection above the confidence threshold, and is 0 if there is none', () => {
   const noseOf = (...scores: number[]) => judgedPoints(scores, posed(0)).details(['cat']).tables?.at(-1)?.rows[0];
   assert.deepEqual(noseOf(0.5, 0.9), ['nose', 1, 1]);
   assert.deepEqual(noseOf(0.3, 0), ['nose', 1, 0]);

@@ -75,7 +75,7 @@ const posed = (left: number, nose: readonly [number, number, number]): LabeledBo
   pose: { area: 9000, points: [nose, [left + 141, 113, nose[2]]] },
 });
 
-test('each object gets its own keypoints, despite inexact estimates and a nearby object', () => {
+test('keypoint decoding recovers the exact keypoints of two nearby objects despite noisy regression outputs', () => {
   const boxes = [posed(20, [31, 17.5, 1]), posed(140, [150, 25, 1])];
   const { objects } = told(keypoints, keypointChannels(skeleton), boxes, (rest) =>
     inGroups(rest, 8).flatMap(([x = 0, y = 0, , isNear = 0, , wayX = 0, wayY = 0]) => [
@@ -95,7 +95,7 @@ test('each object gets its own keypoints, despite inexact estimates and a nearby
   );
 });
 
-test('a keypoint without heatmap votes keeps its regressed position, with a score of 0', () => {
+test('a keypoint with no heatmap response keeps its regressed position, with a score of 0', () => {
   const { objects } = told(keypoints, keypointChannels(skeleton), [posed(20, [31, 17.5, 1])], (rest) =>
     inGroups(rest, 8).flatMap(([x = 0, y = 0]) => [x, y, logit(0), 0, 0]),
   );
@@ -140,7 +140,7 @@ test('touching objects get separate masks, both as RLE and in the instance ID ma
   assert.deepEqual([5, 100, 250].map((x) => classes[60 * size.width + x]).sort(), [0, 1, 2]);
 });
 
-test('the cells of a crowd have zero weight', () => {
+test('grid cells inside a COCO crowd region have zero weight in the instance mask loss', () => {
   const { parts } = targetOf(instanceSegmentation, maskChannels, [
     { ...ellipse(0, [20, 12, 200, 110]), isIgnored: true },
   ]);

@@ -23,7 +23,7 @@ function answerWith(...told: readonly (readonly [place: number, label: number, l
   return answer;
 }
 
-test('an object decodes to a normalized box around its cell, without duplicates', () => {
+test("FCOS decoding turns a grid cell's output into a normalized box, and suppresses duplicate boxes", () => {
   const beside = answerWith([5, 1, 4], [6, 0, 3]);
   assert.deepEqual(
     decodeObjects(beside, grid).map(({ label, score, box }) => [label, ...[score, ...box].map(rounded)]),
@@ -42,7 +42,7 @@ test('an object decodes to a normalized box around its cell, without duplicates'
   assert.equal(count(answerWith([0, 0, 0], [15, 0, 0.2]), grid), 1);
 });
 
-test('predictions contain the confident objects, in image pixels', () => {
+test('detection predictions list the boxes above the confidence threshold, in original image pixels', () => {
   const map = { xx: 0.5, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
   const seen = { grid, placement: { width: 4, height: 4, map }, size: { width: 8, height: 4 } } as never;
   const answer = (outputs: Float32Array, more: object = {}) =>
@@ -55,7 +55,7 @@ test('predictions contain the confident objects, in image pixels', () => {
   ]);
 });
 
-test("cells near an object's center learn its class and edge distances", () => {
+test("grid cells near an object's center get its class and the distances to its box sides as targets", () => {
   const target = (...told: readonly (readonly [label: number, edges: readonly number[], isIgnored?: boolean])[]) => {
     const row = new Float32Array(16 * 8);
     const all = told.map(([label, edges, isIgnored = false]) => ({ label, edges, isIgnored }));
@@ -110,15 +110,15 @@ const tellers: readonly (readonly [what: string, boxes: LabeledBox[], lines: str
 ];
 
 for (const [what, all, lines] of tellers) {
-  test(`an object is assigned to the cells ${what}`, () => assert.equal(targetOf(...all).lines, lines));
+  test(`FCOS assigns an object to the grid cells ${what}`, () => assert.equal(targetOf(...all).lines, lines));
 }
 
-test('a cell whose center is outside a tiny object learns small distances instead of negative ones', () => {
+test("box distance targets stay positive if a tiny object does not contain its grid cell's center", () => {
   const { row } = targetOf(aBox(0, 4.6, 2.6, 4.9, 2.8));
   assertNear(row.subarray(8 * 18, 8 * 19), [1, 0, 0.05, 0.05, 0.4, 0.3, 1, 1]);
 });
 
-test('computes box IoU', () => {
+test('box IoU is symmetric, and 0 for disjoint boxes', () => {
   const small: Box = [1, 2, 4, 6];
   const large: Box = [2, 4, 5, 7];
   assert.deepEqual([boxIou(small, large), boxIou(large, small), boxIou(small, [6, 9, 1, 1])], [12 / 47, 12 / 47, 0]);

@@ -13,7 +13,7 @@ function counted(hits: readonly number[], misses: readonly number[], threshold =
   return part.totals();
 }
 
-test('the tuned confidence threshold is a round number midway between true and false detections', () => {
+test('the tuned confidence threshold is a round number between the scores of true and false positives', () => {
   for (const [hits, misses, threshold] of [
     [[0.9, 0.8], [0.2, 0.1], 0.5],
     [[0.25, 0.2], [0.05], 0.1],
@@ -24,7 +24,7 @@ test('the tuned confidence threshold is a round number midway between true and f
     assert.equal(tuneConfidenceThreshold(counted(hits, misses)), threshold);
 });
 
-test('one low-scoring true detection does not pull the threshold to the edge of the F1 plateau', () => {
+test('a single low-scoring true positive does not pull the tuned confidence threshold down to its score', () => {
   const hits = [...Array<number>(19).fill(0.8), 0.1];
   assert.equal(tuneConfidenceThreshold(counted(hits, [0.9, 0.9, 0.9, ...Array<number>(30).fill(0.09)])), 0.39);
 });

@@ -75,26 +75,26 @@ function assertNear(found: readonly number[], expected: readonly number[], toler
 describe("the model card's Python reimplementation of the decoder", {
   skip: !hasNumpy && 'python3 has no numpy',
 }, () => {
-  it('finds the same boxes', () => void askBoth(boxPythonCode, { find: decodeBoxes }));
+  it('decodes the same boxes as the TypeScript decoder', () => void askBoth(boxPythonCode, { find: decodeBoxes }));
 
-  it('finds the same boxes with box voting', () => {
+  it('decodes the same boxes as the TypeScript decoder when box voting is enabled', () => {
     const voting = { ...seen, grid: { ...grid, decoding: 'voting' } } as const;
     askBoth(votingPythonCode, { find: (output, _, scoreMin) => decodeBoxes(output, voting, scoreMin) });
   });
 
-  it('finds the same boxes in object queries', () => {
+  it('decodes the same boxes as the TypeScript decoder from DETR-style object queries', () => {
     const queries = { ...seen, grid: { height: 1, width: grid.height * grid.width, decoding: 'queries' } } as const;
     askBoth(queryPythonCode, { find: (output, _, scoreMin) => decodeBoxes(output, queries, scoreMin), more: 1 });
   });
 
-  it('finds the same keypoints', () => {
+  it('decodes the same keypoints as the TypeScript decoder', () => {
     for (const { object, rest } of askBoth(keypointPythonCode, { find: decodeKeypoints, more: 10 })) {
       const inPixels = rest.flatMap(([x = 0, y = 0, score = 0]) => [x * size.width, y * size.height, score]);
       assertNear(inPixels, object.pose?.points.flat() ?? [], 0.006);
     }
   });
 
-  it('finds the same masks', () => {
+  it('decodes the same instance masks as the TypeScript decoder', () => {
     const argument = `, (${size.height}, ${size.width})`;
     const both = askBoth(maskPythonCode, { find: decodeInstanceMasks, more: maskChannels.outputs, argument });
     assert.ok(both.some(({ object }) => maskArea(object.instanceMask as InstanceMask) > 100));

@@ -35,12 +35,12 @@ test('answer offsets refer to the whole context, in code points', () => {
   assert.deepEqual([shown, quote?.found], [[['Ada 🙂', '24.5 %']], 'Ada 🙂']);
 });
 
-test('predicts no answer if the first token scores highest', () => {
+test('the QA prediction is "no answer" if the first token of the sequence scores highest', () => {
   const { fields, shown } = answerTo([aWindow('It was Ada')], pointingAt(0, 0));
   assert.deepEqual([fields.question, fields.answer, shown], ['Who?', '', [['(no answer)', '49.0 %']]]);
 });
 
-test('wrong answers are reported with the references, worst first', () => {
+test('the QA report lists wrong answers next to the reference answers, worst first', () => {
   const lossPositions = (...right: string[]): AnswerSpan => {
     return { kind: 'answer', width: 4, height: 1, first: 0, last: 0, right, window: aWindow('was Ada Byron') };
   };
@@ -110,7 +110,7 @@ for (const [what, outputs, answer, mayLack] of windowCases) {
   });
 }
 
-test('only the window that contains the answer is listed as a mistake, and only for the test set', () => {
+test('the test report lists a wrongly answered question once, under the context window that contains the answer', () => {
   const rows = twoWindows([pointingAt(1, 1), pointingAt(1, 1)], 'him');
   const mistakes = (isTest: boolean) =>
     evaluated(questionAnswering, { outputs: 2, scale, isTest }, rows)

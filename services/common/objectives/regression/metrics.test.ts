@@ -20,7 +20,7 @@ function evaluated(labels: readonly number[], answers: readonly number[]) {
   return { parts: [{ part: 0, count: labels.length, badSamples: 0, ...part.totals() }], counts: {} };
 }
 
-it('reports MAE in the unit of the labels, and R²', () => {
+it('regression evaluation reports R² and the MAE in the original unit of the labels', () => {
   const value = fc.integer({ min: 0, max: 2000 });
   const pairs = fc.array(fc.tuple(value, value), { minLength: 2, maxLength: 40 });
   fc.assert(
@@ -60,7 +60,7 @@ it('regression metrics are preserved when error sums are converted to another ta
   }
 });
 
-it('lists the largest errors first, and the error quantiles', () => {
+it('the regression report lists the samples with the largest errors first, and the error quantiles', () => {
   const sums = sumEvaluated([evaluated([1000, 1000, 1000], [1010, 1500, 1100])]);
   const { worstMistakes, tables } = errorDetails(sums, { ...network, names: [], ids: ['a', 'b', 'c'] });
   assert.deepEqual(worstMistakes[0], { id: 'b', truth: '1000', prediction: '1500.0' });
@@ -69,7 +69,7 @@ it('lists the largest errors first, and the error quantiles', () => {
   assert.ok((most[2] as number) >= 500 && (most[2] as number) < 550, `nearly all are at most ${most[2]} off`);
 });
 
-it('rejects a NaN prediction and invalid totals', () => {
+it('regression evaluation rejects a NaN prediction and a trainer report without a loss sum', () => {
   assert.throws(() => evaluated([1000], [Number.NaN]), { code: 'NonFinite', message: /^sample 0 has the label 1000/ });
   const good = evaluated([1, 2], [1, 2]);
   const expected = { outputs: 1, samples: 2, temperatures: [] };
@@ -81,7 +81,7 @@ it('rejects a NaN prediction and invalid totals', () => {
   );
 });
 
-it('standardizes the targets, and rejects constant labels', () => {
+it('regression targets are standardized, so a dataset whose labels are all equal is rejected', () => {
   const [dense, rescaling] = regression.output({ names: [], values: [10, 20, 30, 40] }, { kind: 'mse' });
   assert.deepEqual(dense, { kind: 'dense', units: 1, activation: 'linear', useBias: true });
   assert.deepEqual(rescaling, { kind: 'rescaling', scale: Math.sqrt(125), offset: 25 });

@@ -60,7 +60,7 @@ test('rescaling an error histogram moves counts to the nearest bin, and clamps t
   assert.deepEqual(at(250 / 1.05), { cells: [1, 4, 81, 160], counts: [1, 2, 3, 9] });
 });
 
-test('regression totals are rejected for excess errors, out-of-range indices or missing sums', () => {
+test("a trainer's regression report is rejected if it has more errors than samples, bad indices or missing sums", () => {
   const { sums } = evaluated(regression, network, [answering(1, 2), answering(3, 4)]).sums;
   const problem = (changes: object) => {
     const parts = [{ part: 4, count: 2, badSamples: 0, sums, counts: {}, kept: {}, ...changes }];

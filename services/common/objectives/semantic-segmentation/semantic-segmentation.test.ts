@@ -39,7 +39,7 @@ test('a pixel with tied class probabilities gets the first class', () => {
   assert.deepEqual([...upsampledArgmax(Float32Array.of(0.2, 0.4, 0.4), { ...place, classes: 3 }, place)], [1]);
 });
 
-test('a pixel contributes to the target cell that contains it, unless it is unlabeled', () => {
+test('downsampling a mask to the target grid counts each labeled pixel in its cell, and skips unlabeled pixels', () => {
   // The target has 8 x 16 cells and two classes. Each cell covers two vertically adjacent pixels.
   const classes = Array<number>(16 * 16)
     .fill(ignoreIndex)

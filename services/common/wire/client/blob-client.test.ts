@@ -71,7 +71,7 @@ async function clientOf({ fetch = noFetch, answer, refuse, held = [] }: Misbehav
 
 const blob = Buffer.from(Array.from({ length: 3000 }, (_, i) => i % 251));
 
-it('resumes an interrupted fetch at the same byte', async () => {
+it('an interrupted blob download resumes at the first missing byte', async () => {
   const offsets: number[] = [];
   const client = await clientOf({
     fetch(call) {
@@ -112,7 +112,7 @@ it('fetching a missing blob fails with BlobNotFound, without a retry', async () 
   assert.equal(calls, 1);
 });
 
-it('fetches an empty blob', async () => {
+it('the blob client downloads an empty blob', async () => {
   const client = await clientOf({
     fetch(call) {
       call.write({ offset: 0, data: Buffer.alloc(0), totalBytes: 0 });
@@ -122,7 +122,7 @@ it('fetches an empty blob', async () => {
   assert.equal((await fetchBlob(client, digestOf(''))).length, 0);
 });
 
-it('uploads a multi-chunk blob, and a view into a larger buffer', async () => {
+it('the blob client correctly uploads a multi-chunk blob and a slice of a larger buffer', async () => {
   const client = await clientOf({});
   const large = new Uint8Array(blobChunkBytes * 3 + 17).map((_, i) => i % 256);
   assert.deepEqual(await storeBlob(client, large), { digest: digestOf(large), bytes: large.length });
@@ -157,7 +157,7 @@ it("an upload is not retried if the server's disk is full", async () => {
   assert.equal(calls, 1);
 });
 
-it('rejects an upload that returns another digest', async () => {
+it('a blob upload fails if the server reports a different digest than that of the uploaded bytes', async () => {
   const client = await clientOf({ answer: digestOf('another') });
   await assert.rejects(storeBlob(client, blob), {
     code: 'BlobCorrupt',
@@ -214,7 +214,7 @@ for (const [what, chunk, code] of [
   });
 }
 
-it('retries transient errors five times, or for patienceSeconds if the server is unreachable', async (context) => {
+it('the blob client makes five attempts on transient errors, or retries for patienceSeconds if the server is down', async (context) => {
   const pause = context.mock.method(timers, 'setTimeout', async () => undefined);
   syncBuiltinESMExports();
   context.after(() => {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { recognizedOptions } from '@grpc/grpc-js/build/src/channel-options.js';
 import { channelOptions, connectJobs } from './connect.ts';
 
-test('grpc-js knows every client option, since it silently ignores others', () => {
+test('every gRPC channel option is a name that grpc-js recognizes, since unknown names are silently ignored', () => {
   assert.deepEqual(
     Object.keys(channelOptions).filter((name) => !Object.hasOwn(recognizedOptions, name)),
     [],

@@ -26,7 +26,7 @@ test('NaN propagates through a vector sum', () => {
   assert.equal(vectors[0]?.[0], 1n);
 });
 
-test("the message that precedes a step's gradients decodes only at its exact encoded length", () => {
+test("the message that precedes a step's gradients is rejected if it is truncated or has extra bytes", () => {
   const sums = { acknowledgedSyncPoint: 1, count: 2n, weight: 3n, loss: -4n, machine: 2n ** 63n };
   const lists = { maxima: Uint32Array.of(5, 6, 7), statistics: BigInt64Array.of(-8n) };
   const announcement = { ...sums, ...lists, tensorSet: 'ab'.repeat(32) };

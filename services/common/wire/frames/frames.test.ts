@@ -25,13 +25,13 @@ function framed(changed: Partial<FrameHeader> = {}, isLent = false): Buffer {
   return Buffer.concat([encodeHeader({ ...header, ...changed }, payload, isLent), payload]);
 }
 
-test('a frame round-trips', () => {
+test('a gradient exchange frame keeps its header and payload when encoded and decoded', () => {
   assert.deepEqual(decodeFrame(framed(), expected), { ...header, isLent: false, payload: Buffer.from(payload) });
   const lent = decodeFrame(framed({}, true), expected);
   assert.ok('isLent' in lent && lent.isLent && lent.phase === phases.sum);
 });
 
-test('an invalid frame is rejected with the first check that it fails', () => {
+test('an invalid gradient exchange frame is rejected with the reason from the first failed check', () => {
   const damaged = framed();
   damaged[damaged.length - 1] = 0;
   const cases: readonly (readonly [Uint8Array, refused: string, message: string])[] = [
@@ -88,7 +88,7 @@ test('a reference to a shared-memory buffer round-trips, even with a large offse
   assert.throws(() => decodeLoan(encodeLoan(loan).subarray(1)), /has 21 bytes; .* 22$/);
 });
 
-test('a NACK round-trips its list of missing chunks, and cannot request a NACK', () => {
+test('a retransmission request (NACK) round-trips its list of missing chunks, and rejects invalid lists', () => {
   const missing = [
     { phase: phases.part, slice: 1, chunk: 2 },
     { phase: phases.announce, slice: 3, chunk: 0 },

@@ -45,7 +45,7 @@ test('with TLS, gRPC calls are authorized by the role and job in the client cert
   assert.equal(reasonOf({ method: '/change', identity: operator, token: 'secret' }, secured), null);
 });
 
-test('a denied call gets the reason, and a gRPC status that distinguishes token and certificate errors', () => {
+test('a denied gRPC call returns the reason, with different status codes for token and certificate errors', () => {
   const trainer = { role: 'trainer', job: 'u2' } as const;
   for (const [call, details] of [
     [{}, /^\/join: .*no token.*\.thaw\/token/],
@@ -73,7 +73,7 @@ test('blob errors map to distinct gRPC status codes', () => {
   assert.equal(errorStatus(new ThawError('BlobNotFound', 'it is gone')).details, 'it is gone');
 });
 
-test('a blob has one digest per MiB, regardless of chunk boundaries', async () => {
+test('a blob is hashed in 1 MiB pieces, regardless of the chunk sizes in which it is read', async () => {
   const blob = Buffer.alloc(2 * pieceBytes + 5, 'thaw');
   async function* cut(bytes: number) {
     for (let at = 0; at < blob.length; at += bytes) yield blob.subarray(at, at + bytes);

@@ -79,7 +79,7 @@ test('brightness, contrast and rotation of zero strength leave the image unchang
   assert.deepEqual([...(await augmented([{ kind: 'rotate', degrees: 1e-9 }], 'a'))], [...original]);
 });
 
-test('rotation by a right angle moves pixels accordingly, and other angles fill the corners with black', async () => {
+test('rotation by 90 or 180 degrees gives the expected pixels, and other angles fill the corners with black', async () => {
   // With a range of ±180, find samples whose angle is close to a right angle, and compare loosely.
   const quarter = moved(original, (x, y) => [y, 5 - x]);
   const half = moved(original, (x, y) => [5 - x, 5 - y]);

@@ -86,7 +86,7 @@ it('boxes and masks are transformed consistently with the augmented pixels', asy
 
 const input = { width: 40, height: 30 };
 
-it('fits an unaugmented image to the input by squashing, padding or center-cropping', () => {
+it('without augmentation, image coordinates map to the model input for resize modes squash, pad and crop', () => {
   const [wide, high] = [{ width: 200, height: 100 }, { width: 100, height: 200 }]; // biome-ignore format: a table
   for (const [fit, from, corners] of [
     [{ resize: 'squash' }, wide, [0, 0, 40, 30]],

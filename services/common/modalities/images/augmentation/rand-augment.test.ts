@@ -99,7 +99,7 @@ test('autocontrast stretches each channel to the full range, and equalize flatte
   assert.deepEqual(apply('equalize', 0, { pixels: flat }), [...flat]);
 });
 
-test('the choice of operations depends only on the random stream, and covers every operation', () => {
+test('RandAugment picks operations deterministically from the seed, and can pick every operation', () => {
   const sampled = (count: number, id: number) =>
     sampleOperations({ operations: count, magnitude: magnitudeMax }, keyedStream(1, 'augment', 0, id));
   assert.deepEqual(sampled(2, 3), sampled(2, 3));
@@ -127,7 +127,7 @@ test('the order of RandAugment operations is fixed, so that existing jobs stay r
   assert.deepEqual(Object.keys(operations), ['identity', ...moving, ...toning]);
 });
 
-test('color operations scale with the magnitude, per channel', () => {
+test('brightness, posterize, solarize and autocontrast give the expected pixel values at a given magnitude', () => {
   const pixels = Uint8Array.of(20, 100, 255, 60, 103, 7, 220, 105, 7);
   for (const [name, strength, expected] of [
     ['brightness', 0.5, [29, 145, 255, 87, 149, 10, 255, 152, 10]],

@@ -64,7 +64,7 @@ test('the BMP decoder reads the short OS/2 header, whose palette has three bytes
   assert.deepEqual([width, height, ...pixels], [1, 2, 255, 0, 0, 0, 0, 255]);
 });
 
-test('the BMP decoder reads adjacent pixels in 4-bit, 24-bit and masked 32-bit formats', () => {
+test('the BMP decoder reads a two-pixel row correctly in the 4-bit, 24-bit and 32-bit bitfield formats', () => {
   const masks = [0, 0, 0, 0xff, 0, 0, 0xff, 0, 0, 0xff, 0, 0];
   for (const kind of [
     { bits: 4, between: [3, 2, 1, 0, 6, 5, 4, 0], rows: [[0x01]] },
@@ -100,7 +100,7 @@ test('a BMP channel uses the bits of its mask, and is zero without a mask', () =
   assert.deepEqual([...readBitmap(file).pixels], [85, 0, 170]);
 });
 
-test('a bitmap is detected by both magic bytes', () => {
+test('a file is detected as a BMP only if it starts with "BM"', () => {
   assert.deepEqual(
     ['BM', 'BA', 'MM', ''].map((text) => isBitmap(Buffer.from(text))),
     [true, false, false, false],

@@ -117,7 +117,7 @@ test('the test images really have the CMYK and 16-bit color spaces that the deco
   assert.equal(await metadata(plain().toColourspace('rgb16').png()), 'rgb16');
 });
 
-test('applies the EXIF orientation', async () => {
+test('image decoding applies the EXIF orientation', async () => {
   const wide: ImageGeometry = { height: 4, width: 8, resize: 'squash' };
   // Stored 4 wide and 8 high with red on top. Orientation 6 rotates it 90 degrees clockwise.
   const stored = image(4, 8, (_, y) => (y < 4 ? red : blue)).jpeg({ quality: 100 });
@@ -157,7 +157,7 @@ test("resize mode crop applies the model's crop fraction", async () => {
     assertNear(colourAt(pixels, big, x, y), green, 25);
 });
 
-test('a crop fraction below 1 selects exactly the center, or the requested end of the longer side', async () => {
+test('with a crop fraction below 1, the crop is taken exactly at the center or at the requested end of the image', async () => {
   // 8 x 4 pixels are 0.7 of 11 x 5, rounded down, so that none of these images is scaled.
   const geometry: ImageGeometry = { width: 8, height: 4, resize: 'crop', cropFraction: 0.7 };
   for (const [width, height, end, left, top] of [

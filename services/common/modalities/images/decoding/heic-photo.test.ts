@@ -10,7 +10,7 @@ import { heicAsPng, isHeic } from './heic-photo.ts';
 
 const shape = { height: 6, width: 6, resize: 'squash' } as const;
 
-test('reads all tiles of a HEIC photo, upright', async (context) => {
+test('a tiled HEIC photo is decoded with all its tiles and with its rotation applied', async (context) => {
   const folder = await temporaryFolder(context);
   const pixelOf = async (quarters: number, row: number, column: number): Promise<string> => {
     const pixels = await decodeImage(await heicPhoto(folder, ['red', 'lime', 'blue'], quarters), shape);
@@ -22,7 +22,7 @@ test('reads all tiles of a HEIC photo, upright', async (context) => {
   assert.deepEqual([await pixelOf(1, 0, 3), await pixelOf(1, 5, 3)], ['blue', 'red']);
 });
 
-test('reports a truncated HEIC photo', async (context) => {
+test('a truncated HEIC photo is reported as a bad sample', async (context) => {
   const photo = await heicPhoto(await temporaryFolder(context), ['red', 'lime']);
   await assert.rejects(decodeImage(photo.subarray(0, photo.length - 40), shape), (thrown: Error) => {
     assert.match(thrown.message, /HEIC photo: (?!.*several images).* JPEG$/);
@@ -57,7 +57,7 @@ test('a HEIC photo with limited-range color is rejected', async () => {
   await assert.rejects(heicAsPng(frame, { width: 4, height: 2 } as Metadata), /limited-range/);
 });
 
-test('AVIF, which has the same container, is left to the image library', () => {
+test('an AVIF image is not treated as HEIC, although both use the HEIF container', () => {
   const headers = ['hevc', 'av1'].map((compression) => ({ format: 'heif', compression }) as Metadata);
   assert.deepEqual(headers.map(isHeic), [true, false]);
 });

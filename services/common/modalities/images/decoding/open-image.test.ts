@@ -97,7 +97,7 @@ for (const [what, bytes, reason] of refused) {
   });
 }
 
-test('rejects 12-bit data in a 16-bit file, but accepts pure black', async () => {
+test('a 16-bit image that uses only 12 bits is rejected as too dark, but an all-black image is accepted', async () => {
   const twelve = tiff({ values: Uint16Array.from(ramp, (share) => share * 4095) });
   await assert.rejects(requireRange(twelve), (thrown) => thrown instanceof BadSample && /to 4095/.test(thrown.message));
   await requireRange(tiff({ values: new Uint16Array(side * side) }));
@@ -116,7 +116,7 @@ test('an image whose value range would decode as black is a bad sample and cause
   assert.match((await imageWarnings('train', [{ id: 'a.tif', read: async () => twelve }])).join(), reason);
 });
 
-test('a float TIFF is rejected if its values overshoot 0-255 by over 1/16, or span under 1/16 of it', async () => {
+test('a float TIFF is rejected if its values would be clearly clipped or almost black on a 0-255 scale', async () => {
   const between = (least: number, most: number) =>
     requireRange(tiff({ values: Float32Array.from(ramp, (share) => least + share * (most - least)) }));
   await between(-15, 270);
@@ -139,7 +139,7 @@ test('a floating-point grayscale image with all values below 1 is a bad sample, 
   await assert.doesNotReject(between(0, 0));
 });
 
-test('floating-point RGB uses 1 as white, and its range is checked across all channels', async () => {
+test('a float RGB TIFF is expected to have values from 0 to 1 across all its channels', async () => {
   const upTo = (...colour: number[]) => {
     const values = Float32Array.from(ramp.flatMap((share) => colour.map((level) => share * level)));
     return requireRange(tiff({ values, channels: 3, colours: 2 }));
@@ -148,7 +148,7 @@ test('floating-point RGB uses 1 as white, and its range is checked across all ch
   await assert.rejects(upTo(-2, 0, 1), /from -2 to 1, .*white is 1: /);
 });
 
-test('accepts a dark 8-bit image, including a BMP', async () => {
+test('a very dark 8-bit TIFF or BMP is decoded instead of being rejected', async () => {
   for (const bytes of [tiff({ values: grey.map(() => 3) }), bitmapFile({ bits: 24, rows: [[3, 3, 3]] })]) {
     assert.deepEqual([...(await decodeImage(bytes, { height: 1, width: 1, resize: 'squash' }))], [3, 3, 3]);
   }
@@ -190,7 +190,7 @@ test('a fully transparent image decodes as black', async () => {
   assert.deepEqual([...(await levelsOf(await nothing.png().toBuffer()))], [0, 0, 0, 0, 0, 0]);
 });
 
-test('reads a BMP', async () => {
+test('a BMP file is decoded to RGB pixels', async () => {
   const file = bitmapFile({ bits: 24, rows: [[10, 20, 30]] });
   assert.deepEqual([...(await levelsOf(file))], [30, 20, 10]);
 });
