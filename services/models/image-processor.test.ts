@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { imageProcessor } from './image-processor.ts';
 
-test('an image processor config is written if transformers can preprocess identically', () => {
+test("an export gets an image processor config if transformers can reproduce Thaw's preprocessing", () => {
   const settings = { height: 8, width: 8, channelOrder: 'bgr', scale: 0.5, mean: [1, 2, 3], std: [4, 5, 6] };
   const made = (given: object) =>
     imageProcessor({ ...settings, ...given } as never) as Readonly<Record<string, unknown>> | null;

@@ -33,7 +33,7 @@ it('an Attention layer can be exported to safetensors and ONNX, but not to tfjs'
   });
 });
 
-it('rejects a model that is too large for one ONNX or SavedModel file', () => {
+it("the export format check rejects a model that exceeds ONNX's 2 GB file limit", () => {
   const large = chain('large', [['Flatten'], ['Dense', { units: 5_000_000 }]]);
   requireFormats(found(large), ['safetensors']);
   assert.throws(() => requireFormats(found(large), ['safetensors', 'onnx']), {
@@ -47,7 +47,7 @@ it('an unsupported export operation is named in the error', () => {
   assert.throws(() => ops.fft, { code: 'NotSupported', message: /operation fft / });
 });
 
-it('safetensors is added if Thaw can read none of the requested formats', () => {
+it('an export also includes safetensors if Thaw could not reload any of the requested formats', () => {
   assert.deepEqual(withReadable(['onnx', 'savedModel']), ['onnx', 'savedModel', 'safetensors']);
   assert.deepEqual(withReadable(['onnx', 'keras']), ['onnx', 'keras']);
   for (const format of ['timm', 'transformers', 'gguf'] as const)
@@ -72,7 +72,7 @@ it('tfjs is a default export format only if it supports every layer of the model
   }
 });
 
-it('rejects ONNX and SavedModel for a task whose outputs they cannot represent', () => {
+it('the export format check rejects SavedModel for action detection', () => {
   const ofVideos = { ...found(chain('x', [['Flatten']])), task: 'actionDetection' } as const;
   assert.throws(() => requireFormats(ofVideos, ['savedModel']), {
     code: 'NotSupported',

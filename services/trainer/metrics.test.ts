@@ -10,7 +10,7 @@ async function valueIn(registry: Registry, name: string): Promise<number | undef
   return line === undefined ? undefined : Number(line.split(' ').at(-1));
 }
 
-test('each trainer observation updates the matching Prometheus metric', async () => {
+test('each kind of trainer event, such as a step or a checkpoint, updates its Prometheus metrics', async () => {
   const registry = new Registry();
   const board = progressBoard(newBoardBuffer());
   const metrics = trainerMetrics(registry, board);
@@ -102,7 +102,7 @@ test('feature extraction time and sample counts are exported as counters that ne
   }
 });
 
-test('size gauges show the latest observation, and counters accumulate', async () => {
+test("the trainer's Prometheus gauges show the latest value, while its counters accumulate", async () => {
   const registry = new Registry();
   const { observe } = trainerMetrics(registry, progressBoard(newBoardBuffer()));
   for (const n of [5, 3]) {

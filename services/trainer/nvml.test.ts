@@ -10,7 +10,7 @@ it('values that NVML does not support are null, not zero', () => {
   assert.deepEqual([gpu?.memory(), gpu?.utilization()], [null, null]);
 });
 
-it('reports why NVML is unavailable instead of throwing', () => {
+it('the GPU monitor reports why NVML is unavailable instead of throwing', () => {
   for (const [load, expected] of [
     [() => assert.fail('no such library'), /no such library/],
     [failing(/nvmlInit/), /nvmlInit failed with status 3/],

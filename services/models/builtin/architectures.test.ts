@@ -181,7 +181,7 @@ test('the official EfficientNet weights are recognized by their input normalizat
   assert.equal(architectures.efficientnetB0.arePublished(new Map()), false);
 });
 
-test('filter counts are rounded to multiples of 8, and rounded up if they would shrink too much', () => {
+test("a convolution's filter count is rounded to a multiple of 8, upward if it would shrink too much", () => {
   assert.deepEqual(
     [2, 11, 12, 35, 36].map((wanted) => roundedFilters(wanted)),
     [8, 16, 16, 32, 40],

@@ -60,7 +60,7 @@ test("a built-in model loads weights by name and skips the file's classifier", a
   assert.deepEqual(opened.warnings, undefined);
 });
 
-test('loads weights exported by Thaw, without the head', async () => {
+test('a built-in model loads weights exported by Thaw and skips their head', async () => {
   const weights = new Map(countedWeights(graphOf('mobilenetV2')));
   weights.set('head/output/bias', { shape: [1], data: new Float32Array(1) });
   const opened = await open('mobilenetV2', { source: await writeWeights('thaw.safetensors', weights) });

@@ -11,7 +11,7 @@ import { areTorchNames, readStoredWeights } from './builtin-weights.ts';
 const fileOf = (...names: readonly string[]): Uint8Array =>
   writeSafetensors(new Map(names.map((name) => [name, { shape: [1], data: new Float32Array(1) }])));
 
-test('PyTorch batch counters and the DDP name prefix are dropped', async (context) => {
+test('loading PyTorch weights skips num_batches_tracked and strips DDP\'s "module." prefix', async (context) => {
   const baseDirectory = await folderWith(context, {
     'a.safetensors': fileOf('module.bn.num_batches_tracked', 'module.bn.running_mean', 'submodule.fc.bias'),
   });
@@ -22,7 +22,7 @@ test('PyTorch batch counters and the DDP name prefix are dropped', async (contex
   );
 });
 
-test('weights from an example: source are reported under that source name', async (context) => {
+test('weights loaded from example:vgg16-imagenet are reported by that name, not by their file name', async (context) => {
   const folder = await folderWith(context, { 'examples/vgg16-imagenet-v1/vgg16.safetensors': fileOf('conv/bias') });
   const { layers, what } = await readStoredWeights('example:vgg16-imagenet', {
     baseDirectory: folder,
@@ -62,7 +62,7 @@ test('safetensors weights are grouped into layers by name prefix, skipping the t
   );
 });
 
-test('reads weights from a Keras file', async (context) => {
+test('weights for a built-in model can be read from a Keras .h5 file', async (context) => {
   const baseDirectory = await temporaryFolder(context);
   const file = await hdf5Bytes((root) => {
     putTexts(root, 'layer_names', ['conv']);
@@ -73,7 +73,7 @@ test('reads weights from a Keras file', async (context) => {
   assert.deepEqual([layers.map(({ name }) => name), what], [['conv'], 'a.h5']);
 });
 
-test('distinguishes PyTorch names from Keras names', () => {
+test('the weight loader distinguishes PyTorch tensor names from Keras tensor names', () => {
   assert.deepEqual(
     [areTorchNames(['a.b.weight', 'bn.running_var']), areTorchNames(['a/kernel']), areTorchNames([])],
     [true, false, false],

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { ggufChunks } from './gguf-file.ts';
 import { readGguf } from './testing/read-gguf.ts';
 
-it('a GGUF file has typed metadata, and chunked tensors aligned to 32 bytes', () => {
+it('the GGUF writer stores typed metadata and aligns each tensor to 32 bytes', () => {
   const settings = {
     ...{ name: 'größe', yes: true, no: false, count: { whole: 2 ** 31 }, share: { float: 0.25 } },
     ...{ words: { texts: ['▁a', ''] }, ids: { wholes: [1, -2] }, scores: { floats: [-0.5, 3] } },
@@ -25,7 +25,7 @@ it('a GGUF file has typed metadata, and chunked tensors aligned to 32 bytes', ()
   assert.equal(file.length % 32, 0);
 });
 
-it('rejects a tensor with fewer values than its shape, which would shift all later tensors', () => {
+it('the GGUF writer rejects a tensor with fewer values than its shape requires', () => {
   const short = { name: 'short', shape: [2], values: () => [new Float32Array(1)] };
   assert.throws(() => [...ggufChunks({}, [short])], /\bshort\b.*shape/);
 });

@@ -44,7 +44,7 @@ async function written(context: TestContext, made: SyntheticDecoder) {
   };
 }
 
-it('writes a Llama’s hyperparameters, and its tensors in PyTorch layout under GGUF names', async (context) => {
+it("a Llama's GGUF export has its hyperparameters and its tensors under GGUF names", async (context) => {
   const { settings, tensors, ofSource, modelfile } = await written(context, syntheticDecoders['Llama for texts']);
   assert.deepEqual(Object.fromEntries(Object.entries(settings).filter(([key]) => !key.startsWith('tokenizer.'))), {
     'general.architecture': 'llama',
@@ -85,7 +85,7 @@ it('writes a Llama’s hyperparameters, and its tensors in PyTorch layout under 
   assert.match(modelfile, /^FROM \.\/model\.gguf\nTEMPLATE """{{ \.Prompt }}"""\nPARAMETER stop "<\/s>"\n/);
 });
 
-it('fuses GPT-2’s query, key and value matrices, and writes its tied embedding once', async (context) => {
+it("GGUF export fuses GPT-2's query, key and value matrices into one tensor", async (context) => {
   const { settings, tensors, ofSource } = await written(context, syntheticDecoders['GPT-2']);
   assert.deepEqual(settings['gpt2.attention.layer_norm_epsilon'], { float: Math.fround(1e-5) });
   for (const [name, expected] of Object.entries({
@@ -104,7 +104,7 @@ it('fuses GPT-2’s query, key and value matrices, and writes its tied embedding
   assert.deepEqual([tensors.has('token_embd.weight'), tensors.has('output.weight')], [true, false]);
 });
 
-it('writes Llama 3’s RoPE frequency factors as a tensor', async (context) => {
+it("GGUF export writes Llama 3's RoPE frequency factors as a tensor", async (context) => {
   const { tensors } = await written(context, syntheticDecoders['Llama 3']);
   assert.deepEqual(tensors.get('rope_freqs.weight')?.shape, [4]);
 });
@@ -128,7 +128,7 @@ it('the GGUF export check rejects a tokenizer that is not BPE', async (context) 
   assert.doesNotMatch(ggufProblem({ graph: network.graph }) ?? 'BERT', /BERT|ViT/);
 });
 
-it('writes a chat model’s stop tokens and system message for Ollama', async (context) => {
+it("GGUF export writes a chat model's stop tokens and system message to the Ollama Modelfile", async (context) => {
   const { out, network } = await finished(context, syntheticDecoders.Qwen2);
   const { modelFolder, modelfile } = resultFiles(out);
   await mkdir(modelFolder);

@@ -19,7 +19,7 @@ for (const [json, problem] of [
     /pre_tokenizer \(Digits\) that is not/,
   ],
 ] as const) {
-  it(`refuses a tokenizer that llama.cpp would apply differently: ${JSON.stringify(json).slice(0, 110)}`, () => {
+  it(`GGUF export rejects a tokenizer that llama.cpp would apply differently: ${JSON.stringify(json).slice(0, 110)}`, () => {
     assert.match(vocabularyProblem(json) ?? '', problem);
   });
 }
@@ -37,7 +37,7 @@ it('the GGUF vocabulary has a token and a token type for each embedding row', ()
   });
 });
 
-it('maps each known pre-tokenizer to its llama.cpp name', () => {
+it('GGUF export maps each known pre-tokenizer to its llama.cpp name', () => {
   for (const [name, pre_tokenizer] of Object.entries(preTokenizers)) {
     const ignore_merges = name === 'llama-bpe' || name === 'tekken';
     const json = { normalizer: { type: 'NFC' }, pre_tokenizer, model: { ...model, ignore_merges } } as TokenizerJson;
@@ -59,7 +59,7 @@ it('GGUF export rejects a pre-tokenizer that is missing or splits text different
   assert.match(vocabularyProblem({ model }) ?? '', /pre_tokenizer \(none\)/);
 });
 
-it('lists a SentencePiece vocabulary with byte fallback, scored by merge rank', () => {
+it('GGUF export derives the token scores of a SentencePiece vocabulary from its merge order', () => {
   const vocab = { '<unk>': 0, '<0x0A>': 1, a: 2, aa: 3, aaa: 4, beyond: 5 };
   const normalizers = [{ type: 'Prepend' }, { type: 'Replace', pattern: { String: ' ' } }];
   const json = {
@@ -80,7 +80,7 @@ it('lists a SentencePiece vocabulary with byte fallback, scored by merge rank', 
   assert.match(vocabularyProblem(other) ?? '', /the normalizer Replace/);
 });
 
-it('accepts a SentencePiece tokenizer whose steps only handle whitespace, like Gemma’s', () => {
+it("GGUF export accepts a SentencePiece pre-tokenizer only if it just splits at spaces, like Gemma's", () => {
   const problemOf = (...pretokenizers: { readonly type: string }[]) =>
     vocabularyProblem({ pre_tokenizer: { type: 'Sequence', pretokenizers }, model: { ...model, byte_fallback: true } });
   const atSpaces = (type: string) => ({ type, pattern: { String: ' ' } });

@@ -26,7 +26,7 @@ for (const [name, source] of [
   });
 }
 
-it('a system message cannot break out of its quotes', () => {
+it('quotes in a system message cannot inject instructions into the Ollama Modelfile', () => {
   for (const system of ['a """\nFROM b', 'Say "yes"']) assert.doesNotMatch(written(turns, system), /^SYSTEM|^FROM b/m);
 });
 

@@ -67,7 +67,7 @@ test('a Hub language model opens together with its tokenizer, also from the cach
   assert.match(warnings?.[0] ?? '', /cached .*hf:owner\/net/);
 });
 
-test('config.json alone determines whether a model is supported', async (context) => {
+test('checking whether a Hub model is supported downloads only its config.json', async (context) => {
   const asked = async (files: Record<string, Buffer>, source = 'hf:owner/net'): Promise<string[]> => {
     const hub = await hubWith(context, files);
     await requireKnownModel(source, hub.options);

@@ -72,7 +72,7 @@ for (const [what, file, { size, ...fit }] of forms as readonly (readonly [string
   });
 }
 
-test('without normalization, pixels are only rescaled', () => {
+test('an image processor config with do_normalize: false gives mean 0 and std 1', () => {
   const { preprocessing } = readImageProcessor({ size: 224, do_normalize: false }, 'p');
   assert.deepEqual(
     [preprocessing.mean, preprocessing.std],
@@ -83,13 +83,13 @@ test('without normalization, pixels are only rescaled', () => {
   );
 });
 
-test('rejects a non-square size, naming the field', () => {
+test('an image processor config with a non-square size is rejected, naming the size field', () => {
   assert.throws(() => readImageProcessor({ size: { height: 224, width: 320 } }, 'p'), {
     code: 'NotSupported',
     message: /^p: size: /,
   });
 });
 
-test('rejects a model without an image processor config, and explains how to create one', () => {
+test('a model without an image processor config is rejected with advice on creating the config', () => {
   assert.throws(() => readImageProcessor(null, 'p'), { code: 'NotSupported', message: /save_pretrained/ });
 });

@@ -8,7 +8,7 @@ import { chain } from '../../../test/support/layer-cases.ts';
 import { caseValues, layerOutput } from '../../../test/support/layer-gradients.ts';
 import { relativeDistance } from '../../../test/support/tensor-distance.ts';
 
-test('only convolutions with replicate padding are rewritten', () => {
+test('Keras export rewrites a Conv3D only if it uses replicate padding along the time axis', () => {
   const settings = { filters: 2, kernel_size: 3, padding: 'same' };
   const graph = layerChain(
     [4, 4, 4, 2],
@@ -24,7 +24,7 @@ test('only convolutions with replicate padding are rewritten', () => {
 
 before(() => tf.setBackend('cpu'));
 
-test('replicate padding of frames gives the same outputs with standard Keras layers', () => {
+test('a Conv3D with replicate padding gives the same outputs after conversion to standard Keras layers', () => {
   const conv = { filters: 3, kernel_size: 3, time_padding: 'edge' };
   const configs = [
     conv,

@@ -9,7 +9,7 @@ function readFrom(bytes: Bytes): string {
   return `${bytes.length} ${into.subarray(0, bytes.read(into, 1))}`;
 }
 
-test('reads stop at the end of a file, a file range or a buffer', async (context) => {
+test('the byte reader stops at the end of its file, file range or buffer', async (context) => {
   const folder = await folderWith(context, { letters: 'abcdefgh' });
   const file = openBytes(`${folder}/letters`, 'letters');
   context.after(file.close);
@@ -17,7 +17,7 @@ test('reads stop at the end of a file, a file range or a buffer', async (context
   assert.deepEqual(all.map(readFrom), ['8 bcde', '3 de', '3 gh', '3 bc']);
 });
 
-test('a file that cannot be opened is reported with the reason', async (context) => {
+test('a Keras file that cannot be opened is reported with the file system error', async (context) => {
   const folder = await folderWith(context, { plain: '' });
   assert.throws(() => openBytes(`${folder}/plain/m.h5`, 'plain/m.h5'), {
     code: 'SourceNotFound',

@@ -280,7 +280,7 @@ for (const [what, bytes, message] of refused) {
   });
 }
 
-test('reports a missing file, and a folder given as a file', async (context) => {
+test('opening a Keras file fails with SourceNotFound if the path is missing or is a folder', async (context) => {
   const baseDirectory = await temporaryFolder(context);
   const notFound = { code: 'SourceNotFound', message: /file:gone\.keras does not exist .*\/gone\.keras/ };
   await assert.rejects(openModelSource('file:gone.keras', { baseDirectory }), notFound);

@@ -101,7 +101,7 @@ it('exported files include the metadata that Keras needs to load them, such as t
   }
 });
 
-it('Thaw’s metadata round-trips through both formats', async () => {
+it("Thaw's metadata round-trips through both .h5 and .keras files", async () => {
   const content = {
     graph: chain('x', [['ReLU']], [2]).graph,
     weights: new Map(),
@@ -144,7 +144,7 @@ it('non-ASCII names round-trip through an HDF5 list attribute', async (context) 
   assert.deepEqual(await withHdf5(bytes, file, (root) => root.attribute('layer_names')), names);
 });
 
-it('reports the file system error when the file cannot be written', async () => {
+it('the HDF5 writer reports the file system error if the file cannot be written', async () => {
   const file = inFolder('closed.h5');
   await writeFile(file, '');
   const descriptor = openSync(file, 'r');

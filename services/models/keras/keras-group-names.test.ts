@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { groupNames } from './keras-group-names.ts';
 import { lastName, snakeCase, splitCounter } from './stored-layer.ts';
 
-test('layers are named and numbered as in Keras', () => {
+test('the HDF5 groups of layers are named and numbered as in Keras', () => {
   assert.deepEqual(['Conv2D', 'BatchNormalization', 'ReLU', 'MaxPooling2D', 'Dense'].map(snakeCase), [
     ...['conv2d', 'batch_normalization', 're_lu', 'max_pooling2d', 'dense'],
   ]);

@@ -7,7 +7,7 @@ import { type Group, withHdf5 } from './keras-hdf5.ts';
 const read = async <T>(write: Write, use: (root: Group) => T): Promise<T> =>
   withHdf5(bytesInMemory(await hdf5Bytes(write)), 'm.h5', use);
 
-test('reads integer and float scalars, and empty arrays', async () => {
+test('the HDF5 reader reads integer scalars, float scalars and empty arrays', async () => {
   const write: Write = (file) => {
     putArray(file, 'fraction', floats([], 0.25));
     file.create_dataset({ name: 'count', data: BigInt64Array.of(7n), shape: [], dtype: '<q' });
@@ -20,7 +20,7 @@ test('reads integer and float scalars, and empty arrays', async () => {
   ]);
 });
 
-test('rejects a group read as an array, and an array read as a group', async () => {
+test('the HDF5 reader rejects a group where an array is expected, and vice versa', async () => {
   const write: Write = (file) => putArray(file.create_group('layer'), 'bias', floats([1]));
   for (const [use, message] of [
     [(root: Group) => root.array('layer'), 'm.h5: layer: found a group; expected an array'],

@@ -56,7 +56,7 @@ for (const [what, layer, config] of [
   });
 }
 
-test('an operation without an equivalent layer is rejected by name', () => {
+test('Keras import rejects an operation without an equivalent layer and names it in the error', () => {
   assert.throws(
     () => read(operation('TrueDivide', 'o', 1, tensor('input'))),
     /b\/o: found the argument 1; expected tensors only/,
@@ -64,7 +64,7 @@ test('an operation without an equivalent layer is rejected by name', () => {
   assert.throws(() => read(lambda('math.pow', 'input', { y: 2 })), /b\/math\.pow: layer class "TFOpLambda"/);
 });
 
-test('augmentation layers are skipped, but a cropping layer is not', () => {
+test('Keras import skips augmentation layers such as RandomFlip, but rejects RandomCrop', () => {
   const { graph, skipped: passedOver } = read(
     kerasLayer('RandomFlip', 'flip', ['input']),
     kerasLayer('Flatten', 'flat', ['flip']),
@@ -78,7 +78,7 @@ const turned = lambda('__operators__.getitem', 'input', {
   slice_spec: [{ class_name: '__ellipsis__' }, { start: null, stop: null, step: -1 }],
 });
 
-test('a channel permutation is folded into the first kernel', () => {
+test("Keras import replaces an RGB-to-BGR step by reordering the first convolution's input channels", () => {
   const { graph, channelOrders } = read(
     turned,
     lambda('nn.bias_add', '__operators__.getitem', { bias: [1, 2, 3] }),
@@ -92,7 +92,7 @@ test('a channel permutation is folded into the first kernel', () => {
   assert.deepEqual(network.graph.layers[1]?.config.offset, [3, 2, 1]);
 });
 
-test('a channel permutation without a following convolution is rejected with a remedy', () => {
+test('Keras import rejects a channel permutation that is not followed by a convolution', () => {
   const { graph, channelOrders } = read(turned, kerasLayer('Flatten', 'flat', ['__operators__.getitem']));
   assert.throws(() => channelOrders.reduce(withChannelOrder, { graph, weights: new Map() }), {
     code: 'ModelInvalid',
@@ -157,7 +157,7 @@ test('slicing channels and restacking them in another order is imported as a cha
   );
 });
 
-test('a stack with a repeated channel or with channels of two layers is rejected', () => {
+test('Keras import rejects a Stack that repeats a channel or mixes channels of two layers', () => {
   assert.throws(() => read(...stacked([0, 0, 1])), { code: 'ModelInvalid' });
   const other = operation('Relu', 'other', tensor('input'));
   assert.throws(() => read(other, ...stacked([2, 1, 0], ['input', 'other', 'input'])), { code: 'ModelInvalid' });

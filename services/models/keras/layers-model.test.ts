@@ -18,7 +18,7 @@ const inputsOf = (model: unknown): (readonly [string, readonly string[]])[] =>
 /** A layer of a Sequential has no name and no inbound nodes of its own. */
 const listed = ({ class_name, config }: KerasLayer): KerasLayer => ({ class_name, config });
 
-test('a functional model is read in topological order', () => {
+test('the layers of a Keras functional model are read in topological order', () => {
   const layers = [
     kerasLayer('Add', 'sum', ['left', 'right']),
     convolution('right', ['input']),
@@ -34,7 +34,7 @@ test('a functional model is read in topological order', () => {
   assert.equal(read(functional(layers, ['sum'])).output, 'backbone/sum');
 });
 
-test('a topology gives the same graph with or without the model_config wrapper', () => {
+test('a Keras topology gives the same layer graph with or without the model_config wrapper', () => {
   const model = functional([kerasInput(), convolution('conv', ['input'])]);
   assert.deepEqual(read({ keras_version: '2', model_config: model }), read(model));
 });
@@ -55,7 +55,7 @@ test('a Sequential is read as a chain of layers, with or without an InputLayer',
   assert.deepEqual(inputsOf({ class_name: 'Sequential', config: withLayer }), expected);
 });
 
-test('nested models are inlined under their name', () => {
+test("the layers of a nested Keras model are inlined, prefixed with the nested model's name", () => {
   const inner = functional([kerasInput([8, 8, 3], 'inner_input'), convolution('conv', ['inner_input'])]);
   const nested = {
     ...kerasLayer('Functional', 'inner', ['first']),
@@ -89,7 +89,7 @@ test("a model whose first layer is a nested model uses the nested model's input"
   ]);
 });
 
-test('inbound nodes in the Keras 3 format are read, and non-tensor arguments are rejected', () => {
+test('Keras 3 inbound_nodes are parsed only if all their arguments are tensors', () => {
   const tensor = (name: string): object => ({
     class_name: '__keras_tensor__',
     config: { shape: [null, 8, 8, 4], dtype: 'float32', keras_history: [name, 0, 0] },

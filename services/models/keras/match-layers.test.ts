@@ -86,7 +86,7 @@ for (const [what, names, layers] of matched) {
   });
 }
 
-test('arrays are matched by name, or by position if the names differ', () => {
+test("stored arrays are assigned to a layer's weights by name, or by position if the names differ", () => {
   const bn = readLayersModel(functional([kerasInput(), kerasLayer('BatchNormalization', 'bn', ['input'])]), {
     prefix: 'backbone',
   }).graph;
@@ -123,7 +123,7 @@ test('weights are not matched by order if the file has more auto-named layers th
   assert.throws(() => matchLayers(chainOf('conv2d', 'conv2d_1'), layers, 'm.h5'), /conv2d is missing/);
 });
 
-test('ambiguous layers and layers of another class are not matched', () => {
+test('stored weights are not assigned to a layer if the match is ambiguous or the layer class differs', () => {
   for (const [names, layers] of [
     [['a'], [stored('m/a', 1, first), stored('n/a', 2, first)]],
     [
@@ -165,7 +165,7 @@ test('weights of auto-named layers (conv2d_N) are matched in numeric order, what
   );
 });
 
-test('class names are converted to snake case as in Keras', () => {
+test('layer class names are converted to snake case as in Keras', () => {
   const spelled = ['Conv2D', 'SeparableConv2D', 'BatchNormalization', 'ReLU', 'Dense', 'GlobalAveragePooling2D'];
   assert.deepEqual(spelled.map(snakeCase), [
     'conv2d',

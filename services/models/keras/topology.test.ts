@@ -14,14 +14,14 @@ const { graph } = readLayersModel(
   { prefix: 'x' },
 );
 
-test('Keras 2 configs store the slope as alpha, and SiLU as swish', () => {
+test('an exported Keras 2 config names the LeakyReLU slope "alpha" and SiLU "swish"', () => {
   const [input, leaky, silu, sum] = Object(legacyTopology(graph)).config.layers;
   assert.deepEqual([input.config.batch_input_shape, input.inbound_nodes], [[null, 4], []]);
   assert.deepEqual([leaky.config.alpha, silu.config.activation], [0.25, 'swish']);
   assert.deepEqual(sum.inbound_nodes, [['x_silu', 'x_input'].map((name) => [name, 0, 0, {}])]);
 });
 
-test('Keras 3 configs store the slope as negative_slope, and the inputs of Add as one list', () => {
+test('an exported Keras 3 config uses Keras 3 field names, such as negative_slope and batch_shape', () => {
   const [input, leaky, silu, sum] = Object(keras3Topology(graph)).config.layers;
   const tensor = (name: string) => ({
     class_name: '__keras_tensor__',

@@ -5,7 +5,7 @@ import { decodeWeights, type StoredWeight } from './weights-manifest.ts';
 const float = (name: string, ...shape: number[]): StoredWeight => ({ name, shape, dtype: 'float32' });
 const bytesOf = (...values: number[]): Uint8Array => new Uint8Array(Float32Array.from(values).buffer);
 
-test('decodes consecutive tensors from any kind of byte array', () => {
+test('tfjs weights are decoded from a Uint8Array or a Buffer, even at an unaligned offset', () => {
   const specs = [float('a', 2), float('scalar'), float('none', 0, 3), float('b', 1, 3)];
   const bytes = bytesOf(1, 2, 3, 4, 5, 6);
   const odd = new Uint8Array(bytes.length + 1);
@@ -32,7 +32,7 @@ test('a decoded tensor does not share memory with the source bytes', () => {
   assert.equal(data[0], 1);
 });
 
-test('dequantizes with scale and minimum, and decodes IEEE 754 float16', () => {
+test('tfjs weights quantized to uint8, uint16 or float16 are decoded to float32', () => {
   for (const [quantization, stored, expected] of [
     [{ dtype: 'uint8', scale: 0.5, min: -3 }, Uint8Array.of(0, 255), [-3, 124.5]],
     [{ dtype: 'uint16', scale: 0.25, min: 2 }, Uint16Array.of(1, 65_535), [2.25, 16_385.75]],

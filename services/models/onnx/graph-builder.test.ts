@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { constantValue, inputValue } from '../program/values.ts';
 import { graphBuilder } from './graph-builder.ts';
 
-test('a value is transposed once, however often its other layout is requested', () => {
+test('the ONNX graph builder adds one Transpose per tensor, however often the transposed form is used', () => {
   for (const [held, wanted, perm] of [
     ['last', 'first', [0, 3, 1, 2]],
     ['first', 'last', [0, 2, 3, 1]],
@@ -22,7 +22,7 @@ test('a value is transposed once, however often its other layout is requested', 
   }
 });
 
-test('a constant is stored once per requested layout', () => {
+test('the ONNX graph builder stores a constant once per layout (channels-first or channels-last)', () => {
   const [builder, bias] = [graphBuilder([]), constantValue({ name: 'bias', shape: [2] }, () => Float32Array.of(1, 2))];
   for (const layout of ['last', 'first', 'last', 'first'] as const) builder.nameOf(bias, layout);
   assert.deepEqual(

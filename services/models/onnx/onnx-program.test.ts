@@ -37,7 +37,7 @@ function writtenBack(model: OnnxModel): OnnxModel {
   return decodeModel(Buffer.concat(onnxFile(onnxProgram({ ...networkOf(model), ...about }), {})), 'net.onnx');
 }
 
-test('matmuls and normalizations stay single nodes, with their original names, attributes and weights', () => {
+test('ONNX import and re-export preserves matmul and normalization nodes with their names and weights', () => {
   const read = decodeModel(source, 'net.onnx');
   const written = writtenBack(read);
   const named = ({ nodes }: OnnxModel) =>
@@ -53,7 +53,7 @@ test('matmuls and normalizations stay single nodes, with their original names, a
   assert.deepEqual(settings, [{ epsilon, momentum }, { epsilon }, { epsilon, momentum }]);
 });
 
-test('the re-exported model computes the same outputs', async () => {
+test('an imported ONNX model computes the same outputs after re-export', async () => {
   const read = decodeModel(source, 'net.onnx');
   const images = someNumbers([2, 2, 2, 3]);
   const found = await outputOf(networkOf(writtenBack(read)), images);

@@ -37,7 +37,7 @@ const kernel: Constant = {
   raw: [...new Uint8Array(Float32Array.from(floats).buffer)],
 };
 
-test('float32 constants are read with names and shapes, others skipped', () => {
+test('the ONNX weight reader returns float32 tensors and skips tensors of other types', () => {
   const shape: Constant = { name: 'shape', dims: [1], type: int64, raw: [1, 0, 0, 0, 0, 0, 0, 0] };
   const weights = readOnnxWeights(onnx([shape, kernel]), 'vgg.onnx');
   assert.deepEqual([...weights.keys()], ['conv/kernel']);

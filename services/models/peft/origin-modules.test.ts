@@ -24,7 +24,7 @@ for (const [type, block] of [
   });
 }
 
-test('output projections map to PEFT modules for ViT but not for DINOv2, whose LayerScale is folded in', () => {
+test('LoRA adapters on attention and MLP output layers can be exported to PEFT for ViT but not for DINOv2', () => {
   const modulesOf = (type: string) => {
     const { moduleOf } = transformersOrigin(
       transformerFacts({ model_type: type, ...sizes }, type) ?? assert.fail(type),
@@ -35,7 +35,7 @@ test('output projections map to PEFT modules for ViT but not for DINOv2, whose L
   assert.deepEqual(modulesOf('dinov2'), [null, null]);
 });
 
-test("matrices round-trip through PyTorch's layout", () => {
+test("weight matrices are unchanged by conversion to PyTorch's layout and back", () => {
   const matrix = { shape: [2, 3], data: Float32Array.of(1, 2, 3, 4, 5, 6) };
   const linear = { hasInputsFirst: false, moduleOf: () => null };
   const turned = toOriginLayout(matrix, linear);

@@ -117,7 +117,7 @@ for (const { what, layers, isSame } of [
   });
 }
 
-test('rejects a tensor that matches no layer or has the wrong shape, by name', async (context) => {
+test('PEFT import rejects and names a tensor that matches no layer or has the wrong shape', async (context) => {
   const { read } = await aResult(context);
   const of = (...shape: number[]): Tensor => {
     return { shape, data: new Float32Array(shape.reduce((product, size) => product * size, 1)) };
@@ -201,7 +201,7 @@ test('rank_pattern and alpha_pattern keys are matched as regular expressions aga
   await assert.rejects(scales({ '(?P<a>q)_lin': 8 }), { code: 'NotSupported', message: /alpha_pattern: found "\(\?P/ });
 });
 
-test('rejects adapters whose initialization changed the base model', async (context) => {
+test('PEFT import rejects adapters whose initialization changed the base model, such as PiSSA', async (context) => {
   const { read } = await aResult(context);
   for (const init of ['pissa', 'pissa_niter_16', 'olora', 'OLoRA', 'loftq', 'corda', 'astra', 'lora_ga']) {
     const message = new RegExp(`init_lora_weights: found "${init}", .*merge_and_unload`);
@@ -210,7 +210,7 @@ test('rejects adapters whose initialization changed the base model', async (cont
   for (const init of [true, false, 'gaussian', 'eva', 'orthogonal']) await read({ init_lora_weights: init });
 });
 
-test('each adapter keeps its scaling, even if one module name is a suffix of another', async (context) => {
+test('each LoRA adapter keeps its scale in PEFT files, even if one module name is a suffix of another', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const network = await prepared(folder, { model: { head: [{ globalAveragePooling: {} }] } });

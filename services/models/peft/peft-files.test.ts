@@ -40,7 +40,7 @@ const network = { ...bare, torchModules };
 const trainedAt = (layer: string): Weights =>
   new Map([...randomWeights(graph), ...[...randomWeights(graph, 1)].filter(([name]) => name.startsWith(`${layer}/`))]);
 
-test('the PEFT config lists the adapters, and saves the head and the changed layers', async (context) => {
+test('an exported PEFT config lists the adapted modules and the fully trained ones, such as the head', async (context) => {
   const out = await temporaryFolder(context);
   const configAfter = async (layer: string) => {
     assert.equal(await writeForPeft(out, network, plain, trainedAt(layer)), true);

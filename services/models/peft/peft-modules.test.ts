@@ -32,7 +32,7 @@ const moduleOf: OriginModuleOf = (path) => {
 };
 const layers = ['query', 'key', 'value', 'output'];
 
-test('adapters of a fused module are merged into one pair of LoRA matrices, and round-trip', () => {
+test('query and value LoRA adapters round-trip through PEFT as one adapter on the fused QKV module', () => {
   const adapters = ['query', 'value', 'output'].map((layer) => ({ layer, rank: 2, scale: 1.5 }));
   const weights = weightsOf(adapters);
   const modules = toPeftModules(adapters, weights, moduleOf) ?? [];

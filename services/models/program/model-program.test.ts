@@ -53,7 +53,7 @@ const same: Tensor = { shape: [3, 3], data: Float32Array.of(1, 0, 0, 0, 1, 0, 0,
 const none: Tensor = { shape: [3], data: new Float32Array(3) };
 const classifier = (activation: string): Step[] => [['Flatten'], ['Dense', { units: 3, activation }]];
 
-test('raw pixels are normalized and reordered as in training', () => {
+test('an exported model normalizes raw pixels and reorders their channels as in training', () => {
   const { logits, probabilities = [] } = answers({}, classifier('softmax'), [same, none]);
   // Blue comes first: (30 / 2 - 1) / 2, (20 / 2 - 2) / 4, (10 / 2 - 3) / 5.
   near(logits, [7, 2, 0.4]);
@@ -76,13 +76,13 @@ test('an exported multi-label model applies temperature scaling and then a sigmo
   assert.equal(endsInSigmoid(graphOf(['Softmax'])), false);
 });
 
-test('a regression model outputs only a value', () => {
+test('an exported regression model has a single output, named "value"', () => {
   const found = answers({ task: 'regression' }, [['Flatten']], []);
   assert.deepEqual(Object.keys(found), ['value']);
   near(found.value, [7, 2, 0.4]);
 });
 
-test('boxes are decoded around their grid cells, in fractions of the image size', () => {
+test('an exported detector decodes boxes relative to their grid cells, as fractions of the image size', () => {
   // Two adjacent grid cells, each with one class and four edge distances. As the model card states, a score is shifted
   // by 4, and a distance is 4 cells times an exponential.
   const kernel: Tensor = { shape: [1, 1, 3, 5], data: new Float32Array(15) };
@@ -101,7 +101,7 @@ test('boxes are decoded around their grid cells, in fractions of the image size'
   near(upright.boxes, [...atHeight(0.25), ...atHeight(0.75)]);
 });
 
-test('an instance segmentation model outputs decoded boxes and the raw tensor', () => {
+test('an exported instance segmentation model outputs decoded boxes and the raw head output', () => {
   const bias = Float32Array.from({ length: 85 }, (_, i) => (i === 0 ? 1 : i < 5 ? Math.log(1 / 32) : i));
   const weights: Tensor[] = [
     { shape: [1, 1, 3, 85], data: new Float32Array(3 * 85) },
@@ -114,7 +114,7 @@ test('an instance segmentation model outputs decoded boxes and the raw tensor', 
   near(found.output, [...bias]);
 });
 
-test('an exported keypoint model outputs decoded boxes and the raw tensor', () => {
+test('an exported keypoint model outputs decoded boxes and the raw head output', () => {
   const skeleton = { names: ['nose', 'tail'], mirrored: [0, 1], sigmas: [0.1, 0.1], links: [] };
   const bias = Float32Array.from({ length: 15 }, (_, i) => (i === 0 ? 4 : i < 5 ? Math.log(1 / 32) : i));
   const weights = [
@@ -128,18 +128,18 @@ test('an exported keypoint model outputs decoded boxes and the raw tensor', () =
   near(found.output, [...bias]);
 });
 
-test('a question answering model outputs start and end logits per position', () => {
+test('an exported question answering model outputs start and end logits per token', () => {
   const steps: readonly Step[] = [['Reshape', { target_shape: [3, 2] }]];
   const preprocessing = { channelOrder: 'rgb', scale: 1, mean: [0, 0, 0], std: [1, 1, 1] };
   const found = answers({ task: 'questionAnswering', preprocessing }, steps, [], [1, 2, 3, 4, 5, 6]);
   assert.deepEqual(found, { start_logits: [1, 3, 5], end_logits: [2, 4, 6] });
 });
 
-test('an action detection model cannot be traced', () => {
+test('an action detection model cannot be traced for ONNX or SavedModel export', () => {
   assert.throws(() => answers({ task: 'actionDetection' }, [['Flatten']], []), { code: 'NotSupported' });
 });
 
-test('token IDs at masked positions are replaced by -1', () => {
+test('an exported text model replaces token IDs by -1 where attention_mask is 0', () => {
   const { inputs, enter } = textInputs(4);
   const ops = recordingOps(startRecording({ input: inputs[0] }));
   const program = { dynamicAxes: new Map([[samples, 'batch']]), inputs, outputs: { y: enter(ops) } };

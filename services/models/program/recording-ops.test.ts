@@ -39,7 +39,7 @@ const cases: readonly (readonly [what: string, value: Value, expected: unknown])
   ['one pair of matrices', ops.matMul(ops.reshape(table, [1, 2, 3]), ops.tensor([1, 0, 2], [1, 1, 3]), false, true), [[[19], [88]]]],
 ];
 
-test('recorded operations give the expected shapes and values in ONNX and SavedModel', () => {
+test('traced operations give the expected shapes and values in ONNX and SavedModel exports', () => {
   const outputs = Object.fromEntries(cases.map(([, value], i) => [`y${i}`, value]));
   const program = { dynamicAxes: new Map([[samples, 'batch']]), inputs: [x], outputs };
   tf.tidy(() => {
@@ -58,13 +58,13 @@ test('recorded operations give the expected shapes and values in ONNX and SavedM
   });
 });
 
-test('no-ops are not recorded', () => {
+test('export tracing omits no-ops, such as a cast to the same type', () => {
   assert.equal(ops.concat([x]), x);
   assert.equal(ops.cast(x, 'float32'), x);
   assert.equal(ops.transpose(ops.transpose(x, [1, 2, 0]), [2, 0, 1]), x);
 });
 
-test('rejects a constant that depends on the sequence length, unless it is a causal mask', () => {
+test('export tracing rejects a constant that depends on the sequence length, except a causal mask', () => {
   const matrix = (at: (row: number, column: number) => number): number[] =>
     Array.from({ length: tokens * tokens }, (_, i) => at(Math.floor(i / tokens), i % tokens));
   const [later, earlier] = [

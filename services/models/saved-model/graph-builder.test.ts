@@ -10,7 +10,7 @@ test('node names are sanitized for TensorFlow, and never collide with an input o
   assert.deepEqual(names, ['block.0/a_b', 'hidden', 'constant', 'logits_1']);
 });
 
-test('a scalar is stored once per dtype', () => {
+test('the SavedModel graph builder stores a repeated scalar constant once per dtype', () => {
   const { number, integer, nodes } = graphBuilder([]);
   assert.deepEqual([number(1), number(0.5), integer(1), integer(2), number(1)], ['1', '0.5', '1_1', '2', '1']);
   assert.equal(nodes.length, 4);

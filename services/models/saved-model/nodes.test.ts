@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { constantIn, constantValue } from '../program/values.ts';
 import { dilateKernel } from './nodes.ts';
 
-test('a kernel is dilated with zeros, separately for rows and columns', () => {
+test('SavedModel export dilates a convolution kernel by inserting zeros between its rows or columns', () => {
   const kernel = constantValue({ name: 'kernel', shape: [2, 2, 2, 1] }, () =>
     Float32Array.of(1, -1, 2, -2, 3, -3, 4, -4),
   );

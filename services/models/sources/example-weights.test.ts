@@ -28,7 +28,7 @@ test('VGG16 example weights are converted to Keras names and layout, without the
   assert.deepEqual([...(kernel?.data ?? [])], expected);
 });
 
-test('an unknown example weights name is rejected with the available name', async () => {
+test('the error for an unknown example weights name lists the available names', async () => {
   await assert.rejects(exampleWeights('vgg19', 'cache'), {
     code: 'SourceNotFound',
     message: /"vgg19"; .*vgg16-imagenet$/,

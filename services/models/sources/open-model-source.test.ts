@@ -24,7 +24,7 @@ test('a model source with an unknown scheme is rejected with the supported schem
   }
 });
 
-test('augmentation layers are skipped with a warning that names them', async (context) => {
+test('opening a model skips its Keras augmentation layers, with a warning that names them', async (context) => {
   const baseDirectory = await temporaryFolder(context);
   const varying = [kerasLayer('RandomFlip', 'flip', ['input']), kerasLayer('RandomZoom', 'zoom', ['flip'])];
   const modelTopology = functional([kerasInput(), ...varying, kerasLayer('Flatten', 'flat', ['zoom'])]);

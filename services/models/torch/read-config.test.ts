@@ -26,7 +26,7 @@ function read(config: unknown): object {
   return facts;
 }
 
-test('a timm config gives the architecture, classes, image size and preprocessing', () => {
+test('the architecture, classes, image size and preprocessing are read from a timm config', () => {
   const preprocessing = { ...pixels, resize: 'crop', cropFraction: 0.95 };
   const processor = { size: 224, preprocessing };
   assert.deepEqual(read(ofTimm), { kind: 'resnet18', classes: 1000, processor });
@@ -41,7 +41,7 @@ test("timm's crop_mode and crop_pct determine whether images are stretched, padd
   assert.deepEqual([resizing('center', 1), resizing('border', 0.9)], ['crop', 'pad']);
 });
 
-test('a transformers config gives the architecture, and defaults to two classes', () => {
+test('a model has two classes if its transformers config has no id2label', () => {
   const { id2label: _labels, ...config } = ofTransformers;
   assert.deepEqual(read(config), { kind: 'resnet', classes: 2, prefix: 'resnet.' });
 });
@@ -89,7 +89,7 @@ for (const [what, config, message] of [
   });
 }
 
-test("a transformers config without sizes gives the family's default model", () => {
+test("a transformers config without layer sizes builds the family's default model, such as ResNet-50", () => {
   const layersOf = (build: TorchArchitecture) =>
     build({ height: 224, width: 224 }).graph.layers.map(
       ({ outputShape, config }) => `${outputShape} ${config.heads} ${config.window}`,

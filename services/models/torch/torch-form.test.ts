@@ -50,7 +50,7 @@ it('an image model matches a transformers class only with the same layers, ignor
   assert.equal(transformersClassForm(wide.graph), null);
 });
 
-it('recovers the transformers config that a model was built from', () => {
+it("a model's original transformers config can be reconstructed from its layers", () => {
   const stages = { hidden_sizes: [8, 16, 24, 32], depths: [1, 2, 1, 1] };
   const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 3, num_attention_heads: 2, patch_size: 4 };
   const vision_config = { ...sizes, image_size: 32, layer_norm_eps: 1e-3, vision_use_head: false };

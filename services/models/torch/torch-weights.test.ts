@@ -25,7 +25,7 @@ test('missing, mismatched and unexpected tensors are listed together, by their n
   });
 });
 
-test('a known unused tensor is not reported as unexpected', () => {
+test("loading PyTorch weights ignores tensors that are known to be unused, such as the pooler's", () => {
   const built = swin({ height: 12, width: 12 });
   const tensors = new Map([...syntheticTensors(built), ['pooler.weight', { shape: [1], data: new Float32Array(1) }]]);
   assert.equal(readTorchWeights({ ...built, unused: /^pooler\./ }, tensors, 'it').size, built.stored.size);
@@ -46,7 +46,7 @@ test('each layer maps to its PyTorch module, or to its part of a fused QKV modul
   assert.deepEqual([modules.get('predictions'), modules.get('places')], [{ name: 'head' }, undefined]);
 });
 
-test('transformers models have the tensor names and shapes recorded in Python', async () => {
+test("Thaw's transformers models have the same tensor names and shapes as the Python originals", async () => {
   const small = [...(await recordedModels())].filter(([, { config }]) => config !== undefined);
   assert.ok(small.length > 0);
   for (const [name, { config, shapes, height, width }] of small) {

@@ -23,7 +23,7 @@ const some = (config: object, ...names: readonly string[]): readonly unknown[] =
   return names.map((name) => facts[name]);
 };
 
-test('omitted fields have the transformers defaults', () => {
+test('fields missing from config.json get the default values of transformers', () => {
   const sizes = {
     blocks: 12,
     heads: 12,
@@ -48,7 +48,7 @@ test('omitted fields have the transformers defaults', () => {
   assert.deepEqual(some({ model_type: 'dinov2', patch_size: 14 }, 'inner', 'epsilon'), [3072, 1e-6]);
 });
 
-test('BERT distinguishes the texts of a pair only if it has two token types', () => {
+test('BERT uses a second token type for text pairs only if type_vocab_size is at least 2', () => {
   const types = (count: number) => some({ ...bert, type_vocab_size: count }, 'types', 'hasSecondType');
   assert.deepEqual(types(1), [1, false]);
   assert.deepEqual(types(3), [3, true]);
@@ -92,7 +92,7 @@ test('each family applies dropout where transformers does, at the rates in its c
   }
 });
 
-test('class names are ordered by ID', () => {
+test('class names from id2label are sorted by numeric ID', () => {
   const id2label = { 10: 'k', 2: 'c', 0: 'a' };
   const answers = (architecture: string, more: object = {}) =>
     some({ ...bert, architectures: [architecture], id2label, ...more }, 'labels', 'ofTokens');
@@ -130,7 +130,7 @@ test('key/value head count and head size have per-family defaults', () => {
   );
 });
 
-test('the sequence length is capped at the sliding window', () => {
+test("a language model's maximum sequence length is capped at its sliding attention window", () => {
   const longest = (config: object) => some({ ...llama, ...config }, 'positions')[0];
   const window = { sliding_window: 300 };
   assert.deepEqual(
@@ -197,7 +197,7 @@ test('an unsupported language model is rejected by name, with the alternatives',
   }
 });
 
-test('an unsupported setting is rejected by name', () => {
+test('an unsupported config.json setting is rejected with an error that names the field', () => {
   for (const [config, field] of [
     [{ ...bert, is_decoder: true }, 'is_decoder'],
     [{ ...bert, hidden_act: 'relu' }, 'hidden_act'],
@@ -262,7 +262,7 @@ test("Thaw's weight names map to the tensor names that transformers uses", () =>
   );
 });
 
-test('antialiased resizing matches PyTorch', () => {
+test('antialiased resizing of position embeddings matches PyTorch', () => {
   const table: Tensor = { shape: [16, 1], data: Float32Array.from({ length: 16 }, (_, i) => i * i) };
   const { data } = resizePositionEmbeddings(table, [2, 3], { tokens: 0, antialias: true });
   const expected = [10.62, 19.053, 30.78, 101.065, 128.64, 159.509];

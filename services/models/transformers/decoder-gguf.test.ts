@@ -48,7 +48,7 @@ test('GGUF metadata has the sizes that llama.cpp cannot infer from the tensors',
   });
 });
 
-test('linear RoPE scaling is metadata, not a tensor', () => {
+test('GGUF export stores linear RoPE scaling as metadata, not as a tensor', () => {
   const { settings, constants } = layoutOf('llama', { rope_scaling: { rope_type: 'linear', factor: 2 } });
   assert.deepEqual([settings['rope.scaling.type'], settings['rope.scaling.factor']], ['linear', { float: 2 }]);
   assert.equal(constants, undefined);

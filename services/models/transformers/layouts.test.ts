@@ -6,7 +6,7 @@ import { channelsFirst, joinColumns, splitColumns } from './layouts.ts';
 
 const kernel = { shape: [5, 3, 2, 2], data: Float32Array.from({ length: 60 }, (_, i) => i) };
 
-test('large tensors are transposed and joined lazily', () => {
+test('transposing or concatenating large weight tensors does not read their values until needed', () => {
   const unread = largeTensor([2, 2, 3, 5], { type: 'F32' }, () => assert.fail('it was read'));
   assert.deepEqual([channelsFirst(unread).shape, joinColumns([unread, unread]).shape], [kernel.shape, [2, 2, 3, 10]]);
   assert.deepEqual(channelsFirst(channelsLast(largeTensor(kernel.shape, { type: 'F32' }, () => kernel.data))), kernel);

@@ -49,7 +49,7 @@ test('VideoMAE uses the nearest pretrained position embeddings for a non-default
   assert.deepEqual(numbers, [9, 10, 11, 15, 16, 17]);
 });
 
-test('rejects clip sizes that are not multiples of the patch size, and suggests the nearest', async () => {
+test('V-JEPA 2 rejects a clip size that is not a multiple of its patch size and suggests a valid size', async () => {
   await assert.rejects(open('vjepa', { frames: 5 }), /model\.input\.frames: found 5; expected a multiple of 2$/);
   await assert.rejects(open('vjepa', { inputShape: [8, 50, 50, 3] }), /model\.input: .* 50; .*multiple of 8, .* 48$/);
   await assert.rejects(open('vjepa', { inputShape: [8, 48, 54, 3] }), /width of 54; .* such as 56$/);

@@ -23,12 +23,12 @@ test('antialiased resizing of position embeddings renormalizes the filter at the
   assert.deepEqual(resized([1, 2], true), [7, 50, 82]);
 });
 
-test('position embeddings are not resized if they already match the grid or are not square', () => {
+test('position embeddings are not resized if they already fit the patch grid or do not form a square grid', () => {
   assert.equal(resizePositionEmbeddings(table, [2, 2], { tokens: 1, antialias: false }), table);
   assert.equal(resizePositionEmbeddings(table, [3, 3], { tokens: 0, antialias: false }), table);
 });
 
-test('the class token is added only to the first position embedding', () => {
+test('the class token is summed into the first position embedding and leaves the others unchanged', () => {
   const positions = { shape: [2, 2], data: Float32Array.of(1, 2, 3, 4) };
   const { data } = withClassToken(positions, { shape: [1, 1, 2], data: Float32Array.of(10, 20) });
   assert.deepEqual([...data], [11, 22, 3, 4]);

@@ -27,7 +27,7 @@ async function readFrom(context: TestContext, files: Readonly<Record<string, str
 
 const list = 'model.safetensors.index.json';
 
-test('reads weights from one file, or from shards with an index', async (context) => {
+test('transformers weights are read from one safetensors file or from shards listed in an index', async (context) => {
   const whole = await readFrom(context, {
     'model.safetensors': fileOf({ a: 1, 'h.0.attn.bias': 7, 'x.position_ids': 8 }),
   });
@@ -45,7 +45,7 @@ test('reads weights from one file, or from shards with an index', async (context
   });
 });
 
-test('names a missing shard, and rejects an index that points outside the folder', async (context) => {
+test('a safetensors index is rejected if it lists a missing shard or a file outside the model folder', async (context) => {
   const listed = (name: string) => readFrom(context, { [list]: JSON.stringify({ weight_map: { a: name } }) });
   await assert.rejects(listed('one.safetensors'), { code: 'NotSupported', message: /found no one\.safetensors/ });
   await assert.rejects(listed('../one.safetensors'), { code: 'ModelInvalid' });

@@ -65,7 +65,7 @@ it('the pooling config is downloaded from its subfolder on the Hub', async (cont
   assert.deepEqual(await sentenceModules('hf:owner/net', options), ofUsual);
 });
 
-it('rejects modules that would give different embeddings than sentence-transformers', async (context) => {
+it('a sentence-transformers model is rejected if Thaw cannot reproduce its modules or settings', async (context) => {
   const cases = [
     [{ 'modules.json': modules('Transformer', 'Pooling', 'Dense') }, /modules\.json: .*Transformer, Pooling, Dense/],
     [{ '1_Pooling/config.json': { pooling_mode: ['mean', 'max'] } }, /found the pooling "mean and max"/],

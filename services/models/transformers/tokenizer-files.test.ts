@@ -58,7 +58,7 @@ test('chat_template.jinja is merged into a tokenizer config that has no chat tem
   assert.deepEqual(await templateOf({ chat_template: 'old' }), { chat_template: 'old' });
 });
 
-test('the EOS token is the first valid ID in the config', () => {
+test("the EOS token is the first valid ID in the config's eos_token_id", () => {
   const ids = [0, [-1, 7, 8], null, 1.5].map((eos_token_id) => eosTokenIdIn({ eos_token_id }));
   assert.deepEqual(ids, [{ endId: 0 }, { endId: 7 }, {}, {}]);
 });

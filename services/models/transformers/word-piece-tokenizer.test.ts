@@ -19,7 +19,7 @@ test('a tokenizer built from vocab.txt tokenizes like BERT, including Greek and 
   assert.deepEqual([encode('thaw北th\u0007aw'), between], [[2, 4, 1, 4, 3], [3]]);
 });
 
-test('case and accent handling follow the config, and CRLF line endings are accepted', () => {
+test('the WordPiece tokenizer takes do_lower_case and strip_accents from the tokenizer config', () => {
   const { normalizer, model } = Object(
     wordPieceTokenizer(words.replaceAll('\n', '\r\n'), { do_lower_case: false, strip_accents: true }, 'm'),
   );
@@ -27,11 +27,11 @@ test('case and accent handling follow the config, and CRLF line endings are acce
   assert.deepEqual(Object.keys(model.vocab), words.trimEnd().split('\n'));
 });
 
-test("rejects a vocabulary without BERT's special tokens", () => {
+test("the WordPiece tokenizer rejects a vocabulary without BERT's special tokens", () => {
   assert.throws(() => wordPieceTokenizer('a\nb\n', {}, 'm'), { code: 'ModelInvalid', message: /^m: found no \[UNK\]/ });
 });
 
-test('special tokens in the vocabulary are listed as transformers writes them', () => {
+test('the WordPiece tokenizer lists its special tokens in added_tokens, as transformers does', () => {
   const flags = { single_word: false, lstrip: false, rstrip: false, normalized: false, special: true };
   const { added_tokens, post_processor } = Object(wordPieceTokenizer(words, {}, 'm'));
   assert.deepEqual(

@@ -35,7 +35,7 @@ for (const stage of ['atEarly', 'atPixels'] as const) {
   });
 }
 
-test("the next step's samples load during a step that has no cache miss", async (context) => {
+test("the next step's samples are prefetched even if the current step's features are all cached", async (context) => {
   const { atEarly, loaded } = (await aMachine(context)).aTrainer(onGpu);
   await atEarly.fill(9);
   await atEarly.source.prepare(refs(9), refs(...range(8)));

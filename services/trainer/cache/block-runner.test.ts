@@ -42,14 +42,14 @@ function journalOf(bytes: readonly number[], blocksAhead: number | undefined): s
   return journal;
 }
 
-it("on a GPU, a block's features are cached while the next block is computed", () => {
+it("on a GPU, one batch's features are written to the cache while the next batch is computed", () => {
   assert.deepEqual(journalOf([1, 2], 4), ['start 1', 'read 1', 'start 2', 'keep 1', 'read 2', 'keep 2']);
 });
 
-it("on a CPU, a block's features are cached before the next block starts", () => {
+it("on a CPU, one batch's features are written to the cache before the next batch starts", () => {
   assert.deepEqual(journalOf([1, 2], undefined), ['start 1', 'read 1', 'keep 1', 'start 2', 'read 2', 'keep 2']);
 });
 
-it("a block's features are cached even if the next block fails", () => {
+it("a batch's features are cached even if computing the next batch fails", () => {
   assert.deepEqual(journalOf([1, 0], 4), ['start 1', 'read 1', 'keep 1', 'failed']);
 });

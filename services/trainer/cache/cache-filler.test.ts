@@ -33,7 +33,7 @@ for (const [engine, setup] of [
   ['CPU', {}],
   ['GPU', { positionOf, blocksAhead: 3 }],
 ] as const) {
-  test(`feature extraction on a ${engine} forms full batches across work chunks`, async (context) => {
+  test(`feature extraction on a ${engine} runs full batches even if samples are assigned in smaller groups`, async (context) => {
     const { atEarly, loaded } = await (await aCluster(context))(setup);
     await atEarly.source.beginSharing(range(0, 15));
     for (let at = 0; at < 15; at += 3)
@@ -43,7 +43,7 @@ for (const [engine, setup] of [
   });
 }
 
-test("a trainer that takes over a lost trainer's chunk skips the features already stored", async (context) => {
+test("a trainer that takes over a lost trainer's feature extraction skips the features already stored", async (context) => {
   const onHost = await aCluster(context);
   const [lost, next] = [await onHost(), await onHost()];
   for (const { atEarly } of [lost, next]) await atEarly.source.beginSharing(range(0, 8));
@@ -111,7 +111,7 @@ for (const [rows, room] of [
   [7, 'stage'],
   [3, 'none'],
 ] as const) {
-  test(`a shared cache for ${rows} entries reports room for "${room}" if each of two stages needs 4`, async (context) => {
+  test(`a ${rows}-entry shared cache reports capacity "${room}" for a job with two stages of 4 entries each`, async (context) => {
     const { atLate, store } = await (await aCluster(context, roomFor(rows)))();
     await atLate.source.beginSharing(range(0, 4));
     assert.equal(store.sharedRoom, room);

@@ -7,7 +7,7 @@ const all = [0, 1, 2, 3, 4, 5, 6, 7];
 const earlyRows = all.map((index) => 2 * (index + 10));
 
 for (const same of [{ writer: 'this' }, { check: 'job' }]) {
-  test(`cached features are trusted without verification if their "${Object.keys(same)}" ID is the trainer's own`, async (context) => {
+  test(`cached features are reused without verification if their "${Object.keys(same)}" ID matches this trainer's`, async (context) => {
     const { aTrainer } = await aMachine(context);
     await aTrainer(same).atEarly.fill(...all);
     const { atEarly, loaded } = aTrainer(same);
@@ -15,7 +15,7 @@ for (const same of [{ writer: 'this' }, { check: 'job' }]) {
   });
 }
 
-test("recomputing one batch verifies another process's cached features at all layers", async (context) => {
+test("a trainer trusts another process's cached features at all layers after reproducing one batch", async (context) => {
   const { aTrainer, clock } = await aMachine(context);
   await aTrainer().atLate.fill(...all);
   const { atLate, atEarly, disk, loaded, counts } = aTrainer();
@@ -35,7 +35,7 @@ test("recomputing one batch verifies another process's cached features at all la
   );
 });
 
-test('an engine keeps its own features if the cached ones are not bitwise identical', async (context) => {
+test("a trainer computes its own features if another process's cached features are not bitwise identical", async (context) => {
   const { aTrainer } = await aMachine(context);
   await aTrainer().atEarly.fill(...all);
   for (const [error, computed] of [
@@ -61,7 +61,7 @@ test('cache verification discards only the features of the process whose values 
 });
 
 for (const error of [0, 1]) {
-  test(`an earlier layer's cached features are reused only if they are exact (error: ${error})`, async (context) => {
+  test(`an earlier layer's cached features are reused only if bitwise reproducible (injected error: ${error})`, async (context) => {
     const { aTrainer } = await aMachine(context);
     await aTrainer({ drift: () => error }).atEarly.fill(...all);
     const { atLateOnly, counts } = aTrainer();
@@ -82,7 +82,7 @@ test('cache verification prefers to recompute samples that need no download', as
   assert.deepEqual(loaded, ['7,5,0,2']);
 });
 
-test('a corrupt cache entry or an unreadable sample does not count as cache verification', async (context) => {
+test('cached features are not considered verified if the checked entries are corrupt or their samples unreadable', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   await aTrainer().atEarly.fill(0, 1);
   await damage(early, 1);

@@ -63,7 +63,7 @@ test('features that do not fit in the cache are recomputed with the same values'
   assert.deepEqual([...source.rows(refs(5, 6), 2).features], [15, 16]);
 });
 
-test('no more samples are decoded in advance once the feature cache is full', async () => {
+test('filling the feature cache stops decoding samples once the cache is full', async () => {
   const { source, counts, refs, loaded, said } = aSource(12);
   await source.fill(refs(0, 1, 2, 4, 5, 6, 7));
   assert.deepEqual(loaded, ['0,1,2']);
@@ -74,13 +74,13 @@ test('no more samples are decoded in advance once the feature cache is full', as
   assert.deepEqual([samplesComputed(counts), counts.misses], [3, 0]);
 });
 
-test('features that fit the cache exactly cause no cache-full report', async () => {
+test('no cache-full message is logged if the features fill the cache exactly', async () => {
   const { source, refs, said } = aSource(12);
   await source.fill(refs(0, 1, 2));
   assert.deepEqual(said, []);
 });
 
-test('samples that do not fit in the cache are prefetched once before their step', async () => {
+test('samples whose features do not fit in the cache are loaded once, a step before they are needed', async () => {
   const { source, counts, refs, loaded } = aSource(4);
   await source.fill(refs(0, 1, 2, 4, 5, 6));
   await source.prepare(refs(0, 1, 2), refs(4, 5));
@@ -119,7 +119,7 @@ test('every use of cached features after the first counts as time saved by the c
   assert.ok(ofOne.seconds > 0 && Math.abs(ofTwo.seconds / ofOne.seconds - 2) < 1e-9, `${ofTwo.seconds} s`);
 });
 
-test('reading features that were not prepared first throws an error', async () => {
+test('the feature source throws if features are read before prepare() has loaded them', async () => {
   const { source, refs } = aSource(1000);
   assert.throws(() => source.rows(refs(7), 1), /train\/7\/0 were not prepared/);
 });

@@ -70,7 +70,7 @@ test('images cached by another process are reused after one batch is decoded aga
   );
 });
 
-test('cached samples are left out of the prefetch hint', async () => {
+test('the data loader is not asked to prefetch samples whose pixels are already cached', async () => {
   const store = new FeatureStore({ memory: memoryRows(10) });
   store.memory.reserveLevels([{ level, refs: refs(0, 1) }]);
   const named: (readonly SampleRef[] | undefined)[] = [];

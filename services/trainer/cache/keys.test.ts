@@ -110,7 +110,7 @@ test("a weight's digest is computed on first use and memoized", () => {
   assert.notEqual(weightDigests(new Map([['a', { shape: [2], data: Float32Array.of(1, 3) }]]))('a'), before);
 });
 
-test("the job's disk budget overrides the machine's", () => {
+test("the job's disk cache size limit overrides the machine's default limit", () => {
   const budget = (granted: number | undefined, diskBytes?: number) => {
     const context = { job: { trainers: { cache: { diskBytes: granted } } } };
     return diskBudget({ context, diskBytes, cacheDirectory: '/nowhere', log: { warn: () => undefined } } as never);
@@ -134,7 +134,7 @@ test('a prefetched batch is used once, and any other batch is read on demand', a
   assert.deepEqual(read, ['1', '1', '2', '3', '2']);
 });
 
-test('a failed prefetch affects only the request for that batch', async () => {
+test('a failed prefetch rejects the request for that batch, but not requests for other batches', async () => {
   const block = { input: Uint8Array.of(1), present: [true] };
   const ahead = blockPrefetcher(async ([first]) => (first?.view === 0 ? assert.fail('unreadable') : block));
   ahead.start([ref(1)]);

@@ -28,7 +28,7 @@ const cases: readonly [what: string, costs: Partial<LevelCosts>, samples: number
 ];
 
 for (const [what, given, samples, seconds] of cases) {
-  test(`cache savings ${what}`, () => {
+  test(`estimates of the time saved by the feature cache ${what}`, () => {
     const costs: CostsByLevel = new Map();
     Object.assign(costsOf(costs, level), { fromInput: unmeasured, ...given });
     assert.deepEqual(savingsOf(costs), { samples, seconds });
@@ -42,7 +42,7 @@ test("slow reads of one layer's cached features do not reduce the time saved for
   assert.deepEqual(savingsOf(costs), { samples: 3, seconds: 2 });
 });
 
-test('each cache savings report has only the non-negative increase since the previous report', () => {
+test('the time saved by the feature cache is reported as a non-negative increment since the last report', () => {
   const counts = noFeatureCounts();
   const after = (changes: Partial<LevelCosts>): number[] => {
     Object.assign(costsOf(counts.costs, level), changes);

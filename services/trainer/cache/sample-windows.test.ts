@@ -50,7 +50,7 @@ test('a video segment with too few time windows is padded with zero features', a
   assert.deepEqual(present, [true, true]);
 });
 
-test("cache operations on video segments are forwarded to the segments' time windows", async () => {
+test("caching a video segment's features caches the features of each of its time windows", async () => {
   const asked: string[] = [];
   const note = async (...lists: (readonly SampleRef[] | undefined)[]): Promise<void> => {
     asked.push(lists.map((refs) => refs?.map(({ window }) => window?.number).join('')).join(' then '));
@@ -73,7 +73,7 @@ function windowsOfParts(...parts: readonly { start: number; end?: number }[]) {
   return { manifest, found: windowsIn(manifest, { seconds: 2, count: 4, settings: {} }) };
 }
 
-test('a video segment maps to a bounded number of time windows, starting at the nearest one', () => {
+test('a video segment uses a limited number of time windows, beginning with the window nearest its start', () => {
   const { found } = windowsOfParts({ start: 3, end: 7 }, { start: 2.9, end: 3 }, { start: 4 }, { start: 0, end: 20 });
   assert.deepEqual(
     [0, 1, 2, 3].map((index) => numbersOf(found.of(sample(index)))),

@@ -14,7 +14,7 @@ test('feature computation starts from the deepest layer whose output is cached',
   assert.deepEqual(Object.fromEntries(counts.computed), { pixels: 5, early: 2 });
 });
 
-test('a sample with cached features from an earlier layer is not prefetched', async (context) => {
+test("a sample is not prefetched if its features can be computed from an earlier layer's cached output", async (context) => {
   const { atEarly, atLate, loaded } = (await aMachine(context)).aTrainer();
   await atEarly.fill(0, 1);
   await atLate.source.prepare(refs(5), refs(0, 6, 1));

@@ -19,7 +19,7 @@ const opening = {
   shards: 1,
 };
 
-test('a second open() cancels a pending one, and succeeds', {
+test('opening the collective client again cancels an open() that is still pending', {
   timeout: 30_000,
 }, async (context) => {
   const { port1, port2 } = new MessageChannel();
@@ -44,7 +44,9 @@ test('a second open() cancels a pending one, and succeeds', {
   await collective.close();
 });
 
-test('a failure during close() is thrown by the next open() instead', { timeout: 30_000 }, async (context) => {
+test('the collective client reports a failure during close() from the next open()', {
+  timeout: 30_000,
+}, async (context) => {
   const { port1, port2 } = new MessageChannel();
   context.after(() => port1.close());
   port2.on('message', (message: ToServer) => {
@@ -76,7 +78,7 @@ function played(context: TestContext) {
   return { collective, port1, port2, post, open, exchange, heard };
 }
 
-test('an all-reduce ignores results of other steps and of an earlier open()', async (context) => {
+test('the collective client ignores all-reduce results from other steps or from before it was reopened', async (context) => {
   const { collective, post, open, exchange } = played(context);
   const outside = /gradients may only/;
   assert.throws(() => collective.gradientAt(0), outside);
@@ -99,7 +101,7 @@ test('an all-reduce ignores results of other steps and of an earlier open()', as
   assert.equal(collective.gradientAt(0).length, layout.length);
 });
 
-test('a failure rejects the current all-reduce and all later ones', async (context) => {
+test("a lost broker fails the collective client's current all-reduce and all later ones", async (context) => {
   const { collective, post, open, exchange } = played(context);
   const failure = { code: 'BrokerLost', message: 'the broker is gone' };
   await open(1);
@@ -110,7 +112,7 @@ test('a failure rejects the current all-reduce and all later ones', async (conte
   await collective.close();
 });
 
-test('a failure rejects a pending open()', async (context) => {
+test("a collective server failure rejects the client's pending open()", async (context) => {
   const { collective, post } = played(context);
   post({ kind: 'failed', code: 'SetupMissing', message: 'the broker takes too little' });
   await assert.rejects(collective.open(opening), { code: 'SetupMissing' });
@@ -168,7 +170,7 @@ test('gradients in reserved memory survive reopening the collective', async (con
   assert.deepEqual([...collective.gradientAt(2)], [1, 2, 3]);
 });
 
-test('the process stays alive only while a reply is pending', async (context) => {
+test("the collective client keeps the trainer's process alive only while it awaits a reply", async (context) => {
   const { collective, port1, post, exchange } = played(context);
   const port = port1 as typeof port1 & { hasRef(): boolean };
   const keepsAlive = async (work: Promise<unknown>, answer: FromServer): Promise<boolean[]> => {
@@ -187,7 +189,7 @@ test('the process stays alive only while a reply is pending', async (context) =>
   assert.throws(() => exchange(2), /exchange before open/);
 });
 
-test('a wrong gradient length, concurrent steps and invalid broadcasts violate invariants', async (context) => {
+test('the collective client throws on a wrong gradient length, concurrent steps or an invalid broadcast', async (context) => {
   const { collective, open, exchange } = played(context);
   await open(1);
   const shards = [{ shard: 0, gradient: new Float32Array(2), count: 1, weight: 1, loss: 1 }];
@@ -199,7 +201,7 @@ test('a wrong gradient length, concurrent steps and invalid broadcasts violate i
   assert.throws(() => exchange(2), /step 2 .*in progress/);
 });
 
-test('a caller with pre-summed gradients writes them only after the quantization scale is agreed', async (context) => {
+test('the collective client requests pre-summed gradients only after all members agree on the quantization scale', async (context) => {
   const { collective, post, open, heard } = played(context);
   const members = ['a', 'b'].map((name) => ({ name, incarnation: name.repeat(16) }));
   await open(1, { generation: { ...opening.generation, members } });

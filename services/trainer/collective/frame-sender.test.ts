@@ -50,7 +50,7 @@ const lendings: readonly [what: string, next: readonly Sending[], published: rea
 ];
 
 for (const [what, next, expected] of lendings) {
-  test(`shared-memory chunks ${what}`, () => {
+  test(`gradient chunks in shared memory ${what}`, () => {
     const { sender, published } = aSender({ lends: true });
     for (const sending of [chunk(8), ...next]) sender.send(sending);
     sender.flush();
@@ -63,7 +63,7 @@ for (const [what, lends, expected] of [
   ['inline', false, apart],
   ['shared-memory', true, ['to.1 8+8']],
 ] as const) {
-  test(`${what} chunks are held back while 2 MiB are pending on the socket`, () => {
+  test(`the frame sender delays ${what} gradient chunks while 2 MiB are queued on the socket`, () => {
     const { sender, socket, published } = aSender({ lends });
     socket.pendingBytes = 2 * 2 ** 20;
     for (const offset of [8, 12]) sender.send(chunk(offset));
@@ -75,7 +75,7 @@ for (const [what, lends, expected] of [
   });
 }
 
-test('a frame that is dropped while disconnected does not count as sent', () => {
+test('a frame dropped while the socket is disconnected does not count toward the bytes sent', () => {
   const { sender, socket } = aSender({ lends: false });
   socket.isConnected = false;
   sender.send(chunk(0));

@@ -67,7 +67,7 @@ test('gradients in shared memory stay readable by peers until a later step reuse
   reader.close();
 });
 
-test('chunks for remote peers, retransmissions and control frames are sent inline', { skip }, () => {
+test('chunks for remote peers, retransmissions and control frames are not sent through shared memory', { skip }, () => {
   const lender = member(0, someMemory(), { members: 3, elsewhere: [2] });
   assert.ok(lender.lend(sending(1, phases.part)));
   assert.equal(lender.lend(sending(2, phases.part)), null);
@@ -79,7 +79,7 @@ test('chunks for remote peers, retransmissions and control frames are sent inlin
   assert.equal(without.lend(sending(1, phases.part)), null);
 });
 
-test("a shared-memory read is refused unless its membership version, stage and step match the buffer's", {
+test('a peer cannot read a shared-memory gradient buffer of another step, stage or cluster membership', {
   skip,
 }, () => {
   const [lender, reader] = [member(0, someMemory(), { stage: 3 }), member(1)];

@@ -181,7 +181,7 @@ test('a protocol violation by a peer fails the all-reduce', (context) => {
   assert.deepEqual(one.told, []);
 });
 
-test('a request to start a step is ignored if it belongs to an earlier open()', (context) => {
+test('a request to start an all-reduce is ignored if it was made before the collective was reopened', (context) => {
   const { all, wire } = aGeneration(context, 2);
   all[0].begin(1, { opening: 0 });
   assert.deepEqual(wire, []);

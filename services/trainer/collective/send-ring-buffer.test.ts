@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sendRingBuffer } from './send-ring-buffer.ts';
 
-test('unsent payloads are never overwritten', () => {
+test('the send ring buffer never overwrites payloads that are still waiting to be sent', () => {
   const [waitingBytes, largestBytes] = [4000, 1000];
   const memory = sendRingBuffer(waitingBytes, largestBytes);
   let waiting: { readonly room: Int16Array; readonly value: number }[] = [];

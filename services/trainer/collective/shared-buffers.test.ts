@@ -42,14 +42,14 @@ for (const reached of [7, 2, 0]) {
   });
 }
 
-test('memory is not shared with peers if its file cannot be mapped', () => {
+test('all-reduce buffers fall back to private memory if the shared-memory file cannot be mapped', () => {
   const descriptor = openSync('/dev/null', 'r+');
   const memory = allocate(size, null, { createFile: () => ({ descriptor, name: 1n }) });
   assert.equal(memory.file, null);
   assert.equal(stepBuffers(memory, 1).parts.length, size.length);
 });
 
-test('memory is reused for the same vector length and count', () => {
+test('all-reduce buffers are reused if the gradient length and the number of buffers are unchanged', () => {
   const memory = allocate(size, null);
   for (const shards of [2, 3]) assert.equal(allocate({ ...size, shards }, memory).kernel, memory.kernel);
   assert.notEqual(allocate({ ...size, shards: 4 }, memory).kernel, memory.kernel);

@@ -16,7 +16,7 @@ const shards = 5;
 before(() => mock.timers.enable({ apis: ['setTimeout'] }));
 after(() => mock.timers.reset());
 
-test('a single member gets the same integer sums as any number of members', async () => {
+test('a single-member all-reduce gives the same integer sums as a multi-member all-reduce', async () => {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(shards, 'alone');
   await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards });
@@ -54,7 +54,7 @@ test('a single member sums the sample counts, weights, losses and statistics of 
   await collective.close();
 });
 
-test('gradients are summed from any buffer, and are left unchanged', async () => {
+test('a single-member all-reduce accepts gradients in any buffer and does not modify them', async () => {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(4, 'alone');
   await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards: 4 });
@@ -91,7 +91,9 @@ test('a shard without a gradient counts as zeros in the sum', async () => {
   await collective.close();
 });
 
-test('the memory of unused vectors is released', { timeout: 30_000 }, async () => {
+test('a single-member collective frees the memory of gradient buffers that it no longer uses', {
+  timeout: 30_000,
+}, async () => {
   const megabytes = (): number => process.memoryUsage().rss / 1e6;
   const collective = singleMemberCollective();
   const open = (length: number) => {

@@ -77,7 +77,7 @@ test('an expired URL is signed again', async (context) => {
 });
 
 for (const status of [302, 403, 404]) {
-  test(`status ${status} fails at once, without the signature in the message`, async (context) => {
+  test(`a bucket request with HTTP status ${status} fails without retries or revealing the URL signature`, async (context) => {
     const { client, locate, read, pauses } = await aBucket(context, refusing(status));
     await assert.rejects(read(), { code: 'SourceNotFound', data: { status }, message: /\/a [^?]*s3:GetObject/ });
     await assert.rejects(client.write(locate, new Uint8Array(3)), { code: 'StorageFailed', message: /s3:PutObject/ });
@@ -115,7 +115,7 @@ test('a write is retried with its whole body and its length', async (context) =>
   assert.deepEqual(received, Array(3).fill(['PUT', '300000', true]));
 });
 
-test('reads and writes share the limits on requests and on bytes', async (context) => {
+test('bucket reads and writes share the limits on concurrent requests and buffered bytes', async (context) => {
   for (const [bytes, expected] of [
     [1, requestsMax],
     [bufferedBytesMax / 4, 4],

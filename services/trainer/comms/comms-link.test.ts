@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { freePorts } from '../../../test/support/free-ports.ts';
 import { commsThread } from './comms-link.ts';
 
-test('a crashed comms thread rejects pending waits, and closing returns immediately', async (context) => {
+test("a crash of the comms thread fails the trainer's pending calls and does not block close()", async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const link = await commsThread()({
     coordinator: `127.0.0.1:${await freePorts()}`,

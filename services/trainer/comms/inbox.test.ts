@@ -23,7 +23,7 @@ test('an exit of the comms thread rejects all pending and future waits', async (
   await assert.rejects(inbox.nextDirective(), gone);
 });
 
-test('closing resolves if the comms thread exits before or during it', async () => {
+test('closing the inbox does not hang if the comms thread exits before or during the close', async () => {
   const [before, meanwhile] = [createInbox(), createInbox()];
   before.ended(gone);
   await before.closed();
@@ -32,7 +32,7 @@ test('closing resolves if the comms thread exits before or during it', async () 
   await closing;
 });
 
-test('closing still waits for the last messages to be sent after a fatal error', async () => {
+test('closing the inbox waits for the comms thread to finish, even after a fatal error', async () => {
   const inbox = createInbox();
   let isClosed = false;
   const closing = inbox.closed().then(() => {
@@ -54,7 +54,7 @@ test('a comms thread that exits after being closed causes no error', async () =>
   inbox.check();
 });
 
-test('a response after a fatal error is ignored', async () => {
+test('the inbox ignores a late response to a request that a fatal error has already rejected', async () => {
   const inbox = createInbox();
   const ids: number[] = [];
   const request = inbox.request((id) => ids.push(id));
@@ -74,7 +74,7 @@ const interruptions: readonly [what: string, message: FromComms, error: object][
 ];
 
 for (const [what, message, error] of interruptions) {
-  test(`${what} interrupts both current and later waits`, async () => {
+  test(`${what} interrupts the trainer's current wait and any later wait`, async () => {
     const [before, meanwhile] = [createInbox(), createInbox()];
     before.receive(message);
     await assert.rejects(before.interruptible(Promise.resolve('done')), error);
@@ -84,14 +84,14 @@ for (const [what, message, error] of interruptions) {
   });
 }
 
-test('a coordinator command no longer interrupts waits once the trainer has taken it', async () => {
+test("a coordinator command stops interrupting the trainer's waits once the trainer has read the command", async () => {
   const inbox = createInbox();
   inbox.receive({ kind: 'directive', directive });
   assert.equal(await inbox.nextDirective(), directive);
   assert.equal(await inbox.interruptible(Promise.resolve('done')), 'done');
 });
 
-test('responses and errors reach the matching requests in any order', async () => {
+test('the inbox matches responses and errors to their requests, even if they arrive out of order', async () => {
   const inbox = createInbox();
   const ids: number[] = [];
   const [first, second] = [inbox.request((id) => ids.push(id)), inbox.request((id) => ids.push(id))];
@@ -112,7 +112,7 @@ test('only the newest of several queued coordinator commands is delivered', asyn
   assert.equal((await next).revision, 4);
 });
 
-test('after several fatal errors, later calls are rejected with the first error', async () => {
+test('after several fatal errors, the inbox rejects later calls with the first error', async () => {
   const inbox = createInbox();
   inbox.receive({ kind: 'directive', directive });
   inbox.fail(gone);
@@ -121,7 +121,7 @@ test('after several fatal errors, later calls are rejected with the first error'
   await assert.rejects(inbox.nextDirective(), gone);
 });
 
-test("the coordinator's welcome message reaches callers that ask before or after it arrives", async () => {
+test("the inbox returns the coordinator's welcome message whether it is requested before or after arrival", async () => {
   const inbox = createInbox();
   const welcome = { term: 1 } as Welcome__Output;
   const early = inbox.welcome();
@@ -131,7 +131,7 @@ test("the coordinator's welcome message reaches callers that ask before or after
   assert.deepEqual(await Promise.all([early, late]), [welcome, welcome]);
 });
 
-test('concurrent interruptible waits end independently of each other', async () => {
+test("one of the inbox's concurrent waits can finish or fail without affecting the others", async () => {
   const inbox = createInbox();
   await assert.rejects(inbox.interruptible(Promise.reject(gone)), gone);
   const endless = [0, 1].map(() => inbox.interruptible(new Promise(() => {})));

@@ -27,7 +27,7 @@ it('the time spent in each phase is visible to other readers of the shared progr
   assert.equal(reader.seconds('loading'), 0);
 });
 
-it('the progress count resets with each phase, unlike the total of prepared samples', () => {
+it("a new phase resets the trainer's progress counter but not its total of prepared samples", () => {
   const board = progressBoard(newBoardBuffer());
   const told = (...fields: readonly BoardField[]) => fields.map((field) => board.get(field));
   board.enter('features', 100);

@@ -36,7 +36,7 @@ test("a trainer's request to leave is sent to the coordinator", async () => {
   assert.deepEqual(events, [['send', { leaving: { reason: 'SIGTERM' } }]]);
 });
 
-test('blob and state requests fail until the trainer is admitted', async () => {
+test('requests to fetch a blob or store a checkpoint fail until the coordinator has admitted the trainer', async () => {
   for (const name of ['fetchFile', 'store'] as const) {
     const [{ message, ...response }] = (await answered(requestsWith({}).requests, name)) as [{ message: string }];
     assert.deepEqual(response, { kind: 'refused', id: 4, code: 'Internal' });
@@ -55,7 +55,7 @@ test("a blob's fetch time is recorded in seconds", async (context) => {
   assert.deepEqual([await requests.fetchFile('a'), events], ['/blobs/a', [['fetched', 2.5]]]);
 });
 
-test("a response's bytes are transferred between threads instead of copied", async () => {
+test("the comms thread transfers a response's buffer to the trainer instead of copying it", async () => {
   const value = Uint8Array.of(1, 2, 3);
   const requests = { ...requestsWith({}).requests, fetch: async () => value };
   assert.deepEqual(await answered(requests, 'fetch'), [{ kind: 'answered', id: 4, value }, [value.buffer]]);

@@ -43,7 +43,7 @@ for (const phase of ['features', 'compute', 'evaluate'] as const) {
   });
 }
 
-it('the time breakdown counts compilation as idle and stops timing a wait that fails', async (context) => {
+it("the trainer's time breakdown counts compilation as idle time, and a failed cache wait as cache time", async (context) => {
   const { board, pass, spent } = aTrainer(context);
   board.enter('compute');
   board.setCompiling(true);

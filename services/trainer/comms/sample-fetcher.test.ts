@@ -58,7 +58,7 @@ async function samplesAt(context: TestContext, places: readonly SampleAddress[])
   return { read: (...rows: number[]) => Promise.all(rows.map(readOne)), unreachable, asked };
 }
 
-test('a sample is read from its URL, and through the coordinator if the server refuses', async (context) => {
+test('a sample is downloaded from its URL, or through the coordinator if the URL is gone or expired', async (context) => {
   const cases: readonly [place: SampleAddress, found: string][] = [
     [{}, 'abcdef'],
     [{ stamp: 'b'.repeat(32) }, 'DataInvalid'],
@@ -77,7 +77,7 @@ test('a sample is read from its URL, and through the coordinator if the server r
   assert.deepEqual(unreachable, []);
 });
 
-test('a server that disconnects is reported once, and retried after a minute', async (context) => {
+test('after a sample server disconnects, samples come through the coordinator for a minute before a retry', async (context) => {
   const { read, unreachable, asked } = await samplesAt(context, [{ url: '/cut' }, { url: '/cut' }, {}]);
   let now = Math.ceil(performance.now());
   context.mock.method(performance, 'now', () => now);

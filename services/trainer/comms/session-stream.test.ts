@@ -38,7 +38,7 @@ function aStream(context: TestContext, isReachable: boolean) {
   return { world, stream, session, pass };
 }
 
-test('reconnects with exponential backoff of up to a second, until the timeout', (context) => {
+test('the stream to the coordinator reconnects with exponential backoff, capped at 1 s, until it times out', (context) => {
   const { world, pass } = aStream(context, false);
   pass(10_000);
   assert.deepEqual(world.openedAt, [0, 100, 300, 700, 1500, 2500, 3500, 4500, 5500]);
@@ -74,7 +74,7 @@ for (const code of [status.UNAUTHENTICATED, status.PERMISSION_DENIED]) {
 }
 
 for (const ending of ['end', 'error', 'a second']) {
-  test(`a deliberately closed stream is not reported as lost or reopened (close ends after: ${ending})`, async (context) => {
+  test(`closing the coordinator stream causes no reconnect or connection-lost report (close ends after: ${ending})`, async (context) => {
     const { world, stream, pass } = aStream(context, true);
     const closing = stream.close();
     pass(900);
@@ -88,7 +88,7 @@ for (const ending of ['end', 'error', 'a second']) {
   });
 }
 
-test('closing between two connection attempts cancels the next attempt', async (context) => {
+test('closing the coordinator stream between connection attempts cancels the next attempt', async (context) => {
   const { world, stream, pass } = aStream(context, false);
   await stream.close();
   pass(2000);

@@ -53,7 +53,7 @@ it('the latest checkpoint notification is resent after a reconnect', () => {
   );
 });
 
-it('bad samples are resent after a reconnect, including those found during the outage', () => {
+it('a trainer resends its bad-sample reports after a reconnect, including those from the outage', () => {
   const { session, open, sent } = aSession();
   const met = (id: string): void => session.send({ badSamples: { samples: [{ split: 'train', id, reason: 'torn' }] } });
   open();
@@ -90,7 +90,7 @@ it('a repeated coordinator command that is already complete is answered with the
   assert.equal(last?.report?.term, 2);
 });
 
-it('a stored result is not resent for a different coordinator command', () => {
+it("a trainer does not answer a new coordinator command with the previous command's result", () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);
@@ -107,7 +107,7 @@ it('a command from a superseded coordinator is ignored', () => {
   assert.deepEqual(directives, [4]);
 });
 
-it('a result produced while disconnected is sent when the coordinator repeats its command', () => {
+it('a trainer sends a result produced while disconnected once the coordinator repeats the command', () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);

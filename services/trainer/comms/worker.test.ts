@@ -174,7 +174,7 @@ async function collectivesStart({ link }: Welcomed, context: TestContext): Promi
 // Starting a thread takes longer than all that is asked of it here, so that one serves for all.
 test('the comms thread', async (context) => {
   const comms = await welcomed(context);
-  await context.test("forwards the coordinator's commands, each of which supersedes older work", () =>
+  await context.test('forwards each coordinator command to the trainer and cancels work for older commands', () =>
     directivesCome(comms),
   );
   await context.test('fetches, stores and keeps blobs', () => blobsPass(comms));

@@ -40,7 +40,7 @@ function aScheduler(mebibytes: number) {
   return { scheduler, started, disk, running, finish, read };
 }
 
-test('in any event order, downloads stay within budget, leased files are kept and every request is served', async () => {
+test('the download scheduler serves every request within its disk budget and never evicts a file in use', async () => {
   const someFiles = fc.array(fc.nat(11).map((n) => ({ key: String(n), bytes: (1 + (n % 4)) * mebibyte })));
   const event = fc.oneof(fc.tuple(someFiles, someFiles), fc.nat());
   const property = fc.asyncProperty(fc.array(event, { size: 'medium' }), async (events) => {

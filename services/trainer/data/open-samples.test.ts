@@ -91,7 +91,7 @@ test('a sample without a checksum is rejected if a later download differs from t
   assert.match(`${await downloadedTexts(opened, positions)}`, /^DataInvalid: .*,train 1,train 2$/);
 });
 
-test('disk space is reserved for samples only if all of them fit in a quarter of the budget', async (context) => {
+test('disk space is reserved for downloaded samples only if they all fit in a quarter of the disk budget', async (context) => {
   for (const [disk, expected] of [
     [24 * 4096, 6 * 4096],
     [24 * 4096 - 1, 0],

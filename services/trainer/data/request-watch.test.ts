@@ -20,7 +20,7 @@ function aWatch() {
   return { changes, request };
 }
 
-it("loading counts as waiting for downloads only while the oldest open request's files are missing", async () => {
+it('the data loader reports waiting for downloads only while its oldest request is missing files', async () => {
   const { changes, request } = aWatch();
   const [first, second] = [request(), request()];
   assert.deepEqual(changes, [true]);
@@ -32,7 +32,7 @@ it("loading counts as waiting for downloads only while the oldest open request's
   assert.deepEqual(changes, [true, false, true, false]);
 });
 
-it('a request withdrawn before its download no longer counts as waiting', () => {
+it('the data loader stops reporting a wait for downloads when the waiting request is withdrawn', () => {
   const { changes, request } = aWatch();
   request().release();
   assert.deepEqual(changes, [true, false]);

@@ -177,13 +177,13 @@ function aSourceOfStarts(columns: Partial<SampleColumns>) {
   });
 }
 
-test('a file of 2 GiB is a bad sample', async () => {
+test('a sample file of 2 GiB is skipped as unreadable, but a file one byte smaller is read', async () => {
   const { loadBlock } = aSourceOfStarts({ byteLengths: [2 ** 31 - 1, 2 ** 31, 1] });
   const { present } = await loadBlock(refsTo([1, 0]), refsTo([2, 1]));
   assert.deepEqual(present, [false, true]);
 });
 
-test('a video window is read at its own time range, not at that of its whole clip', async () => {
+test("a time window of a video clip is decoded from the window's start time, not the clip's", async () => {
   const { loadBlock } = aSourceOfStarts({ timeRanges: [0, 1000, 3000, 9000, 0, 1000] });
   const whole = { set: 'train', index: 1, view: 0 } as const;
   const { input } = await loadBlock([whole, { ...whole, window: { number: 2, timeRange: { start: 4, end: 6 } } }]);

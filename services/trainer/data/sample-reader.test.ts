@@ -26,7 +26,7 @@ test('fileOf returns the path of a file that matches the manifest, and rejects a
   await assert.rejects(samples.fileOf(place), /DataInvalid.*found 6 bytes; expected the 5/);
 });
 
-test("returns a sample's byte range in a larger file, and verifies only that range", async (context) => {
+test("the sample reader reads and verifies only a sample's own byte range within a larger file", async (context) => {
   const root = await temporaryFolder(context);
   const { sets } = aSet({ contents: [contentOf(Buffer.from('hello'))] });
   const samples = localSamples({ manifest: { sets: { ...sets, train: { ...sets.train, offsets: [2] } } }, root });
@@ -51,7 +51,7 @@ test('a file without a content hash is rejected if it changes during the run', a
   await assert.rejects(samples.fileOf(place), /DataInvalid.*changed during the run/);
 });
 
-test('verifies each sample of a file separately, whether its location or its bytes are requested', async (context) => {
+test('the sample reader verifies the checksum of each sample in a tar file separately', async (context) => {
   const root = await folderWith(context, { 'a.tar': 'helloother' });
   const contents = ['hello', 'world'].map((text) => contentOf(Buffer.from(text)));
   const pieces = { paths: ['a.tar', 'a.tar'], offsets: [0, 5], byteLengths: [5, 5] };

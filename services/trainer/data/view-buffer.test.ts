@@ -96,7 +96,7 @@ test('every view of a corrupt video is marked as a bad sample', async (context) 
   );
 });
 
-test('a batch decodes its own clips if the batch that was decoding them ahead fails', async (context) => {
+test('a batch decodes its own video clips if an earlier batch fails while prefetching them', async (context) => {
   const source = await aSource(context);
   const [first, ...others] = viewsOf(0, 3) as [SampleRef, ...SampleRef[]];
   const failing = source.loadBlock([first, { set: 'train', index: 7, view: 0 }], others);
@@ -116,7 +116,7 @@ test('the buffer for clips decoded ahead is bounded and drops clips that are nev
   assert.equal(buffer.reserve(viewsOf(1)).length, 2);
 });
 
-test('only other views of the same sample in the same split are decoded together', () => {
+test('video clips are decoded together only if they are views of the same sample in the same split', () => {
   const [ref, sibling] = viewsOf(3, 2) as [SampleRef, SampleRef];
   const window = { number: 1, timeRange: { start: 0, end: 1 } };
   assert.deepEqual(

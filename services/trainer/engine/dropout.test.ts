@@ -85,7 +85,7 @@ test('dropout applies to the attention weights, not to the attention output', ()
   assert.ok(Math.max(...apart) < 1e-5);
 });
 
-test("a text's dropout mask does not depend on the rest of its batch, and frozen layers have no dropout", () => {
+test("a text's dropout mask does not depend on the other texts in its batch", () => {
   const microBatch = 2;
   const plain = withTargets(graphOf(gpt2), 'languageModeling');
   const rows = (...firsts: number[]): Uint8Array =>

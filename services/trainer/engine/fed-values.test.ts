@@ -4,7 +4,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import { createEngine } from './create-engine.ts';
 import { fedValues } from './fed-values.ts';
 
-test('layers that share a weight reuse one graph input until that input is disposed', async () => {
+test('a weight shared by several layers is fed to the compiled graph once, and again only if it was disposed', async () => {
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   tf.tidy(() => {
     const held = tf.scalar(7);

@@ -69,7 +69,7 @@ test('one forward pass extracts features at several layers, bitwise identical to
   assert.equal(tensors(), before);
 });
 
-test("two layers' features cannot share a forward pass if they need different batch norm folding", async () => {
+test('one forward pass cannot extract features at two layers if batch norm fusion would remove either output', async () => {
   const { model } = await theModel();
   const whole = partitionOf(['head/**']);
   const atConvolution = partitionFor(graph, ['backbone/block3_bn/gamma']);

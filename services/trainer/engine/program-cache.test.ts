@@ -19,7 +19,7 @@ function aShelf() {
   return { shelf, freed, open };
 }
 
-test('a compiled program is reused until a weight that was folded into it changes', () => {
+test('a compiled program is reused until a frozen weight that it embeds as a constant changes', () => {
   const { shelf, freed, open } = aShelf();
   open('stage', ['frozen']).dispose();
   const again = open('stage', ['frozen']);
@@ -64,7 +64,7 @@ test('disposing of the program cache frees all programs except those in use', ()
   assert.deepEqual(freed, [1, 2]);
 });
 
-test('a compiled program taken from the cache is marked as in use again', () => {
+test('a compiled program reused from the cache is not freed during use if its weights change', () => {
   const { shelf, freed, open } = aShelf();
   open('stage', ['frozen']).dispose();
   const again = open('stage', ['frozen']);

@@ -164,7 +164,7 @@ for (const { name, graph } of unsuitable) {
   });
 }
 
-test('a model that concatenates two video windows trains with a class label per position', () => {
+test('a model over two concatenated video windows trains with one class label per window', () => {
   const graph = layerChain(
     [3],
     ['time_line', 'JoinWindows', { windows: 2 }],

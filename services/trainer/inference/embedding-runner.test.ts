@@ -76,7 +76,7 @@ function assertNear(found: readonly number[], expected: readonly number[]): void
   assert.ok(isNear && found.length === expected.length, `${found}; expected ${expected}`);
 }
 
-test('an image embedding is pooled over the grid, and L2-normalized on request', async () => {
+test('an image embedding is pooled over the feature map, and L2-normalized on request', async () => {
   const channels = await channelsOf(ofImages, randomPixels('b'), smallSide ** 2);
   const means = channels.map(mean);
   const samples = [await image('a'), Buffer.from('no picture'), await image('b')];
@@ -131,7 +131,7 @@ test('the cache key of text embeddings does not depend on the tokenizer path', (
   assert.deepEqual(levelOf(moved, engineClass, 32), levelOf(ofTexts, engineClass, 32));
 });
 
-test('a video is keyed by its content, unless it is too large to hash', async () => {
+test("a video embedding's cache key is a hash of the video's content, unless the video is too large to hash", async () => {
   await writeFiles(folder, { video: 'abc', archive: '..abc.' });
   const [file, archive] = [path.join(folder, 'video'), path.join(folder, 'archive')];
   const key = await keyOf(Buffer.from('abc'));

@@ -65,7 +65,7 @@ test('a canceled generation ends after the current token', async (context) => {
   assert.deepEqual([text, isEnded], ['a', false]);
 });
 
-test('a prompt is adjusted to fit: EOS if empty, half the context length if too long', async (context) => {
+test('generation replaces an empty prompt with EOS and truncates an overlong prompt to half the context length', async (context) => {
   const write = await saying(context, 'a');
   assert.equal((await write('')).given, String.fromCodePoint(end));
   const letters = 'abcdefghijklmnopqrstuvwx';

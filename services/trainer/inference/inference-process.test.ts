@@ -143,7 +143,7 @@ it('the same warning from several inference processes is printed to stderr once'
   );
 });
 
-it('notices and replies reach the right one of several concurrent requests, in any order', async (context) => {
+it('concurrent inference requests each receive their own progress messages and reply, in any order', async (context) => {
   scriptedModels(context, {
     async predict({ samples: [sample], isSoon }, tell) {
       if (!isSoon) await new Promise(setImmediate);

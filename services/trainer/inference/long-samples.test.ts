@@ -94,7 +94,7 @@ test('an unexpected error while reading a window is not treated as corruption', 
   await assert.rejects(predictLongSample(network, windowing, ask), /a defect/);
 });
 
-test('each window of a long video takes its output from the middle of an overlapping segment', () => {
+test("long videos are predicted in overlapping segments, of which only the central windows' outputs are kept", () => {
   // A window has two features, the second being its index. The outputs are that index and its position in the part.
   const features = Array.from({ length: 9 }, (_, window) => Float32Array.of(-1, window));
   const outputs = (rows: Float32Array) => rows.map((value, i) => (i % 2 === 1 ? value : (i / 2) % 5));

@@ -7,7 +7,9 @@ import { measureTimes } from './measure-times.ts';
 
 const skip = await skipWithoutTensorflow();
 
-test('frozen-layer time is measured per sample, and training time per shard', { skip }, async (context) => {
+test('the speed measurement reports frozen-layer time per sample and training time per shard', {
+  skip,
+}, async (context) => {
   const schedule = { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] };
   const job = sentJob(await preparedTinyJob(await temporaryFolder(context), { train: { schedule } }));
   // Of three runs in a row the shortest takes three seconds by this clock.

@@ -78,7 +78,7 @@ it('inference outputs are bitwise identical to training outputs, whichever layer
   }
 });
 
-it('marks invalid images as unreadable, and still predicts the others', async () => {
+it('prediction marks invalid images as unreadable and still predicts the other images', async () => {
   const [first = '', second = ''] = samples.files;
   const found = await runner.predict([first, '/gone.png', import.meta.filename, folder, second]);
   const reasons = found.map((one) => (one.kind === 'unreadable' ? one.reason.replace(/:.*/, '') : 'predicted'));
@@ -87,7 +87,7 @@ it('marks invalid images as unreadable, and still predicts the others', async ()
   assert.deepEqual(alone[0], found[4]);
 });
 
-it('predicting only a missing file returns it as unreadable', async () => {
+it('prediction on a single missing file returns an "unreadable" result instead of failing', async () => {
   assert.deepEqual(await runner.predict(['/gone.png']), [{ kind: 'unreadable', reason: 'does not exist' }]);
 });
 
@@ -145,7 +145,7 @@ it('evaluation fails on a missing file instead of counting it as a bad sample', 
   );
 });
 
-it("averages each image's predictions over its own crops", async () => {
+it("multi-crop inference averages each image's predictions over that image's crops", async () => {
   /** Square images, stacked vertically. */
   const image = (...ids: string[]): Promise<Uint8Array> => {
     const raw = { width: smallSide, height: ids.length * smallSide, channels: 3 } as const;
@@ -181,7 +181,7 @@ const costs: readonly (readonly [what: string, milliseconds: Readonly<Record<num
 ];
 
 for (const [what, milliseconds, expected] of costs) {
-  it(`uses low-latency batch sizes ${expected.join(', ')} for ${what}`, (context) => {
+  it(`low-latency inference selects the batch sizes ${expected.join(', ')} for ${what}`, (context) => {
     const known = new Set<number>();
     let used = 0;
     context.mock.method(process, 'cpuUsage', () => ({ user: 500 * used, system: 500 * used }));

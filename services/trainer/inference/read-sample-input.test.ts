@@ -8,7 +8,7 @@ import type { SizedModels } from './sized-models.ts';
 
 const networksThat = (opensFiles: boolean) => ({ usual: { reader: { opensFiles } } }) as SizedModels;
 
-test("a reader gets a sample's bytes, or its location if it opens files itself", async (context) => {
+test("a decoder gets a sample's bytes, or the sample's file location if the decoder opens files itself", async (context) => {
   const folder = await folderWith(context, { sample: 'abcdef' });
   const file = path.join(folder, 'sample');
   const piece = { file, offset: 2, bytes: 3 };
@@ -30,14 +30,14 @@ test("a reader gets a sample's bytes, or its location if it opens files itself",
   );
 });
 
-test('an error unrelated to the sample is rethrown', async () => {
+test('an engine or internal error during decoding is rethrown instead of marking the sample as unreadable', async () => {
   for (const error of [new Error('a defect'), Object.assign(new Error('no engine'), { code: 'EngineUnavailable' })]) {
     const failing = withContent(networksThat(false), new Uint8Array(), () => Promise.reject(error));
     await assert.rejects(failing, error);
   }
 });
 
-test('a forbidden or oversized file is reported with the reason', async () => {
+test('a sample file that lacks read permission or exceeds 2 GiB is reported with the reason', async () => {
   for (const [fields, reason] of [
     [{ code: 'EACCES', syscall: 'open' }, /permission/],
     [{ code: 'ERR_FS_FILE_TOO_LARGE' }, /: over 2 GiB$/],

@@ -74,7 +74,7 @@ test('an embedding model is opened with the weights sent before the request', as
   assert.deepEqual(await ask(2, { kind: 'embed', samples: ['/no/such.png'] }), { kind: 'embedded', embedded });
 });
 
-test('a stop cancels the current generation, but not the next one', async (context) => {
+test('a stop request cancels the current text generation, but not the next one', async (context) => {
   const folder = await folderWith(context, { tokenizer: JSON.stringify(byteTokenizer()), config: '{}' });
   const tokenizer = { tokenizer: path.join(folder, 'tokenizer'), config: path.join(folder, 'config') };
   const config = {
@@ -101,7 +101,7 @@ test('a stop cancels the current generation, but not the next one', async (conte
   );
 });
 
-test('GPU errors name --gpus instead of job settings, and other errors are unchanged', () => {
+test('GPU errors during inference suggest the --gpus option instead of job file settings', () => {
   for (const [error, expected] of [
     [new ThawError('GpuOutOfMemory', 'train.microBatch'), /nvidia-smi.*--gpus 0/],
     [new ThawError('EngineUnavailable', 'trainers.gpus', { data: { reason: 'no cuDNN' } }), /no cuDNN.*--gpus 0/],

@@ -107,7 +107,7 @@ test('inference does not read the original weights of layers with folded batch n
   assert.deepEqual(kept, [graph.output]);
 });
 
-test('weights are folded in groups of at most four million values', () => {
+test('batch norm fusion processes the weights in groups of at most about four million values', () => {
   const [folded] = whole as [Operation];
   const groupsOf = (...millions: number[]): number => {
     const operations = millions.map((size) => {

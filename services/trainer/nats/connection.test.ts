@@ -104,7 +104,7 @@ for (const [response, code, message] of [
   });
 }
 
-test('a broken connection is retryable', async (context) => {
+test('a reset NATS connection is reported as a retryable error', async (context) => {
   const { broker, lost } = await connected(context);
   broker.resetAndDestroy();
   assert.deepEqual([(await lost).code, (await lost).data.fatal], ['BrokerLost', undefined]);

@@ -13,7 +13,7 @@ import { scriptedBroker } from './testing/scripted-broker.ts';
 const file = natsServerFile();
 const skip = file ? false : 'nats-server is missing: run ./thaw doctor';
 
-it('retries after an authentication timeout', { skip }, async (context) => {
+it('the NATS client reconnects after an authentication timeout', { skip }, async (context) => {
   const folder = await temporaryFolder(context);
   const config = path.join(folder, 'nats.conf');
   await writeFile(config, 'authorization: { user: trainer, password: right, timeout: 0.2 }\n');
@@ -89,7 +89,7 @@ it('the client restores its subscriptions after a reconnect, but not publishes m
 
 const goneForGood = { code: 'BrokerLost', message: 'no connection to NATS' };
 
-it('reports why the connection was lost and why reconnecting failed', async (context) => {
+it('the NATS client reports why the connection was lost and why reconnecting failed', async (context) => {
   const { client, address, first, next, told, lost } = await connected(context, 0);
   first.socket.end();
   (await next()).socket.end("-ERR 'Too Many'\r\n");
@@ -98,7 +98,7 @@ it('reports why the connection was lost and why reconnecting failed', async (con
   await assert.rejects(client.flush(), goneForGood);
 });
 
-it('does not retry after the broker revokes access', async (context) => {
+it('the NATS client does not reconnect after the broker revokes access', async (context) => {
   const { client, first, told, lost } = await connected(context);
   first.socket.end("-ERR 'Authorization Violation'\r\n");
   await lost;
@@ -106,7 +106,7 @@ it('does not retry after the broker revokes access', async (context) => {
   await assert.rejects(client.flush(), goneForGood);
 });
 
-it('does not retry if the broker denies access', async (context) => {
+it('the NATS client does not retry if the broker denies access on the first connection', async (context) => {
   const { client, first } = await connecting(context);
   first.socket.end("-ERR 'Authorization Violation'\r\n");
   await assert.rejects(client, {
@@ -114,7 +114,7 @@ it('does not retry if the broker denies access', async (context) => {
   });
 });
 
-it('closes a connection that is established after close()', async (context) => {
+it('the NATS client drops a reconnection that completes after close() was called', async (context) => {
   const { client, first, next, told } = await connected(context);
   client.subscribe('subject', () => undefined);
   first.socket.destroy();
@@ -145,7 +145,7 @@ async function holdingWire(context: TestContext, port: number, milliseconds?: nu
   return { port: (wire.address() as AddressInfo).port, connections: () => connections };
 }
 
-it('reports pending bytes, and wakes senders when the socket drains', async (context) => {
+it('the NATS client reports its unsent bytes and notifies senders when the socket drains', async (context) => {
   const { client, first, told } = await connected(context);
   first.socket.removeAllListeners('data').resume();
   assert.deepEqual([client.maxPayload, client.pendingBytes()], [20_000, 0]);

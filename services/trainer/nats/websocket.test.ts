@@ -61,7 +61,8 @@ for (const [what, parts, message] of [
   ['a compressed frame', [upgraded, serverFrame('a', 0xc2)], /c201/],
   ['a masked frame', [upgraded, Buffer.from('8281', 'hex')], /8281/],
 ] as const) {
-  test(`${what} ends the connection`, () => assert.throws(() => read(parts), { code: 'BrokerLost', message }));
+  test(`${what} ends the WebSocket connection to the broker`, () =>
+    assert.throws(() => read(parts), { code: 'BrokerLost', message }));
 }
 
 test("a client's frame is masked, and has the shortest encoding of its length", () => {

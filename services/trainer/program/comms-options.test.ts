@@ -6,7 +6,7 @@ import { readEnvironment } from './environment.ts';
 
 const read = (env: NodeJS.ProcessEnv) => readEnvironment({ THAW_COORDINATOR: 'a:1', ...env });
 
-test('a trainer on a cluster gets the comms options of a trainer started by a launcher', async () => {
+test('the "launched" comms option is set for trainers on a cluster and for trainers started by a launcher', async () => {
   for (const [env, launched] of [
     [{}, false],
     [{ THAW_LAUNCHED: '1' }, true],
@@ -17,7 +17,7 @@ test('a trainer on a cluster gets the comms options of a trainer started by a la
   }
 });
 
-test('a public listen address needs certificates or an explicit opt-out', async (context) => {
+test('a trainer listens on 0.0.0.0 only with TLS certificates or THAW_INSECURE_PLAINTEXT=1', async (context) => {
   const certificatesWith = async (env: NodeJS.ProcessEnv) =>
     (await commsOptions(read({ THAW_TRAINER_LISTEN: '0.0.0.0:0', ...env }), 'ab')).certificates;
   await assert.rejects(certificatesWith({}), { code: 'AccessDenied' });

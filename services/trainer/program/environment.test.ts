@@ -74,7 +74,7 @@ test("the feature cache defaults to a quarter of the machine's memory or of a lo
   }
 });
 
-test('a missing or invalid variable is rejected by name', () => {
+test('a missing or invalid trainer environment variable causes an error that names it', () => {
   const seconds = ['1000000', '-1', '1.5', '30s'].map(
     (text) => [{ THAW_GRACE_SECONDS: text }, new RegExp(`^THAW_GRACE_SECONDS: found "${text}"`)] as const,
   );

@@ -31,13 +31,13 @@ test('generation feeds each token to the model once, except the last generated t
   assert.deepEqual(did, ['open 5', '3 4', '5', '6', 'close']);
 });
 
-test('when the context is full, generation continues from its last half', () => {
+test('when the context window is full, generation continues from the most recent half of the tokens', () => {
   const { did, model } = counting(4);
   assert.deepEqual([...generateTokens(model, [1, 2, 3], greedy(4))], [4, 5, 6, 7]);
   assert.deepEqual(did, ['open 4', '1 2 3', '4', 'restart', '3 4 5', '6', 'close']);
 });
 
-test('a generator is reset and reused for the next text of similar length', () => {
+test("a text generator's KV cache is cleared and reused for the next text of similar length", () => {
   const { did, model } = counting(300);
   const keeping = withKvCache(model, { isChat: false });
   for (const sequenceLength of [5, 128, 129, 299]) keeping.generator({ sequenceLength }).read([1, 2]);
@@ -45,7 +45,7 @@ test('a generator is reset and reused for the next text of similar length', () =
   assert.deepEqual(did, ['open 128', ...read, ...read, 'close', 'open 256', ...read, 'close', 'open 300', ...read]);
 });
 
-test('in chat, only the tokens after the common prefix are processed', () => {
+test('a chat turn processes only the tokens that are not already in the KV cache', () => {
   const { did, model } = counting(8192);
   const keeping = withKvCache(model, { isChat: true });
   const readFor = (given: readonly number[]) => {
@@ -63,7 +63,7 @@ test('in chat, only the tokens after the common prefix are processed', () => {
   assert.deepEqual(readFor([5, 7]), [1, 'keep 1', '7', 'keep 2', '8'], 'a short one takes over the larger reader');
 });
 
-test('an oversized KV cache is replaced by a smaller one, less eagerly in chat mode', () => {
+test('an oversized KV cache is replaced by a smaller one, with a higher size threshold in chat mode', () => {
   const cases = [
     [false, [256, 128], ['open 256', 'open 128']],
     [true, [2048, 1], ['open 2048']],
@@ -92,7 +92,7 @@ test('restarting a cached generator keeps only the common prefix in the KV cache
   assert.deepEqual(did, ['open 100', 'restart', '1 2 3', 'keep 1', '7', 'restart', '8']);
 });
 
-test('after a failed forward pass, only the common prefix counts as cached', () => {
+test('after a failed forward pass, the KV cache keeps only the prefix shared with the previous prompt', () => {
   const { model } = counting(100);
   const generator: EngineModel['generator'] = (options) => {
     const reader = model.generator(options);

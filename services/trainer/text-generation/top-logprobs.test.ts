@@ -24,7 +24,7 @@ function listsOf(rows: readonly (readonly number[])[], listed: number, constant 
   return { did, lists: lists.map((list) => list.map(([token, log]) => `${token}: ${Math.exp(log).toFixed(2)}`)) };
 }
 
-test('each position lists its top tokens given the preceding ones, with ties in token order', () => {
+test('top logprobs list the most probable tokens at each position, with ties broken by token ID', () => {
   const rows = [[0.1, 0.3, 0.6], [0.25, 0.5, 0.25], [0.7, 0.1, 0.2]]; // biome-ignore format: a table
   const { did, lists } = listsOf(rows, 2);
   assert.deepEqual(lists, [

@@ -53,7 +53,9 @@ const halt = { halt: { reason: '' } };
 const store = { store: { member: 0 } };
 const pair = { number: 9, members: [0, 1].map(memberAt), shardOwners: [0, 1], firstStep: 2 };
 
-test('a trainer reports ready, trains an epoch, stores it, and finishes', { skip }, async (context) => {
+test('a trainer runs a whole job: it reports ready, trains an epoch, stores a checkpoint and finishes', {
+  skip,
+}, async (context) => {
   const { ask, sent, ended, board } = await aTrainer(context);
   const { term, revision, trained } = await ask(epoch(0));
   const { engineClass, stageProbeDigests, metricsPort } = sent[0]?.ready ?? {};
@@ -225,7 +227,7 @@ function servedWith(changes: Partial<PreparedJob>): Promise<ServedJob> {
   return servedJob({ ...prepared, ...changes }, path.join(folder, 'blobs'));
 }
 
-test('precomputing the next step during a halt does not affect training after a restore', {
+test('gradients computed ahead while training is halted do not affect training after a restore', {
   skip,
 }, async (context) => {
   const { ask, requestHalt, board } = await aTrainer(context);

@@ -54,6 +54,6 @@ const networks: readonly (readonly [what: string, cut: string, ...layers: Chaine
 ];
 
 for (const [what, cut, ...layers] of networks) {
-  test(`a new head is attached to ${what}`, () =>
+  test(`on an imported ONNX model, a new head is attached to ${what}`, () =>
     assert.equal(withFeatures(layerChain([2, 2, 3], ...layers)).defaultCut, cut));
 }

@@ -32,7 +32,7 @@ function blocksOf(written: string): unknown[] {
 }
 
 for (const [name, marked] of Object.entries(networks)) {
-  test(`finds the blocks of ${name}`, () => {
+  test(`ONNX import groups layers into blocks by their module names for ${name}`, () => {
     assert.deepEqual(
       blocksOf(marked.replaceAll('|', '')),
       marked.split(' ').map((one) => one.split('|')[0]),

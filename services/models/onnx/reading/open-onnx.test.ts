@@ -119,7 +119,7 @@ test('ONNX initializers used as per-channel scales or position embeddings are tr
   assert.deepEqual(selectTrainable(graph, ['backbone/**']).layers, ['backbone/scaled.mul', 'backbone/placed.add']);
 });
 
-test('rejects a stage that would backpropagate through a dilated convolution', async (context) => {
+test('a training stage is rejected if it would backpropagate through a dilated ONNX convolution', async (context) => {
   const nodes = [
     ['/near/Conv', 'Conv', 'x kernel'],
     ['/far/Conv', 'Conv', '/near/Conv kernel', { dilations: [2, 2] }],
@@ -153,7 +153,7 @@ test('a channels-last file is imported and exported without transposing its inpu
   assert.deepEqual(inputs[0]?.shape, [null, 4, 6, 3]);
 });
 
-test('an Add after a matmul becomes its bias, unless another node also reads the matmul', async (context) => {
+test("ONNX import fuses an Add into a convolution's bias unless another node uses the convolution's output", async (context) => {
   const product = ['product', 'Conv', 'x kernel'] as const;
   const weights = { kernel: [2, 3, 1, 1], bias: [2, 1, 1], row: [8] };
   const kinds = async (...nodes: FileOptions['nodes']) =>
@@ -239,7 +239,7 @@ test('external data is read from disk and over HTTP, and is listed among the fil
   assert.deepEqual(await onnxFilesAt(file, 'net.onnx'), [file, `${file}.data`, processor]);
 });
 
-test('a model exported by PyTorch is identified as such', async (context) => {
+test("ONNX import recognizes a model exported by PyTorch from the file's producer field", async (context) => {
   // The producer is field 2 of the model, here with 7 bytes.
   const files = { 'net.onnx': Buffer.concat([anOnnxFile(classifier), Buffer.from('\x12\x07pytorch')]) };
   assert.equal((await opened(context, classifier, { files })).modelName, 'a PyTorch model');

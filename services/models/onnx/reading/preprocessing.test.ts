@@ -30,7 +30,7 @@ test("an ONNX model's image processor config may use any interpolation, but must
   await assert.rejects(factsOf('pytorch', {}, path.join(folder, 'damaged')), { code: 'ModelInvalid' });
 });
 
-test('an image processor with custom steps or defaults gives a warning and no preprocessing', async (context) => {
+test('ONNX import warns about and ignores an image processor config with model-specific steps or defaults', async (context) => {
   const folder = await temporaryFolder(context);
   for (const [fields, name] of [
     [{ image_processor_type: 'MobileViTImageProcessor' }, 'MobileViT'],

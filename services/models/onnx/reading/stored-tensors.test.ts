@@ -13,7 +13,7 @@ const beside = (offset: number): Partial<StoredTensor> => ({
 });
 const [asFractions, asWhole] = [Float32Array.of(1, -2), Float64Array.of(1, -2)];
 
-test('reads raw data of every type, floats as float32 and integers as float64', () => {
+test('raw ONNX tensor data is read as float32 for float types and as float64 for integer types', () => {
   for (const [dataType, hex, expected] of [
     [1, '0000803f 000000c0', asFractions],
     [2, '01 fe', Float64Array.of(1, 254)],
@@ -39,7 +39,7 @@ test('ONNX tensor values are read from typed fields, including float16, and from
   assert.deepEqual(read({ dims: [0] }), new Float32Array());
 });
 
-test('rejects a tensor with an unknown type or a wrong element count, by name', () => {
+test('an ONNX tensor with an unsupported type or a wrong element count is rejected by name', () => {
   for (const [fields, code, message] of [
     [{ dataType: 8 }, 'NotSupported', /^w: .*type 8; .*float32$/],
     [{ floats: [1, 2, 3] }, 'ModelInvalid', /^w: found 3 .*expected 2 .*\[2\]$/],
@@ -52,7 +52,7 @@ test('rejects a tensor with an unknown type or a wrong element count, by name', 
   }
 });
 
-test('lists the external data files of initializers and node constants, each once', () => {
+test("each external data file of an ONNX model's initializers and constants is listed once", () => {
   const within = (value: string) => aTensor({ external: [{ key: 'location', value }] });
   const nodes = [{ attribute: [{ tensor: null }, { tensor: within('constants') }] }];
   const tensors = [within('weights'), aTensor({}), within('weights')];

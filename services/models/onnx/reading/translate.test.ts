@@ -24,7 +24,7 @@ function kindsOf(...nodes: readonly NodeRow[]): string[] {
   return layers.map(({ kind }) => kind);
 }
 
-test('an Add becomes a bias only if it is per channel, adds no axes, and the layer has no bias yet', () => {
+test('an ONNX Add is fused as a bias only if it adds per-channel values to a layer without a bias', () => {
   for (const [inputs, added, kinds] of [
     ['x kernel', 'channels', ['Conv2D']],
     ['x kernel', 'vector', ['Conv2D', 'Arithmetic']],
@@ -45,14 +45,14 @@ test('an optional node input with an empty name is treated as absent', () => {
   assert.deepEqual(kindsOf(['y', 'Clip', ['x', '', 'high'].join(' ')]), ['Clip']);
 });
 
-test('a layer whose output is used only for its shape is pruned with its weights', () => {
+test('ONNX import drops a layer and its weights if only the shape of its output is used', () => {
   const { graph, weights: kept } = networkOf(
     modelOf(['y', 'Conv', 'x kernel'], ['size', 'Size', 'y'], ['scaled', 'Mul', 'x size']),
   );
   assert.deepEqual([graph.layers.map(({ kind }) => kind), kept.size], [['InputLayer', 'Rescaling'], 0]);
 });
 
-test('an import error keeps its code, and identifies an unnamed node by its output', () => {
+test('an ONNX import error identifies an unnamed node by the name of its output', () => {
   const nameless = (model: OnnxModel) => ({ ...model, nodes: model.nodes.map((node) => ({ ...node, name: '' })) });
   const endless = modelOf(['times', 'Constant', '', { value_ints: [2 ** 32] }], ['y', 'Tile', 'x times']);
   for (const [model, code, message] of [

@@ -10,7 +10,7 @@ const tiny = 'swin_tiny_patch4_window7_224';
 const config = { model_type: 'swin', embed_dim: 4, depths: [1], num_heads: [1], window_size: 3 };
 const ofTransformers = readTorchConfig(config, 'it').build({ height: 24, width: 24 });
 
-test('a feature map that is one window high is shifted and padded along its width only', () => {
+test('Swin shifts and pads a feature map only along its width if the map is one window high', () => {
   const { layers } = timmGraph(tiny)({ height: 4 * 7, width: 4 * 8 });
   const configOf = (name: string) => layers.find(({ path }) => path === `backbone/block_1_${name}`)?.config;
   assert.deepEqual(configOf('roll')?.shift, [0, -3]);
@@ -44,7 +44,7 @@ test('Swin adapters use the module names of transformers 5', () => {
   );
 });
 
-test('window attention counts two matmuls over the position pairs of each window', () => {
+test("the MAC count of Swin's window attention covers two matmuls per window", () => {
   const { graph } = ofTransformers;
   const products = graph.layers.flatMap((layer) => (layer.kind === 'WindowAttention' ? forwardMacs(graph, layer) : []));
   const [windows, places, width] = [4, 9, 4];

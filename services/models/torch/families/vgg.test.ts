@@ -13,7 +13,7 @@ test('VGG modules have their PyTorch indices, which also count activations and p
   assert.deepEqual(modulesOf('vgg11_bn', 224).slice(0, 8), features(0, 1, 4, 5, 8, 9, 11, 12));
 });
 
-test('below 224 pixels VGG ends before its fully connected layers, and ignores their weights', () => {
+test('a VGG for images smaller than 224 pixels omits its fully connected layers and their weights', () => {
   assert.equal(modulesOf('vgg11', 223).at(-1), 'features.18');
   const { unused } = timmModel('vgg11')({ height: 224, width: 223 });
   const names = ['pre_logits.fc1.weight', 'head.fc.bias', 'features.0.bias'];

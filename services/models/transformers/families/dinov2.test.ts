@@ -31,7 +31,7 @@ test('a DINOv2 export includes the LayerScale and token tensors that transformer
   assert.deepEqual(read(written), weights);
 });
 
-test('LayerScale is folded into the weight and bias of the preceding projection', () => {
+test("loading DINOv2 multiplies each projection's weight and bias by its LayerScale factors", () => {
   const [ofAttention, ofMatrices] = [pair(2, 4), pair(8, 16)];
   const expected = new Map(weights);
   for (const [layer, { data: factors }] of Object.entries({ output: ofAttention, mlp2: ofMatrices })) {

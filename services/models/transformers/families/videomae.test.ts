@@ -33,7 +33,7 @@ test('VideoMAE applies its final layer normalization after mean pooling, or per 
   assert.deepEqual(endOf({ use_mean_pooling: false }), ['LayerNormalization 1e-12', 'Reshape 2,2,2,4']);
 });
 
-test('position embeddings are sinusoids of the patch index', () => {
+test("VideoMAE's position embeddings are sinusoids of the patch index", () => {
   const waves = [0, 1, 2, 3, 4, 5, 6, 7].flatMap((place) =>
     [place, place / 100].flatMap((angle) => [Math.sin(angle), Math.cos(angle)]),
   );

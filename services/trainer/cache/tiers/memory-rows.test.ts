@@ -22,7 +22,7 @@ function fill(rows: MemoryRows, level: Level, count: number): void {
 const heldBy = (rows: MemoryRows, level: Level): number[] =>
   refs(9).flatMap((ref) => (rows.get(level, ref) ? [ref.index] : []));
 
-describe("a memory cache for four entries, three of them used by one layer's features", () => {
+describe("a four-entry memory cache that holds three entries of one layer's features", () => {
   for (const [what, demands, expected] of [
     ['gives one entry to a lower-priority layer', [wants(first, 3), wants(second, 4)], [[0, 1, 2], [0]]],
     ['gives all entries to a higher-priority layer', [wants(second, 4), wants(first, 3)], [[], [0, 1, 2, 3]]],
@@ -47,7 +47,7 @@ describe("a memory cache for four entries, three of them used by one layer's fea
   }
 });
 
-it('the memory cache counts only the bytes of readable samples and of layers still in use', () => {
+it("the memory cache's size excludes unreadable samples and the features of layers no longer in use", () => {
   const rows = memoryRows(2.5 * rowBytes);
   const [bad, good] = refs(2) as [SampleRef, SampleRef];
   const row = new Uint8Array(rowBytes).fill(1);

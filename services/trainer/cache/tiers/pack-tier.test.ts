@@ -114,7 +114,7 @@ test('a cache write to a full disk causes a warning and does not block later wri
   assert.deepEqual(await read(1), [1]);
 });
 
-test('a failed background write rejects the next flush', async (context) => {
+test('a failed background write to the cache makes the next flush() fail', async (context) => {
   const { tier, level, add } = await (await aJob(context))();
   context.mock.method(tier.store, 'write', () => Promise.reject(new Error('unavailable')));
   await add(1);

@@ -63,7 +63,7 @@ describe('stochastically rounded gradients', () => {
     });
   }
 
-  it('are unbiased, even far below one unit', () => {
+  it('are unbiased, even for values far smaller than one quantization step', () => {
     const small = new Float32Array(length).fill(0.01);
     const target = new Int32Array(length);
     let sum = 0;
@@ -75,7 +75,7 @@ describe('stochastically rounded gradients', () => {
     assert.ok(Math.abs(mean / 0.01 - 1) < 0.05, `${mean}`);
   });
 
-  it('fit into 16 bits when all shards are added', () => {
+  it('fit into 16 bits when summed over all shards', () => {
     const largest = new Float32Array([1, -1, 0.999_999_9]);
     const bits = new Int32Array(largest.buffer)[0] as number;
     for (const shards of [1, 2, 8, 100, 256]) {

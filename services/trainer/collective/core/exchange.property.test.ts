@@ -134,7 +134,7 @@ test('a dropped frame does not stall an all-reduce in which only one member has 
   assert.ok(disturbed < undisturbed + 2000, `${disturbed} ms; undisturbed ${undisturbed} ms`);
 });
 
-test('the sums do not depend on how many members share the shards', () => {
+test('all-reduce sums are the same however many members the data shards are divided among', () => {
   const gradients = aRun(5, { members: 8, tensorLengths: [40, 1, 77] }).gradients;
   const sums = [1, 2, 3, 5, 8].map((members) => {
     const shardOwners = Array.from({ length: 8 }, (_, shard) => shard % members);
@@ -151,7 +151,7 @@ test('an all-reduce with a single member sends nothing', () => {
   assert.equal(result.sentBytes, 0);
 });
 
-test('every kind of forged frame is counted by its reason', () => {
+test('the all-reduce counts rejected frames by reason, such as a wrong token or a stale step', () => {
   const faults = { drop: 0, repeat: 0, spoil: 0.1, forge: 1 };
   const result = runNetwork(aRun(11, { members: 3, tensorLengths: [300], faults }));
   const reasons = new Set(result.members.flatMap(({ refused }) => [...refused.keys()]));
@@ -177,7 +177,7 @@ test('if all gradients are zero, members exchange only step metadata', () => {
   assert.equal(result.deliveries, 2);
 });
 
-test('members that announce different numbers of statistics cause a protocol violation', () => {
+test('an all-reduce fails with a protocol violation if members send different numbers of statistics', () => {
   const options = aRun(4, { members: 2, tensorLengths: [3], steps: 1 });
   assert.throws(() => runNetwork({ ...options, measures: (shard) => (shard === 0 ? 2 : 1) }), {
     code: 'ProtocolViolation',

@@ -33,7 +33,7 @@ function beforeTheSum() {
 const refusals = (effects: readonly Effect[]) =>
   effects.map((effect) => (effect.kind === 'refused' ? effect.refusal.refused : effect.kind));
 
-test('an unreadable chunk stays missing until it is received again', () => {
+test('an all-reduce keeps waiting for a gradient chunk that it could not read from shared memory', () => {
   const { exchange, lent } = beforeTheSum();
   const gone: Borrowed = { chunk: () => ({ refused: 'unreadable', message: 'gone' }), isStillValid: () => true };
   assert.deepEqual(refusals(exchange.receive(lent, () => gone)), ['unreadable']);
@@ -68,14 +68,14 @@ const violations: readonly [frame: Partial<Frame>, message: RegExp][] = [
 ];
 
 for (const [frame, message] of violations) {
-  test(`a protocol violation is reported: ${message}`, () => {
+  test(`an all-reduce rejects an invalid frame as a protocol violation: ${message}`, () => {
     const { exchange, lent } = beforeTheSum();
     const sent = { ...lent, isLent: false, payload: new Uint8Array(16), ...frame };
     assert.throws(() => exchange.receive(sent), { code: 'ProtocolViolation', message });
   });
 }
 
-test("frames of other steps are rejected, except for the next step's metadata", () => {
+test("an all-reduce rejects frames of other steps, except for the next step's metadata", () => {
   const { exchange, lent } = beforeTheSum();
   const refusedAt = (step: number, frame = {}) =>
     refusals(exchange.receive({ ...lent, isLent: false, ...frame, step }));
@@ -86,7 +86,7 @@ test("frames of other steps are rejected, except for the next step's metadata", 
   );
 });
 
-test('the protocol violation names the member that trains a different set of tensors', () => {
+test('an all-reduce fails and names the member if that member trains a different set of tensors', () => {
   const { lent } = beforeTheSum();
   for (const other of [{ tensorSet: 'cd'.repeat(32) }, { maxima: Uint32Array.of(1, 2) }]) {
     const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, rank: 0 });
@@ -115,7 +115,7 @@ function amongOthers(own: Partial<Announcement>, ...others: readonly Partial<Ann
 const zeros = { maxima: Uint32Array.of(0) };
 const numbered: Borrowed = { chunk: ({ start }) => Int32Array.of(start), isStillValid: () => true };
 
-test('one frame can refer to several consecutive chunks in shared memory', () => {
+test('one all-reduce frame can reference several consecutive gradient chunks in shared memory', () => {
   const { exchange, lent, vectors } = amongOthers({}, {});
   exchange.quantized(1, 12);
   const three = { ...lent, offset: 2, count: 3 };
@@ -132,7 +132,7 @@ const strays: readonly [frame: Partial<Frame>, message: RegExp][] = [
 ];
 
 for (const [frame, message] of strays) {
-  test(`among three members a protocol violation is reported: ${message}`, () => {
+  test(`a three-member all-reduce rejects an invalid frame as a protocol violation: ${message}`, () => {
     const { exchange, lent } = amongOthers({}, {}, {});
     assert.throws(() => exchange.receive({ ...lent, ...frame }, () => numbered), {
       code: 'ProtocolViolation',
@@ -141,11 +141,11 @@ for (const [frame, message] of strays) {
   });
 }
 
-test('all-zero gradients are sent only if a peer is on another machine', () => {
+test('an all-reduce member sends all-zero gradients only if a peer is on another machine', () => {
   assert.deepEqual([amongOthers(zeros, {}, {}).gives, amongOthers(zeros, {}, { machine: 2n }).gives], [false, true]);
 });
 
-test('an unsent chunk is sent on request only if no other member has non-zero gradients', () => {
+test('a peer can request a gradient chunk ahead of its turn only if the sender alone has non-zero gradients', () => {
   const answered = (other: Partial<Announcement>): number[] => {
     const { exchange, lent } = amongOthers({}, other);
     exchange.quantized(1, 2);
@@ -156,7 +156,7 @@ test('an unsent chunk is sent on request only if no other member has non-zero gr
   assert.deepEqual([answered({}), answered(zeros)], [[0], [0, 1]]);
 });
 
-test('overlapping or non-increasing steps, and quantizing without a scale, violate invariants', () => {
+test('an all-reduce throws if steps overlap or repeat, or if gradients are quantized before a scale is agreed', () => {
   const { exchange, lent } = beforeTheSum();
   assert.throws(() => exchange.begin(2, announcement, buffers()), /step 2 started before/);
   assert.throws(() => exchange.quantized(2, 1), /step 2 .*scale/);
@@ -166,7 +166,7 @@ test('overlapping or non-increasing steps, and quantizing without a scale, viola
   assert.throws(() => exchange.quantized(2, 1), /step 2 .*scale/);
 });
 
-test('step metadata that arrives before the first step is buffered until that step begins', () => {
+test("an all-reduce buffers a peer's step metadata that arrives before its own first step begins", () => {
   const { lent } = beforeTheSum();
   const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, rank: 0 });
   assert.deepEqual(refusals(exchange.receive(lent)), ['aheadStep']);
@@ -197,7 +197,7 @@ test("a step's result sums the sample counts, weights, losses and statistics of 
   assert.deepEqual(effects.at(-1), { kind: 'done', outcome });
 });
 
-test("the first step's metadata is sent to each peer individually, and later metadata is broadcast", () => {
+test("an all-reduce member sends the first step's metadata to each peer, and broadcasts that of later steps", () => {
   const { exchange, lent, effects } = amongOthers(zeros, zeros, zeros);
   const receivers = (some: readonly Effect[]) => some.flatMap((effect) => (effect.kind === 'send' ? [effect.to] : []));
   const hear = (step: number) => exchange.receive({ ...lent, isLent: false, step, ...announcing(zeros) });
@@ -218,7 +218,7 @@ test('NACKs are sent only after a quiet period, which each received chunk restar
   assert.deepEqual([525, 774, 775].map(exchange.tick), [[], [], request(1)]);
 });
 
-test('a member quantizes beyond the flow-control window only if all other gradients are zero', () => {
+test("a member quantizes gradients ahead of flow control only if all other members' gradients are zero", () => {
   const isDue = (other: Partial<Announcement>): boolean => {
     const { exchange } = amongOthers({}, other);
     exchange.quantized(1, 1);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { dequantize, maximaOf, quantizeRange, roundingKey } from './gradient-sum.ts';
 
-test("integer sums are dequantized with their own tensor's exponent", () => {
+test('integer gradient sums are dequantized with a separate scale for each tensor', () => {
   const layout = tensorLayout([
     { name: 'a', shape: [2] },
     { name: 'b', shape: [3] },
@@ -31,7 +31,7 @@ test('stochastic rounding rounds 0.25 up for about a quarter of the elements', (
 const threePairs = tensorLayout(['a', 'b', 'c'].map((name) => ({ name, shape: [2] })));
 const twoShards = [Float32Array.of(8, 1, 2, -3, 1, 0), Float32Array.of(0, 2, 1, 1, -2, 1)];
 
-test("a tensor's maximum is the largest magnitude of its elements across all shards", () => {
+test('the maximum used to quantize a gradient tensor is its largest absolute value over all shards', () => {
   assert.deepEqual([...new Float32Array(maximaOf(threePairs, twoShards).buffer)], [8, 3, 2]);
 });
 

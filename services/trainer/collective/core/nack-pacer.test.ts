@@ -13,7 +13,7 @@ test('the first NACK is sent after 25 ms, and later ones back off exponentially 
   assert.deepEqual(asked, [25, 525, 1525, 3525, 5525, 7525]);
 });
 
-test('the NACK delay after progress grows with the typical gap between progress events', () => {
+test('the NACK timeout grows with the average interval between received frames', () => {
   const soon = nackPacer();
   for (const now of [0, 10, 20]) assert.equal(soon.tick(now, true), null);
   assert.deepEqual([soon.tick(269, false), soon.tick(270, false)], [null, 0]);
@@ -25,7 +25,7 @@ test('the NACK delay after progress grows with the typical gap between progress 
   assert.deepEqual([slow.tick(due - 1, false), slow.tick(due, false)], [null, 0]);
 });
 
-test('NACKs are numbered, and progress resets the count and the backoff', () => {
+test('receiving a frame resets the NACK attempt counter and the backoff', () => {
   const pacer = nackPacer();
   const quietAt = (...times: number[]) => times.map((now) => pacer.tick(now, false));
   assert.deepEqual(quietAt(0, 25, 525), [null, 0, 1]);
@@ -33,7 +33,7 @@ test('NACKs are numbered, and progress resets the count and the backoff', () => 
   assert.deepEqual(quietAt(849, 850), [null, 0]);
 });
 
-test('the typical gap between progress events is a moving average with weight 0.1', () => {
+test('the NACK timeout follows an exponential moving average (weight 0.1) of the intervals between frames', () => {
   const pacer = nackPacer();
   // The usual gap is 100 ms and then 190 ms, of which four are waited.
   for (const now of [5000, 6000, 7000]) pacer.tick(now, true);
@@ -57,7 +57,7 @@ test('dropped frames are counted by reason and reported once a second', () => {
 
 const bitsOf = (value: number): number => new Uint32Array(Float32Array.of(value).buffer)[0] as number;
 
-test("a magnitude's exponent is that of the smallest power of two above it", () => {
+test('magnitudeExponent returns the exponent of the smallest power of two greater than the value', () => {
   const values = [1, 0.75, 2, 3, 2 ** -126, 2 ** -149, 2 ** -127 + 2 ** -149];
   assert.deepEqual(
     values.map((value) => magnitudeExponent(bitsOf(value))),
@@ -103,7 +103,7 @@ test('a gradient vector larger than one frame is split into at most one slice pe
   );
 });
 
-test("data in flight fits in a quarter of the broker's buffer for one client", () => {
+test("unacknowledged all-reduce data never exceeds a quarter of the broker's per-client buffer", () => {
   for (const members of [3, 9, 33, 129]) {
     const { chunkElements, windowChunks } = geometryOf(2 ** 24, members);
     assert.ok(2 * (members - 1) * windowChunks * chunkElements * 4 <= 16 * 2 ** 20, `${members} members`);
@@ -111,7 +111,7 @@ test("data in flight fits in a quarter of the broker's buffer for one client", (
   assert.equal(geometryOf(2 ** 24, 3).windowChunks, 8);
 });
 
-test('more members get smaller flow-control windows, and then smaller frames, down to 4 KiB', () => {
+test('as an all-reduce gains members, its flow-control window and then its frame size shrink, down to 4 KiB', () => {
   const cutFor = (members: number): string => {
     const { chunkElements, windowChunks } = geometryOf(1, members);
     return `${windowChunks} x ${(4 * chunkElements) / 1024} KiB`;

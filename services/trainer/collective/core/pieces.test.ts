@@ -5,7 +5,7 @@ import { pieceSchedule } from './pieces.ts';
 
 const cut = { sliceBytesMin: 16, frameBytes: 16, windowChunks: 2, maxPendingBytes: 2 ** 20 };
 
-test('parts of a gradient are written in the order in which outgoing chunks need them', () => {
+test('the parts of a gradient vector are prepared in the order in which the all-reduce sends them', () => {
   const chunks = sendOrder(geometryOf(24, 3, cut), 0);
   const startsOf = (some: typeof chunks) => some.map(({ start }) => start);
   assert.deepEqual(startsOf(chunks), [8, 16, 0, 12, 20, 4]);

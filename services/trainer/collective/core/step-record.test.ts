@@ -35,7 +35,7 @@ test('a NACK requests missing step metadata before missing gradient chunks', () 
   assert.deepEqual(asked(record), []);
 });
 
-test('a member asks other peers for a missing sum after two unanswered NACKs', () => {
+test('after two unanswered NACKs, an all-reduce member requests a missing summed chunk from other peers', () => {
   const record = recordOf(0);
   record.contributions.fill(3);
   record.sent[1] = 1;
@@ -48,7 +48,7 @@ test('a member asks other peers for a missing sum after two unanswered NACKs', (
   assert.deepEqual(asked(listener), ['1: sum 1.0', '1: sum 1.1', '2: sum 2.0', '2: sum 2.1']);
 });
 
-test('pending members are listed in rank order', () => {
+test('the members that an all-reduce step is still waiting for are listed in rank order', () => {
   assert.deepEqual(waitingFor(recordOf(0, [2])), [1, 2]);
 });
 
@@ -59,7 +59,7 @@ test('one NACK lists at most 1024 chunks', () => {
   assert.equal(missingOf(record, 0).get(1)?.length, 1024);
 });
 
-test('a chunk is sent once it is quantized and the previous chunk is acknowledged', () => {
+test('a gradient chunk is sent only after it is quantized and the previous chunk is acknowledged', () => {
   const record = recordOf(0);
   assert.equal(takeNextPart(record, 1), null);
   record.isPartReady.fill(1);
@@ -76,7 +76,7 @@ test('a chunk is sent once it is quantized and the previous chunk is acknowledge
   assert.equal(takeNextPart(record, 1), null, 'the slice has no further chunk');
 });
 
-test("each member's contribution is added once, in any order, and the last one completes the sum", () => {
+test("each member's gradient chunk is summed exactly once, despite duplicates and in any arrival order", () => {
   const place = { slice: 0, chunk: 0, start: 0, end: 2 };
   for (const order of [
     [0, 1, 2],

@@ -77,7 +77,7 @@ test('quantizing matches BigInt arithmetic at every exponent, including ties and
   assert.ok(Math.min(...seen) === -110 && Math.max(...seen) === 125, `exponents ${Math.min(...seen)} to 125`);
 });
 
-test('dequantizing rounds once, at every exponent', () => {
+test('dequantizing gives the correctly rounded float32 value at every scale exponent', () => {
   const sums = [0, 1, 2, 3, 2 ** 24 - 1, 2 ** 24 + 1, 2 ** 24 + 3, 2 ** 25 + 2, 2 ** 25 + 6, 2 ** 30 - 1, 2 ** 30];
   const signed = Int32Array.from(sums.flatMap((sum) => [sum, -sum]));
   const target = new Float32Array(signed.length);
@@ -190,7 +190,7 @@ for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
   });
 }
 
-test('NaN and infinity have a larger magnitude than every finite number', () => {
+test('largestMagnitude ranks NaN and infinity above every finite number', () => {
   const number = sharedFloats([1, floatOf(infinityBits - 1)]);
   for (const value of [Number.NaN, Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY]) {
     assert.ok(largestMagnitude(sharedFloats([3, value, 1]), { start: 0, end: 3 }) >= infinityBits);
@@ -198,13 +198,13 @@ test('NaN and infinity have a larger magnitude than every finite number', () => 
   assert.equal(largestMagnitude(number, { start: 0, end: 2 }), infinityBits - 1);
 });
 
-test('integers wrap around when added, as int32 does', () => {
+test('the integer sum kernel wraps around on int32 overflow', () => {
   const target = Int32Array.of(2 ** 31 - 1, -(2 ** 31));
   writeSum(target, Int32Array.of(1, -1), target);
   assert.deepEqual([...target], [-(2 ** 31), 2 ** 31 - 1]);
 });
 
-test('a CPU without SIMD gets a specific error', {
+test('loading the vector kernels on a CPU without SIMD fails with an error that names WebAssembly SIMD', {
   skip: process.arch !== 'x64' && 'the switch is for x64',
 }, async () => {
   const url = new URL('./vector-kernels.ts', import.meta.url);

@@ -140,7 +140,7 @@ test('eight trainers that start at once get the blob, and the coordinator sends 
   );
 });
 
-test('a joining trainer downloads from peers, even from their warm caches', async (context) => {
+test('a joining trainer can download a blob from a peer that cached it before a restart', async (context) => {
   const bytes = someBytes(3);
   const { address, digest, egress } = await coordinatorWith(context, bytes);
   const first = await trainerOf(context, [address, 1]);
@@ -263,7 +263,7 @@ test('a peer that is unreachable or sends wrong, excess or no bytes is reported 
   }
 });
 
-test('a trainer serves nothing without the job token', async (context) => {
+test('a trainer does not serve blobs to a peer with the wrong job token', async (context) => {
   const bytes = someBytes(2);
   const { address, digest, egress } = await coordinatorWith(context, bytes);
   await (await trainerOf(context, [address, 1])).fetch(digest);

@@ -81,7 +81,7 @@ test('a download fails if the coordinator does not know the blob or omits piece 
   );
 });
 
-test('an abandoned blob rejects waiting readers and leaves no file', async (context) => {
+test('abandoning a blob download fails its waiting readers and deletes the partial file', async (context) => {
   const { blob, folder } = await aGrowingBlob(context);
   await blob.append(data);
   const reading = blob.read(1, 10);

@@ -47,7 +47,7 @@ test('a cached blob is served to peers only after this trainer has verified it',
   await assert.rejects(client.fetch({ digest: other }).toArray(), { code: status.NOT_FOUND });
 });
 
-test('blobs are advertised every ten seconds, from the first blob until closing', async (context) => {
+test('a trainer advertises its blobs every ten seconds once it has any, and stops when closed', async (context) => {
   context.mock.timers.enable({ apis: ['setInterval'] });
   const { exchange, said, digests } = await aTrainer(context, 1);
   const saidAfter = (milliseconds: number): number => {
@@ -61,7 +61,7 @@ test('blobs are advertised every ten seconds, from the first blob until closing'
   assert.equal(saidAfter(10_000), 2);
 });
 
-test('a blob downloaded by another trainer on the host is also verified', async (context) => {
+test("a trainer verifies a blob's digest even if another trainer on the same host downloaded the blob", async (context) => {
   const { exchange, cache, said } = await aTrainer(context, 0);
   const digest = digestOf('blob');
   cache.has = () => writeFile(cache.fileOf(digest), 'other').then(() => true);

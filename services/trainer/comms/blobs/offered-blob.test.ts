@@ -12,7 +12,7 @@ async function taken(offered: ReturnType<typeof offeredBlob>, offset: number): P
   return Buffer.concat(parts);
 }
 
-test("an offered blob's digest does not depend on which byte ranges were fetched", async () => {
+test('the digest of a blob being served is correct, whichever byte ranges were fetched before', async () => {
   assert.equal(offeredBlob(bytes).digest(), expected);
   const offered = offeredBlob(bytes);
   assert.ok((await taken(offered, 0)).equals(bytes));

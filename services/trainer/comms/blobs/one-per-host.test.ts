@@ -7,7 +7,7 @@ import { type LockTiming, onePerHost } from './one-per-host.ts';
 
 const patience: LockTiming = { pollMilliseconds: 5, staleMilliseconds: 250 };
 
-test('the per-host lock lets one caller do the work, and the next takes over if it fails', async (context) => {
+test("the per-host lock runs one caller's task at a time, and the next caller retries a failed task", async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'lock');
   let [done, atOnce, calls] = [false, 0, 0];

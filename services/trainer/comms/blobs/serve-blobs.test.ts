@@ -47,13 +47,13 @@ test('a blob is served from any offset, and an unknown or deleted blob gives NOT
   await assert.rejects(fetch('removed'), { code: status.NOT_FOUND, details: /removed is no longer / });
 });
 
-test('a chunk includes its offset and the total blob size', async (context) => {
+test("each streamed chunk of a blob includes its offset and the blob's total size", async (context) => {
   const { client } = await aServer(context);
   const [{ offset, totalBytes }] = await client.fetch({ digest: 'held', offset: 2 }).toArray();
   assert.deepEqual({ offset, totalBytes }, { offset: 2, totalBytes: 6 });
 });
 
-test('a trainer limits concurrent peers, but always serves the coordinator', async (context) => {
+test('a trainer limits concurrent blob downloads by peers, but not by the coordinator', async (context) => {
   const { client, fetch, grow } = await aServer(context);
   const calls = Array.from({ length: servedCallsMax }, () => client.fetch({ digest: 'half' }));
   await Promise.all(calls.map((call) => once(call, 'data')));

@@ -31,7 +31,7 @@ test('a checkpoint upload fails if the coordinator computes a different digest',
   assert.equal(offered('offer:1'), null);
 });
 
-test('a trainer pushes checkpoints for ten minutes after the coordinator declines to pull one', async (context) => {
+test('after the coordinator declines to pull a checkpoint, the trainer pushes checkpoints for the next ten minutes', async (context) => {
   const declining = ['FAILED_PRECONDITION', 'UNIMPLEMENTED', 'PERMISSION_DENIED'] as const;
   const { store, reasons } = await aTrainer(context, (_, reply) => {
     const details = declining[reasons.length] ?? 'INVALID_ARGUMENT';

@@ -15,7 +15,7 @@ async function aDevice(): Promise<Device> {
   return tensorflowBackend().device as Device;
 }
 
-test('a function with an intermediate tensor of 2^31 elements is rejected before it runs', { skip }, async () => {
+test('a GPU kernel with an intermediate tensor of 2^31 elements is rejected before it runs', { skip }, async () => {
   const kernel = deviceKernel(await aDevice(), 'outer', (ops, a, b) => [ops.sum(ops.mul(a, b))]);
   assert.throws(() => kernel.run(zeros(2 ** 16, 1), zeros(1, 2 ** 15)), {
     code: 'NotSupported',

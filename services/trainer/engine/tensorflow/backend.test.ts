@@ -8,7 +8,9 @@ import type { Library } from './library.ts';
 
 const skip = await skipWithoutTensorflow();
 
-it('the operation cache distinguishes fill values, including -0 and infinities', { skip }, async () => {
+it('tf.fill returns the right value for each call despite operation caching, including -0 and infinities', {
+  skip,
+}, async () => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
   for (const value of [1, 2, -0, 0, Infinity, -Infinity]) {
     assert.deepEqual([...tf.fill([2], value).dataSync()], [value, value]);

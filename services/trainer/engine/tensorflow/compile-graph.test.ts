@@ -31,7 +31,7 @@ for (const isBrief of [false, true]) {
   });
 }
 
-it('signals are unblocked after a graph has run', { skip }, async () => {
+it('running a compiled graph leaves no POSIX signals blocked on the calling thread', { skip }, async () => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const program = compileGraphs(tensorflowBackend())<number>((feed) => [feed((given) => tf.scalar(given))]);
   program.run(1);

@@ -37,7 +37,7 @@ describe('TensorFlow', { skip }, () => {
     });
   }
 
-  it("reports TensorFlow's error for an invalid operation, and keeps working", () => {
+  it('throws a descriptive error for an invalid operation and still runs later operations', () => {
     assert.throws(
       () => tf.tidy(() => tf.gather(counting(2), [5])),
       /TensorFlow: .*indices\[0\] = 5 is not in \[0, 2\)/,

@@ -19,7 +19,7 @@ const said = [
   'Ignoring visible gpu device, which is a fourth reason',
 ];
 
-it("extracts TensorFlow's reason for seeing no GPU from its verbose log", async (context) => {
+it('the reason why TensorFlow finds no GPU is extracted from its verbose log', async (context) => {
   const folder = await temporaryFolder(context);
   const say = `if (process.env.TF_CPP_MIN_LOG_LEVEL === '0') console.error(${JSON.stringify(said.join('\n'))})`;
   const load = 'module.exports = { load: () => ({ func: () => () => null }) };';
@@ -41,7 +41,9 @@ function setForTest(context: TestContext, variables: NodeJS.ProcessEnv): void {
   });
 }
 
-it('does not fall back to the CPU if no GPU is left for a trainer', { skip }, async (context) => {
+it('a trainer that requests a GPU fails instead of falling back to the CPU if no GPU is available', {
+  skip,
+}, async (context) => {
   setForTest(context, { CUDA_VISIBLE_DEVICES: '' });
   await assert.rejects(loadTensorflow({ kind: 'tensorflow', threads: 1, gpus: 1 }), {
     code: 'EngineUnavailable',

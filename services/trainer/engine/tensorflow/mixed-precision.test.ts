@@ -10,7 +10,9 @@ import { isLargeMatmul, withBfloat16Matmul } from './mixed-precision.ts';
 const lacksThem = !readFileSync('/proc/cpuinfo', 'utf8').includes('_bf16') && 'the CPU has no bfloat16';
 const skip = (await skipWithoutTensorflow()) || lacksThem;
 
-test('large matmuls run in bfloat16 with float32 output, and thin ones stay in float32', { skip }, async () => {
+test('mixed precision runs large matmuls in bfloat16 and keeps matmuls with few rows in float32', {
+  skip,
+}, async () => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const { library } = tensorflowBackend();
   const firstOfProduct = (rows: number, products: 'float32' | 'bfloat16'): number => {

@@ -55,7 +55,7 @@ test("the chosen trainer uploads the best epoch's checkpoint while training cont
   assert.deepEqual(sent, [reportOf(1, 1)]);
 });
 
-test('a finished upload of the best checkpoint is reported again while the coordinator still requests it', async () => {
+test('a trainer reports a finished upload of the best checkpoint again if the coordinator repeats its request', async () => {
   const { best, follow, finish, sent, seen } = aMember();
   await follow({ member: rank });
   await follow({ member: rank });

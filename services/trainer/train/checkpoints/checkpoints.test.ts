@@ -178,7 +178,7 @@ test('a request to halt training takes effect only once all trainers have acknow
   assert.deepEqual([seen.copied, sent], [[], []]);
 });
 
-test('a trainer that already has a newer request reports only its state hash for an older checkpoint', async () => {
+test('a trainer reports only a state hash for a checkpoint request that a newer request has superseded', async () => {
   const { after, open, halt, seen, sent } = aTrainer();
   open(2, 1);
   await after(1, { acknowledgedSyncPoint: 1 });

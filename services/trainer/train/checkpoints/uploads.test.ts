@@ -75,7 +75,7 @@ for (const [size, copies, when] of [
   });
 }
 
-test('a failed upload rejects, and does not block the next one', async () => {
+test('a failed checkpoint upload throws its error without blocking the next upload', async () => {
   const queue = slowUploads();
   const failed = assert.rejects((await queue.uploads.copy()).upload(), { message: 'disk full' });
   await uploadNext(queue);

@@ -387,7 +387,7 @@ test('the determinism check covers both updated and adapted batch norm statistic
   assert.equal(new Set(digests).size, 3);
 });
 
-test('the determinism check builds multi-window samples from consecutive samples of its batch', () => {
+test('the determinism check builds multi-window video inputs by concatenating consecutive samples of its batch', () => {
   const rows = Float32Array.of(1, 10, 2, 20, 3, 30);
   assert.deepEqual([...withWindows(rows, { blockSize: 3, windows: 2 })], [1, 10, 2, 20, 2, 20, 3, 30, 3, 30, 1, 10]);
 });
@@ -421,7 +421,7 @@ test('a cached determinism check is keyed by samples, labels, model and training
   );
 });
 
-test('a cached determinism check is keyed by sample content and augmentation, so it reads no samples', async (t) => {
+test('a cached determinism check result is found by content hashes and augmentation, without reading samples', async (t) => {
   const proofs = new Map<string, string>();
   const cache = { keyOf: JSON.stringify, find: proofs.get.bind(proofs), keep: proofs.set.bind(proofs) };
   const context = aContext(headThenAll);

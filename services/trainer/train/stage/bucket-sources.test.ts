@@ -106,7 +106,7 @@ test("a text's features do not depend on the texts that are computed with it", {
   }
 });
 
-test("caching a later stage's features does not evict the current stage's from another length bucket", {
+test("caching a later stage's features does not evict the current stage's features in any length bucket", {
   skip,
 }, async (t) => {
   const train = { schedule: { stages: [stageOf('head'), stageOf('last', 'last(1)')] } };

@@ -61,7 +61,7 @@ const filled = (value: number, length: number): Tensor => ({
   data: new Float32Array(length).fill(value),
 });
 
-test('a job has no previous-task model or shared cache folder unless the coordinator provides them', async (context) => {
+test("a job's optional inputs, such as a shared cache folder, are absent unless the coordinator sends them", async (context) => {
   const { source, manifest, shards, ...rest } = await fetched(context, new Map());
   assert.deepEqual(rest, { job, graph: JSON.parse(JSON.stringify(graph)), dataRoot: '/data', stageGpuBytes: [] });
   assert.deepEqual(
@@ -70,7 +70,7 @@ test('a job has no previous-task model or shared cache folder unless the coordin
   );
 });
 
-test("a job is rejected if the previous task's classifier weights are missing", async (context) => {
+test("a job that monitors forgetting is rejected if the original classifier's weights are missing", async (context) => {
   await assert.rejects(fetched(context, new Map(), { previousGraphDigest: 'previousGraph' }), {
     code: 'ModelInvalid',
     message: 'old/kernel: found shape none; expected 2x3',

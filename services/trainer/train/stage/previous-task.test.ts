@@ -4,7 +4,7 @@ import type { Graph } from '@thaw/common/model/graph.ts';
 import { smallGraph } from '../../testing/small-model.ts';
 import { openPreviousTask } from './previous-task.ts';
 
-test('the previous task is evaluated with its own graph and loss, not those of the new job', () => {
+test("the forgetting check evaluates the previous task with that task's own graph and loss", () => {
   const old = smallGraph();
   const graph = { ...old, layers: old.layers.filter(({ path }) => path !== old.output) };
   const context = { graph, job: { task: 'regression', train: { seed: 5, loss: { kind: 'huber' } } } };

@@ -188,7 +188,7 @@ const keyed: readonly (readonly [what: string, one: Given, other: Given, changed
 ];
 
 for (const [what, one, other, changed] of keyed) {
-  test(`with ${what}, the cache key changes for ${changed.join() || 'nothing'}`, async () => {
+  test(`with ${what}, the layers whose feature cache key changes are: ${changed.join() || 'nothing'}`, async () => {
     const [before, after] = [await through(['pool'], one), await through(['pool'], other)];
     assert.deepEqual(
       after.levels.filter(({ key }, i) => key !== before.levels[i]?.key).map(({ name }) => name),

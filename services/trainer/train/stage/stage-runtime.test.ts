@@ -174,7 +174,7 @@ test('the error for non-finite weights names the stage by index and name', async
   });
 });
 
-test('frozen tensors stay unchanged, and a change is detected', async () => {
+test('the frozen-weight check passes after a training step but detects a modified frozen tensor', async () => {
   const { model, stages } = await theStages();
   apply(stages.enter(0, { resetOptimizer: false, revision: 1 }), 1);
   assert.equal(stages.assertFrozenIntact(), true);
@@ -216,7 +216,7 @@ async function assertFresh({ features, program, stage }: StageRuntime): Promise<
   assert.deepEqual(features.rows(refs, refs.length).features, Float32Array.from(fresh), stage.name);
 }
 
-test('features match the current weights across unfreezing, refreezing and restores', async () => {
+test('cached features stay consistent with the weights after unfreezing, refreezing and checkpoint restores', async () => {
   const { stages, counts } = await theStages(trained);
   const computed: [string, number][][] = [];
   const decoded: number[] = [];
@@ -270,7 +270,7 @@ for (const { order, later } of [
   // The first set begins at the pixels, which are its features.
   { order: ['block1', 'block3', 'block2'], later: [] },
 ]) {
-  test(`stages unfreeze layers in ranked order (${order.join(', ')}) and train on up-to-date features`, async () => {
+  test(`successive stages unfreeze layers by their ranking (${order.join(', ')}) without using stale features`, async () => {
     const ranked = [1, 2].map((count) => aStage(`ranked-${count}`, ['head/**', `ranked(${count})`]));
     const { stages, counts } = await theStages([aStage('head', ['head/**']), ...ranked]);
     const work = async (index: number): Promise<readonly string[]> => {
@@ -439,7 +439,7 @@ test("an update, bit flip or restore changes the engine's weights and increments
   }
 });
 
-test("entering a stage or receiving a peer's state increments the state version, unlike a warm-up", async () => {
+test("the training state's version increases on a stage change or a state transfer, but not on a warm-up run", async () => {
   const { stages } = await theStages(withMomentum);
   const runtime = stages.enter(0, entering);
   apply(runtime, 1);
@@ -468,7 +468,9 @@ test('a stage derives its step counts, feature map shapes and batch norm layout 
   assert.deepEqual(measure(runtime, moments, 3), shardStatistics(rule, moments, 3));
 });
 
-test('feature computation in a re-entered stage checks the newest command for cancellation', async ({ mock }) => {
+test('feature computation in a re-entered stage is canceled based on the latest coordinator command', async ({
+  mock,
+}) => {
   const { stages, link } = await theStages([aStage('whole', ['**'])]);
   mock.method(link, 'check', (revision: number) => assert.fail(`${revision} is superseded`));
   stages.enter(0, entering);

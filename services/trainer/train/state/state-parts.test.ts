@@ -37,7 +37,7 @@ function transferred(words: number, before: TrainState = new Map()) {
 /** Words of the header and the outline. */
 const outlineWords = 14;
 
-test('a state transfers intact for any part size, and both sides agree on the number of parts', () => {
+test('a training state sent to a peer in parts arrives intact for any part size', () => {
   for (let words = outlineWords; words <= outlineWords + 10; words++) {
     assert.deepEqual(transferred(words), { received: state, parts: Math.ceil((outlineWords + 9) / words) });
   }
@@ -56,6 +56,6 @@ test('a transfer message shrinks to fit a training state smaller than the part s
   assert.deepEqual(lengths, [2 + 4, 2 + 3]);
 });
 
-test('a state transfer fails if the tensor layout does not fit in the first part', () => {
+test('a training state transfer fails if the list of tensors does not fit in the first message', () => {
   assert.throws(() => transferred(outlineWords - 1), /outline .* 4\d bytes.* 44/);
 });

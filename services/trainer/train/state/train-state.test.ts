@@ -76,7 +76,7 @@ for (const { first, next, reset, slots, updates } of entries) {
   });
 }
 
-test('a tensor that a later stage freezes stays in the state', () => {
+test('a trained tensor keeps its values in the training state when a later stage freezes it', () => {
   const state = trainedKernel(adam);
   enterStage(state, [bias], { optimizer: adam, reset: true, source });
   assert.deepEqual([...(state.get(kernel.name) as TensorState).value], [7, 7]);
@@ -130,7 +130,7 @@ test('the state digest depends on values, optimizer slots, update counts and ten
   assert.equal(digests[0], stateDigest(trainedKernel(adam)));
 });
 
-test('decoding rejects a state of another version or file kind, and names the file', () => {
+test('loading a training state fails, naming the file, if its version or file kind is wrong', () => {
   for (const metadata of [{ kind: 'thaw-state', version: '2' }, { kind: 'weights', version: '1' }, {}]) {
     const bytes = writeSafetensors(new Map(), metadata as Record<string, string>);
     assert.throws(() => decodeState(bytes, 'out/best'), {

@@ -74,7 +74,7 @@ function update(changes: Changes = {}): { values: Record<string, number[]>; appl
   return { values: Object.fromEntries([...state].map(([name, { value }]) => [name, [...value]])), applied, state };
 }
 
-test('the gradient is the mean over the samples', () => {
+test('a weight update uses the gradient averaged over the samples', () => {
   const { values, applied } = update({ weight: 4, learningRate: 0.5 });
   assert.deepEqual(values, {
     'backbone/a/kernel': [1 - 0.5, -2],
@@ -85,7 +85,7 @@ test('the gradient is the mean over the samples', () => {
   assert.equal(applied.gradientNorm, Math.sqrt(1 + 4 + 0.25 + 0.25));
 });
 
-test('L2 pulls kernels toward zero once, regardless of the number of samples', () => {
+test('the L2 penalty shrinks kernels by the same amount regardless of the batch size', () => {
   for (const weight of [1, 64]) {
     const { values, applied } = update({ tensors: still, weight, rule: { l2: 0.5 } });
     assert.deepEqual(values, {
@@ -191,7 +191,7 @@ for (const { name, changes, tensor, message } of nonFinite) {
   });
 }
 
-test('an update without samples throws', () => {
+test('a weight update with zero samples throws an error', () => {
   assert.throws(() => update({ weight: 0 }), /an update without samples/);
 });
 
@@ -212,7 +212,7 @@ test('neither L2 nor weight decay applies to normalization layers', () => {
   }
 });
 
-test('the EMA starts from the updated weights and records its stage', () => {
+test('the weight EMA is initialized from the weights after the first update and records its stage', () => {
   const { state } = update({ rule: { emaDecay: 0.5 } });
   assert.deepEqual(state.get('head/b/kernel')?.average, { stage: 1, values: Float32Array.of(2, 3) });
 });

@@ -32,7 +32,7 @@ test('an epoch halted by agreement of all trainers can be resumed and completed'
   assert.deepEqual([appliedStep, sums.count], [perEpoch, 19]);
 });
 
-test('gradients precomputed during a membership change are reused', async () => {
+test('gradients computed ahead while training is paused for a membership change are reused on resume', async () => {
   const gradients = noGradients();
   const halted = anEpoch({ gradients, plan: () => haltingPlan });
   const { appliedStep, computeNext } = await halted.trained;
@@ -49,7 +49,7 @@ test('gradients precomputed during a membership change are reused', async () => 
   assert.deepEqual(rest.asked, ['fill', '0 then 7', '7 then 0']);
 });
 
-test('only the last step of an epoch names the trainer that stores the checkpoint', async () => {
+test("a trainer is assigned to store the end-of-epoch checkpoint only at the epoch's last step", async () => {
   const { trained, done } = anEpoch({ plan: (step) => (step < 2 ? 0 : 4) });
   await trained;
   assert.deepEqual(
@@ -142,7 +142,7 @@ test('a bad sample keeps its row with weight 0 and is excluded from all counts',
   );
 });
 
-test('class weights scale each sample, and the sum is still divided by the sample count', async () => {
+test("class weights scale each sample's loss, and the total is still divided by the number of samples", async () => {
   const classWeights = Array.from({ length: 19 }, (_, label) => 0.5 + label);
   const { trained, seen, contributed } = anEpoch({ classWeights });
   assert.equal((await trained).sums.count, 19);

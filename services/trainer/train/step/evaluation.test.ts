@@ -126,7 +126,7 @@ test('evaluation totals match a per-sample reference, however the data is divide
   }
 });
 
-test('test-set evaluation adds confidence counts and worst mistakes to the validation metrics', async () => {
+test('test-set evaluation reports the validation metrics plus confidence counts and the worst predictions', async () => {
   const program = await aProgram();
   const own = [...parts.keys()];
   const [tested, validated] = [await evaluate(program, own, { set: 'test' }), await evaluate(program, own)];
@@ -150,7 +150,7 @@ test('test-set evaluation adds confidence counts and worst mistakes to the valid
   );
 });
 
-test('evaluation results are reported per data partition, in numeric order', async () => {
+test('evaluation reports separate results for each partition of the samples, sorted by partition index', async () => {
   const asked: number[] = [];
   // A sample's only feature is its number, and so is its loss.
   const features = {

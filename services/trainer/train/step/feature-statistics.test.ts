@@ -30,6 +30,6 @@ for (const scale of [1e-5, 1, 1e6]) {
   });
 }
 
-test('a feature sum that would overflow is marked as NaN', () => {
+test('a fixed-point sum of features is set to NaN instead of overflowing', () => {
   assert.ok(wordsOf(1, [1e9]).includes(notANumber));
 });

@@ -45,7 +45,7 @@ test('with both mixup and CutMix enabled, each is used in about half of the step
   for (const { at, cut } of drawn) assert.equal(at, cut ? 'pixels' : 'boundary');
 });
 
-test('a job with one mixing method always uses it', () => {
+test('a job that enables only mixup or only CutMix uses that method in every step', () => {
   fc.assert(
     fc.property(place, (at) => {
       const [blended, cut] = [mixOf(rules, at), mixOf(cutRules, at)];
@@ -65,7 +65,7 @@ const rowsOf = (): Float32Array =>
   Float32Array.from({ length: samples * length }, (_, i) => Math.floor(i / length) * 10);
 const partners = Int32Array.of(1, 0, 3, 4, 2);
 
-test('mixup blends each row with its partner by the mixing ratio and preserves the total', () => {
+test('mixup replaces each sample with a weighted mean of itself and its partner, using the mixing ratio', () => {
   fc.assert(
     fc.property(fc.double({ min: 0, max: 1, noNaN: true }), (wanted) => {
       const rows = rowsOf();
@@ -142,7 +142,7 @@ test('mixed uint8 pixels are rounded to the nearest integer', () => {
   assert.deepEqual([share, ...rows], [0.75, 11, 12]);
 });
 
-test('mixed features are not rounded', () => {
+test('mixup does not round float32 features', () => {
   const rows = Float32Array.of(10, 13);
   mixRows(rows, 1, { mix: { at: 'boundary', share: 0.75, cut: null }, partners: Int32Array.of(1, 0), grids: [] });
   assert.deepEqual([...rows], [10.75, 12.25]);

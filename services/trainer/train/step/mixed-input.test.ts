@@ -43,7 +43,7 @@ test('pixel-level mixup blends the images before the frozen layers run', async (
   assert.equal(loaded.length, 3);
 });
 
-test('a nondeterministic engine is rejected, even if only the sign of a zero differs', () => {
+test('the determinism check rejects an engine whose two runs differ, even only in the sign of a zero', () => {
   assert.equal(computeTwice('x', () => Float32Array.of(1))[0], 1);
   const zeros = [0, -0];
   const changing = () => Float32Array.of(zeros.pop() as number);

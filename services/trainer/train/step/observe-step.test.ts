@@ -75,7 +75,7 @@ test('the measured time of a round of local steps is divided by its number of st
   assert.deepEqual([observation.steps, observation.seconds.compute], [4, 0.25]);
 });
 
-test('a trainer shows its local metrics only until the first weight averaging', () => {
+test('with local steps, a trainer displays its own metrics only until the weights are first averaged', () => {
   const { board, steps, begin, clock } = aTrainer();
   const shown = () =>
     (['step', 'loss', 'gradientNorm', 'samplesPerSecond', 'ownSeconds'] as const).map((field) => board.get(field));
@@ -120,7 +120,7 @@ test('the moving average of step times restarts after a membership or stage chan
   assert.deepEqual(pace(), [0, 0]);
 });
 
-test('a task without a notion of correct predictions has no accuracy', () => {
+test('training progress reports no accuracy for a task that does not define accuracy', () => {
   const { board, steps } = aTrainer(false);
   steps(1);
   assert.ok(Number.isNaN(board.get('accuracy')));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stepClock } from './step-clock.ts';
 
-test('the step clock charges time to the active phase, and laps add up to the total', () => {
+test('the step timer attributes time to the active phase, both per step and in total', () => {
   let milliseconds = 0;
   const clock = stepClock(() => milliseconds);
   clock.enter('data');

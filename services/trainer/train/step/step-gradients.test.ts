@@ -27,7 +27,7 @@ test('after a membership change, a trainer keeps the gradients of the shards tha
   assert.deepEqual([3, 6].map(compute), [0, 3]);
 });
 
-test('gradients of another step, stage or state are dropped', () => {
+test('precomputed gradients are discarded if the step, the stage or the training state changes', () => {
   const { gradients, compute, found } = someGradients();
   const drops = [() => gradients.begin(stage, 8, [0]), () => gradients.begin(stage + 1, 7, [0]), gradients.clear];
   for (const drop of drops) {

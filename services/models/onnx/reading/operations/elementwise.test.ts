@@ -152,6 +152,6 @@ test('an ONNX activation is imported as one layer, or constant-folded if its inp
   assertNear(translated('Tanh', [[0, Math.log(2)]])[0], [0, 0.6]);
 });
 
-test('Where on integers returns integers', () => {
+test('the ONNX Where operator returns integers for integer inputs', () => {
   assert.deepEqual(translated('Where', [intTensor([1, 0]), intTensor(3), intTensor([4, 5])]), [intTensor([3, 5])]);
 });

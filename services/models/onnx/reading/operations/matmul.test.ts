@@ -63,7 +63,7 @@ test('a Gemm with a non-constant weight or bias is imported as a separate matmul
   assert.equal(net.latest().kind, 'MatrixProduct');
 });
 
-test('a matmul with a constant matrix is imported as a Dense layer, or folded if both operands are constant', () => {
+test('an ONNX matmul becomes a Dense layer if one operand is constant, and a constant if both are', () => {
   const net = modelBuilder();
   const sample = symbolicInput([2, 2], net);
   for (const [operation, inputs, attributes] of [
@@ -75,7 +75,7 @@ test('a matmul with a constant matrix is imported as a Dense layer, or folded if
   for (const operation of ['MatMul', 'Gemm']) assertNear(translated(operation, [a, b])[0], ab);
 });
 
-test('a transposed operand is multiplied without moving data', () => {
+test('an ONNX Gemm with transB is imported as a matmul with a transpose flag', () => {
   const isTransposed = (transB: number): unknown => {
     const net = modelBuilder();
     const sample = symbolicInput([2, 2], net);

@@ -47,7 +47,7 @@ testCases('Slice supports negative indices and steps, and clamps its bounds', [
   ['Slice@9', [x], [[2], [5]], { starts: [1], ends: [2], axes: [1] }],
 ]);
 
-test('Split uses the given sizes, or equal parts with a shorter last part', () => {
+test('the ONNX Split operator uses the given sizes, or else equal parts with a shorter last part', () => {
   const even = translated('Split', [line], { outputs: 3 });
   const given = translated('Split', [x, intTensor([1, 2])], { outputs: 2, attributes: { axis: 1 } });
   const expected = [[1, 2], [3, 4], [5], [[1], [4]], [[2, 3], [5, 6]]]; // biome-ignore format: tensors

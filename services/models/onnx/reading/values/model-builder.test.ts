@@ -20,7 +20,7 @@ test('an imported layer gets a unique, sanitized name from its PyTorch module an
   }
 });
 
-test('integer weights are converted to float32', () => {
+test('ONNX import converts integer weights to float32', () => {
   const net = modelBuilder();
   symbolicInput([2], net);
   net.add({ kind: 'Scale', inputs: [net.latest()], weights: { gamma: intTensor([3, 4]) } });

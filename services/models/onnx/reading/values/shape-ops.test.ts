@@ -54,7 +54,7 @@ function started(): { readonly net: ModelBuilder; readonly x: Value } {
   return { net, x: viewOf(input, shape) };
 }
 
-test('random sequences of shape operations give the same values as layers and as folded constants', async () => {
+test('random sequences of ONNX shape operations give the same values at run time as when constant-folded', async () => {
   const batch = someNumbers([2, ...shape]);
   const length = elementsOf(shape);
   const samples = [0, 1].map((i) => ({ shape, data: batch.data.slice(i * length, (i + 1) * length) }));
@@ -81,14 +81,14 @@ test('random sequences of shape operations give the same values as layers and as
   );
 });
 
-test('transposes that cancel add no layer', () => {
+test('ONNX import adds no layer for transposes that cancel each other', () => {
   const { net, x } = started();
   const tokens = transposed(reshaped(net, transposed(x, [2, 0, 1]), [3, 24]), [1, 0]);
   assert.equal(arranged(net, reshaped(net, tokens, shape), [0, 1, 2]).path, 'backbone/input');
   assert.equal(net.layers.size, 1);
 });
 
-test('dimensions must be non-negative integers', () => {
+test('an ONNX reshape rejects negative and fractional dimensions', () => {
   const { net, x } = started();
   assert.throws(() => reshaped(net, x, [-4, -6, 3]), { code: 'ModelInvalid' });
   assert.throws(() => reshaped(net, x, [48, 1.5]), { code: 'ModelInvalid' });
@@ -100,13 +100,13 @@ test('concatenating a tensor with empty tensors returns it unchanged', () => {
   assert.equal(concatenated(net, [someNumbers([0, 6, 3]), x], 0), x);
 });
 
-test('memory order is tracked through a reshape that merges transposed axes', () => {
+test("ONNX import tracks a tensor's memory layout through a reshape that merges transposed axes", () => {
   const { net, x } = started();
   const merged = reshaped(net, transposed(x, [0, 2, 1]), [12, 6]) as SymbolicTensor;
   assert.deepEqual(memoryOrder(merged), [1, 0]);
 });
 
-test('no-op gathers, zero-width padding and repeated transposes add no extra layer', () => {
+test('ONNX import adds no extra layer for a no-op gather, zero-width padding or a repeated transpose', () => {
   const { net, x } = started();
   assert.equal(padded(net, gathered(net, x, 2, [0, 1, 2]), 0, [0, 0]), x);
   assert.equal(arranged(net, x, [2, 0, 1]), arranged(net, x, [2, 0, 1]));
@@ -117,6 +117,6 @@ test('inserting an axis of size 1 does not change the memory order of a tensor',
   assert.deepEqual(memoryOrder(reshaped(net, x, [4, 6, 1, 3]) as SymbolicTensor, [2]), [0, 1, 2, 3]);
 });
 
-test('floats concatenated with integers stay floats', () => {
+test('concatenating integer and float constants gives a float tensor', () => {
   assert.deepEqual(concatenated(modelBuilder(), [integers([1]), floats([0.5])], 0), floats([1, 0.5]));
 });
