@@ -8,9 +8,9 @@ import bugs from './bugs.json' with { type: 'json' };
 
 const untilFound = 200;
 
-describe('the simulation', { concurrency: 2 }, () => {
+describe('the simulator', { concurrency: 2 }, () => {
   for (const { name, what, near } of bugs) {
-    it(`finds that ${what}`, async () => {
+    it(`reports a failing seed when ${what}`, async () => {
       const found = await runWith(name, near);
       assert.match(found, /^SEED=\d+ at \w+: .+$/m);
     });

@@ -1,16 +1,22 @@
 // Invariants that are checked throughout a run, with a global view that no process has. The fault-free run is the
-// reference for all states and decisions.
+// reference for states and decisions. It runs the same code, so step numbers and sample counts are checked without it.
 
+import type { Round } from '@thaw/common/schedule/rounds.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
+import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
 import { InvariantViolation } from './journal.ts';
+import { hasNan, samplesOf } from './small-model.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 import type { World } from './world.ts';
 
 export interface Applied {
   readonly generation: number;
+  /** The last step of the round. */
   readonly step: number;
+  /** The round's all-reduced sample count. */
+  readonly samples: number;
 }
 
 export class Checks {
@@ -22,16 +28,25 @@ export class Checks {
   readonly #extractors = new Map<number, string>();
   #coordinatorId = '';
   #restoreStep = 0;
+  /** The highest step that any trainer has applied. */
+  #highestStep = 0;
 
   constructor(world: World, expected: ReadonlyMap<number, string> | null) {
     this.#world = world;
     this.#expected = expected;
   }
 
-  applied(rank: TrainerProcess, { generation, step }: Applied): void {
+  applied(rank: TrainerProcess, { generation, step, samples }: Applied): void {
     const where = `${rank.name} applied step ${step} of generation ${generation}`;
     this.#world.journal.note(rank.name, `applied step ${step} of generation ${generation}`);
     expect(generation >= rank.haltedIn, `${where} after it halted for generation ${rank.haltedIn}`);
+    const directive = rank.directive?.train as Train__Output;
+    const round = this.#nextRound(rank, directive);
+    expect(step === round.last, `${where} after step ${round.first - 1}; expected step ${round.last}`);
+    expect(round.first <= this.#highestStep + 1, `${where}, but no trainer has applied step ${round.first - 1}`);
+    this.#highestStep = Math.max(this.#highestStep, step);
+    const expectedSamples = this.#samplesIn(round, directive);
+    expect(samples === expectedSamples, `${where} with ${samples} samples; expected ${expectedSamples}`);
     const digest = rank.state.digest();
     const expected = this.#expected?.get(step) ?? this.states.get(step) ?? digest;
     expect(digest === expected, `${where} and holds ${digest}; expected ${expected}`);
@@ -96,6 +111,26 @@ export class Checks {
       ['', sourceState].includes(restored) || disk.read(restored) !== null,
       `directive ${directive?.revision} restores ${restored}, which is gone`,
     );
+  }
+
+  /** The steps that must follow the trainer's state. Only a replaced state takes its position from the directive. */
+  #nextRound({ state }: TrainerProcess, { stage, firstStep, lastStep }: Train__Output): Round {
+    const first = state.appliedStep === null ? firstStep : state.appliedStep + 1;
+    const localSteps = this.#world.scenario.localSteps[stage] as number;
+    return { first, last: Math.min(lastStep, first + localSteps - 1) };
+  }
+
+  /** The samples of all shards in a round. With local steps, a shard does not count a step that it skips for NaN. */
+  #samplesIn({ first, last }: Round, { stage, epochFirstStep }: Train__Output): number {
+    const { plan, localSteps } = this.#world.scenario;
+    let samples = 0;
+    for (let step = first; step <= last; step++) {
+      for (let shard = 0; shard < plan.shards; shard++) {
+        const at = { step, shard, startsEpoch: step === epochFirstStep };
+        if (localSteps[stage] === 1 || !hasNan(at)) samples += samplesOf(at);
+      }
+    }
+    return samples;
   }
 }
 

@@ -33,6 +33,8 @@ export class ModelState implements TrainedStages {
   #state: TrainState = new Map();
   #open: { readonly index: number; readonly stage: TrainingStage } | null = null;
   #changes = 0;
+  /** The last step that was applied to this state. It is null for a new, restored or received state. */
+  appliedStep: number | null = null;
 
   constructor(scenario: Scenario) {
     this.#scenario = scenario;
@@ -145,6 +147,7 @@ export class ModelState implements TrainedStages {
   #replace(state: TrainState): TrainState {
     this.#state = state;
     this.#open = null;
+    this.appliedStep = null;
     this.#changes += 1;
     this.#write(new Map([...source, ...valuesOf(state)]));
     return state;

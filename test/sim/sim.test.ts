@@ -15,19 +15,19 @@ async function assertSeedPasses(seed: number): Promise<void> {
   assert.equal(failure, null, `npm run sim -- --seed ${seed}\n${story}\nSEED=${seed}: ${failure}`);
 }
 
-describe('a job whose members come and go', () => {
-  it('ends with the same outcome as a fault-free run', async () => {
+describe('a simulated job with faults and membership changes', () => {
+  it('keeps all invariants and ends with the outcome of a fault-free run, for fixed seeds', async () => {
     for (const seed of fixedSeeds) await assertSeedPasses(seed);
   });
 
-  it('does so for fresh seeds', async (test) => {
+  it('keeps all invariants and ends with the outcome of a fault-free run, for fresh seeds', async (test) => {
     const first = Date.now() % 2 ** 32;
     test.diagnostic(`seeds ${first} to ${first + freshSeedCount - 1}`);
     for (let seed = first; seed < first + freshSeedCount; seed++) await assertSeedPasses(seed);
   });
 });
 
-test('the simulation repeats a seed event by event', async () => {
+test('the simulator produces the same events for the same seed, and different events for another seed', async () => {
   const digestOf = async (seed: number): Promise<string> => (await simulate(seed)).journal.digest();
   const [first, second, other] = [await digestOf(5), await digestOf(5), await digestOf(6)];
   assert.equal(first, second);

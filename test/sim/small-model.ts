@@ -53,6 +53,11 @@ export function samplesOf({ step, shard, startsEpoch }: ShardStep): number {
   return drawn % 9 === 0 && !startsEpoch ? 0 : 1 + (drawn % 16);
 }
 
+/** Whether the shard's gradient in the step contains NaN. */
+export function hasNan(at: ShardStep): boolean {
+  return samplesOf(at) > 0 && !at.startsEpoch && mixed(at.step, at.shard, 3) % 150 === 0;
+}
+
 /** Simulates a shard's forward and backward pass: fills `target` in layout order. */
 export function computeGradient(
   { entries }: TensorLayout,
@@ -65,8 +70,7 @@ export function computeGradient(
   for (const [tensor, entry] of entries.entries()) {
     fillTensor(entry, { ...place, tensor, count, values: valuesOf(entry.name), target });
   }
-  const hasNan = count > 0 && !place.startsEpoch && mixed(step, shard, 3) % 150 === 0;
-  if (hasNan) target[mixed(step, shard, 4) % target.length] = Number.NaN;
+  if (hasNan(place)) target[mixed(step, shard, 4) % target.length] = Number.NaN;
   const loss = Math.abs(signed(mixed(step, shard, 5))) * count;
   const correct = mixed(step, shard, 6) % (count + 1);
   return { loss, correct };

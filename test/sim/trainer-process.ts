@@ -111,18 +111,30 @@ export class TrainerProcess implements Identity {
     await this.work(world.scenario.probe);
     link.board.enter('idle');
     this.send({ ready: aReady() });
+    const { client } = this.collective;
+    let samples = 0;
     await followDirectives({
       incarnation,
       link,
       stages: this.state,
       workload: simulatedWorkload(this),
-      collective: this.collective.client,
+      collective: {
+        ...client,
+        async exchange(local) {
+          const reduced = await client.exchange(local);
+          samples = reduced.count;
+          return reduced;
+        },
+      },
       stateCollective: this.#stateCollective.client,
       log: { info: () => undefined, debug: () => undefined },
       ...(world.scenario.skipsUploads && { smallStateBytes: 0 }),
       now: () => this.now(),
       turn: () => this.sleep(0),
-      onApplied: (step, { generation }) => world.checks.applied(this, { step, generation: generation.number }),
+      onApplied: (step, { generation }) => {
+        world.checks.applied(this, { step, generation: generation.number, samples });
+        this.state.appliedStep = step;
+      },
     });
   }
 

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { fc } from '../support/fast-check.ts';
 import { VirtualTime } from './virtual-time.ts';
 
-it('runs events in time order, and simultaneous events in scheduling order', () => {
+it('VirtualTime runs events in time order, and simultaneous events in scheduling order', () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: 0, max: 20 })), (delays) => {
       const time = new VirtualTime();
