@@ -1,8 +1,11 @@
 // Whole jobs on the device path of GPU jobs, run on the CPU so that their results are real.
 
 import assert from 'node:assert/strict';
+import path from 'node:path';
 import { describe, it } from 'node:test';
 import type { Report } from '@thaw/common/results/report.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import { taskWorkload, writeWorkload } from '../gpu/workloads.ts';
 import { seededRandom } from '../sim/random.ts';
 import { trainedBy } from '../support/determinism.ts';
@@ -13,8 +16,14 @@ import { writeChaosJob } from './chaos/chaos-job.ts';
 import { interrupt, killOne, killServer } from './chaos/faults/signals.ts';
 import { play } from './chaos/play.ts';
 
+/**
+ * The largest relative distance of a tensor from that of the host path. The paths round their updates differently. The
+ * measured maximum is 1.7e-7 for object detection and 8.9e-8 for chat, both in tensors that start at zero.
+ */
+const weightTolerance = 1e-5;
+
 describe('the device path', { skip: await skipWithoutEngine() }, () => {
-  it('has one digest for one trainer and for four on two nodes, through kills, a join and a resume', async (context) => {
+  it('trains bitwise identical weights on one trainer and on four, despite kills, a join and a resume', async (context) => {
     process.env.THAW_TEST_DEVICE_PATH = '1';
     const folder = await temporaryFolder(context);
     await writeChaosJob(folder, { epochs: 4 });
@@ -41,7 +50,7 @@ describe('the device path', { skip: await skipWithoutEngine() }, () => {
 
   // Between them, these cover cached features, stages without frozen layers, pixels, adapters and generation.
   for (const task of ['objectDetection', 'chat'] as const) {
-    it(`gives the losses of the host path with two trainers: ${task}`, async (context) => {
+    it(`matches the weights and validation losses of the host path, on two trainers: ${task}`, async (context) => {
       const folder = await temporaryFolder(context);
       await writeWorkload(folder, taskWorkload(task));
       const trained = (trainers: number, switchValue: string) => {
@@ -51,7 +60,20 @@ describe('the device path', { skip: await skipWithoutEngine() }, () => {
       const losses = ({ stages }: Report): number[] =>
         stages.flatMap(({ history }) => history.map(({ validation }) => Number(validation?.loss)));
       const distance = relativeDistance(losses(await trained(2, '1')), losses(await trained(1, '')));
-      assert.ok(distance < 1e-4, `${distance}`);
+      assert.ok(distance < 1e-4, `the validation losses differ by ${distance}`);
+      const [device, host] = [resultFiles(path.join(folder, 'out-2')), resultFiles(path.join(folder, 'out-1'))];
+      assertWeightsClose(device.safetensors, host.safetensors);
+      // An adapter is a small part of the merged weights, which would hide an error in it.
+      if (task === 'chat') assertWeightsClose(device.adapterWeights, host.adapterWeights);
     });
   }
 });
+
+function assertWeightsClose(deviceFile: string, hostFile: string): void {
+  const [found, expected] = [openSafetensors(deviceFile, 'device path'), openSafetensors(hostFile, 'host path')];
+  assert.deepEqual([...found.keys()], [...expected.keys()]);
+  for (const [name, { data }] of expected) {
+    const distance = relativeDistance(found.get(name)?.data ?? [], data);
+    assert.ok(distance < weightTolerance, `${name} differs by ${distance}; expected less than ${weightTolerance}`);
+  }
+}
