@@ -348,6 +348,20 @@ test('adapting batch norm statistics invalidates the cached features', async () 
   await assertFresh(stages.enter(1, { resetOptimizer: false, revision: 3 }));
 });
 
+test('assertFrozenIntact() detects a stray change of updated or adapted running statistics', async () => {
+  for (const batchNorm of ['train', 'adapt'] as const) {
+    const { model, stages } = await theStages([aStage('a', ['head/**', 'last(1)'], batchNorm)]);
+    const { adapted } = stages.enter(0, { resetOptimizer: false, revision: 1 }).statistics;
+    apply(stages.adapt(new Float64Array(adapted.length).fill(0.5)), 0);
+    assert.equal(stages.assertFrozenIntact(), true);
+    const name = batchNorm === 'train' ? mean : frozenMean;
+    const { shape, value } = stages.current().get(name) ?? assert.fail(name);
+    // A frozen statistic changes in the state too, as it would in a faulty update.
+    model.writeWeights(new Map([[name, { shape, data: (batchNorm === 'train' ? value.slice() : value).fill(7) }]]));
+    assert.throws(() => stages.assertFrozenIntact(), { code: 'FrozenChanged', message: new RegExp(name) });
+  }
+});
+
 const bias = 'head/output/bias';
 const entering = { resetOptimizer: false, revision: 1 };
 

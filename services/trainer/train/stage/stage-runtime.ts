@@ -91,6 +91,8 @@ interface Current {
   readonly runtime: StageRuntime;
   readonly step: TrainingStep;
   readonly features: StageFeatures;
+  /** See copyFrozenStatistics(). */
+  readonly frozenStatistics: ReadonlyMap<string, Float32Array>;
 }
 
 export function createStages(options: StagesOptions): Stages {
@@ -152,7 +154,7 @@ export function createStages(options: StagesOptions): Stages {
     const parts = { context, model, link, index, stage, statistics, program, previousTask, features, state, changed };
     const step = openStep(parts);
     const runtime = stageRuntime(parts, step);
-    current = { index, runtime, step, features };
+    current = { index, runtime, step, features, frozenStatistics: copyFrozenStatistics(parts) };
     return runtime;
   };
 
@@ -233,25 +235,45 @@ export function createStages(options: StagesOptions): Stages {
       flipBit(synced());
       publish();
     },
-    assertFrozenIntact: () => assertFrozenIntact(options, state, current?.runtime ?? null),
+    assertFrozenIntact: () => assertFrozenIntact(options, state, current),
   };
 }
 
-/** This check runs in every epoch: reading back and comparing the 260 tensors of a MobileNetV2 takes 5 to 20 ms. */
-function assertFrozenIntact({ context, model }: StagesOptions, state: TrainState, stage: StageRuntime | null): true {
-  const changing = new Set(stage ? changingNames(stage) : []);
+/**
+ * Checks every tensor of the engine that the optimizer does not train. Running statistics that the stage updates must
+ * equal the state's, and frozen ones must be as they were when the stage was opened. This check runs in every epoch:
+ * reading back and comparing the 260 tensors of a MobileNetV2 takes 5 to 20 ms.
+ */
+function assertFrozenIntact({ context, model }: StagesOptions, state: TrainState, stage: Current | null): true {
+  // On a device, digest() downloads the running statistics into the state. syncState() would download all weights too.
+  if (stage && stage.runtime.statistics.moved.length > 0) stage.step.digest();
+  const trained = new Set(stage?.runtime.layout.entries.map(({ name }) => name));
   const layers = [...model.graph.layers, ...(context.previousGraph?.layers ?? [])];
   const names = new Set(layers.flatMap(({ weights }) => weights.map(({ name }) => name)));
-  for (const name of [...names].filter((one) => !changing.has(one))) {
+  for (const name of [...names].filter((one) => !trained.has(one))) {
     const found = model.readWeights([name]).get(name) as Tensor;
     // Memory-mapped weights are read-only and are returned as the same object.
     if (found === context.source.get(name)) continue;
-    const expected = state.get(name)?.value ?? context.source.get(name)?.data;
+    const expected = stage?.frozenStatistics.get(name) ?? state.get(name)?.value ?? context.source.get(name)?.data;
     invariant(expected !== undefined, `${name} has no value at the source`);
     if (!sameBytes(found.data, expected))
       throw new ThawError('FrozenChanged', `${name} is frozen, but its values changed`);
   }
   return true;
+}
+
+/**
+ * Copies the running statistics that are in the state, but that the stage's steps must not change: those that were
+ * adapted, or updated by an earlier stage. A faulty update would change the state and the engine alike.
+ */
+function copyFrozenStatistics({ context, state, statistics }: RuntimeParts): Map<string, Float32Array> {
+  const moved = new Set(statisticsNames(statistics.moved));
+  const frozen = context.graph.layers
+    .filter(({ kind }) => kind === 'BatchNormalization')
+    .flatMap(({ weights }) => weights)
+    .filter(({ name, role }) => (role === 'movingMean' || role === 'movingVariance') && !moved.has(name))
+    .map(({ name }) => name);
+  return new Map([...valuesOf(state, frozen)].map(([name, { data }]) => [name, data.slice()]));
 }
 
 /** The tensors that a stage's steps change: those that it trains, and running statistics. */
