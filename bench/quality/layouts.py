@@ -133,6 +133,16 @@ def wikigold():
                 print(json.dumps(dict(tokens=tokens, tags=tags, split=split)), file=file)
 
 
+def btc():
+    # Tweets with characters that the tokenizer drops would have words without a token.
+    texts = (source / 'data/BTC/CONLL-format/data/h.conll').read_text().strip().split('\n\n')
+    tweets = shuffled(text for text in dict.fromkeys(texts) if re.fullmatch(r'([!-~]+\t\S+\n?)+', text))
+    with open(out / 'data.jsonl', 'w') as file:
+        for split, tweet in divide(tweets, train=400, valid=60, test=400):
+            tokens, tags = zip(*(line.split('\t') for line in tweet.split('\n')))
+            print(json.dumps(dict(tokens=tokens, tags=tags, split=split)), file=file)
+
+
 def groceries():
     for part, counts in (('train', dict(train=10, valid=2)), ('test', dict(test=10))):
         for kind in sorted((source / 'dataset' / part / 'Fruit').iterdir()):

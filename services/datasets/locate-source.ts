@@ -32,7 +32,12 @@ export async function locate(source: string, field: string, options: IndexOption
   if (scheme === 's3') {
     const location = mountedPath(source);
     if (kindOf(expandPath(location)?.folder ?? location)) return location;
-    throw new ThawError('SourceNotFound', `${field}: ${source} does not exist inside spec.data.source`);
+    if (field.startsWith('spec.data.'))
+      throw new ThawError('SourceNotFound', `${field}: ${source} does not exist inside spec.data.source`);
+    throw new ThawError(
+      'NotSupported',
+      `${field}: found ${source}, but only local data is supported here; download it first`,
+    );
   }
   if (scheme !== 'file') {
     throw new ThawError(

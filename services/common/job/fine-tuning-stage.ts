@@ -1,8 +1,8 @@
-// The presets `last-blocks` and `lp-ft` of a classifier with thousands of training samples: after the probe, one short
-// stage with cosine decay trains the last third of the backbone, or all of it (ADR 33).
+// The presets `last-blocks` and `lp-ft` for NER and for a classifier with thousands of training samples: after the probe,
+// one short stage with cosine decay trains the last third of the backbone, or all of it (ADR 33).
 
 import type { TaskName } from '../task-names.ts';
-import { hasThirdDefaults } from './defaults-version.ts';
+import { hasFourthDefaults, hasThirdDefaults } from './defaults-version.ts';
 import type { StageInput } from './presets.ts';
 import type { JobSpec } from './schema/job.ts';
 
@@ -18,17 +18,24 @@ export interface PresetFit {
   readonly isTransformer: boolean | undefined;
 }
 
-export const fineTuningSamplesMin = 2000;
+/** The number of training samples from which unfreezing is likely to improve on the probe, for the measured tasks. */
+export const fineTuningSamplesMin: Partial<Record<TaskName, number>> = {
+  imageClassification: 2000,
+  textClassification: 2000,
+  // Every word of a sentence has a label.
+  tokenClassification: 100,
+};
 
-/** Whether unfreezing is likely to improve on the probe. Only these tasks have been measured. */
 export function benefitsFromUnfreezing(task: TaskName, trainSamples: number): boolean {
-  return (task === 'imageClassification' || task === 'textClassification') && trainSamples >= fineTuningSamplesMin;
+  return trainSamples >= (fineTuningSamplesMin[task] ?? Infinity);
 }
 
 export function hasFineTuningStage(spec: JobSpec, trainSamples: number): boolean {
   const preset = spec.train.schedule?.preset;
-  const isPreset = (preset === 'last-blocks' || preset === 'lp-ft') && hasThirdDefaults(spec);
-  return isPreset && benefitsFromUnfreezing(spec.task, trainSamples);
+  const hasDefaults = spec.task === 'tokenClassification' ? hasFourthDefaults(spec) : hasThirdDefaults(spec);
+  return (
+    (preset === 'last-blocks' || preset === 'lp-ft') && hasDefaults && benefitsFromUnfreezing(spec.task, trainSamples)
+  );
 }
 
 /** The default batch size is lowered until an epoch has this many steps, because the stage has only a few epochs. */
@@ -37,11 +44,12 @@ export const fineTuningBatch = { epochSteps: 100, microBatchMin: 4 };
 const wantedSteps = 300;
 const [epochsMin, epochsMax] = [3, 5];
 
-export function fineTuningStage({ train, model, output }: JobSpec, fit: PresetFit): StageInput {
+export function fineTuningStage({ task, train, model, output }: JobSpec, fit: PresetFit): StageInput {
   const fittedEpochs = Math.min(epochsMax, Math.max(epochsMin, Math.round(wantedSteps / fit.stepsPerEpoch)));
   const epochs = train.schedule?.epochs ?? fittedEpochs;
   // Fine-tuning makes a model overconfident, so the loss would reject epochs that predict better.
-  const metric = output.metric ?? (train.classWeights ? 'balancedAccuracy' : 'accuracy');
+  const accuracy = train.classWeights ? 'balancedAccuracy' : 'accuracy';
+  const metric = output.metric ?? (task === 'tokenClassification' ? 'entityF1' : accuracy);
   const layers =
     train.schedule?.preset === 'lp-ft'
       ? { name: 'all', trainable: ['head/**', 'backbone/**'], layerDecay: 0.9 }

@@ -116,7 +116,7 @@ async function guessAt(location: string, given?: TaskName, named?: ColumnNames):
     },
     ...(chat && { hasAdapters: true }),
     ...(chat?.isSmall && { shards: fewShards }),
-    ...(task === 'semanticSegmentation' && samples.length < fewMasks.imagesBelow && { shards: fewMasks.shards }),
+    ...(samples.length < (smallBatchSamples[task] ?? 0) && { shards: smallBatchShards }),
     reading,
     warnings: [
       ...labelWarnings(samples, { labels, of }, reading.labels),
@@ -235,5 +235,6 @@ const [defaultStepSequences, chatStepsMin] = [16, 30];
 const trainFraction = 0.8;
 /** Number of shards for a dataset that would have fewer steps per epoch. */
 const fewShards = 4;
-/** With few images, a segmentation head learns rare classes only from many small batches (ADR 32). */
-const fewMasks = { imagesBelow: 200, shards: 2 };
+/** With fewer samples, these tasks need many small batches to learn rare classes (ADRs 32 and 33). */
+const smallBatchSamples: Partial<Record<TaskName, number>> = { semanticSegmentation: 200, tokenClassification: 2000 };
+const smallBatchShards = 2;

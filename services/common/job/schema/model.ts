@@ -75,7 +75,7 @@ const featuresSchema = z
   })
   .describe(
     "For video models: reduces the frozen backbone's features before they are cached for the head. Jobs with the " +
-      'same setting share one pass over the videos. `{precision: float32}` disables the reduction. Default: ' +
+      'same setting share one pass over the videos. This field replaces the whole default, so `{}` disables pooling. Default: ' +
       '{grid: 2} for V-JEPA 2, otherwise no reduction.',
   );
 

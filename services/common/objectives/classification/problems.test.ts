@@ -25,99 +25,96 @@ const confidence = { confidence: sparseOf([0, 10]), confidenceRight: sparseOf([0
 const mistake = { sample: 0, rank: 0.9, about: { truth: 0, prediction: 1 } };
 const mistakes = (...samples: (typeof mistake)[]): Evaluated__Output => withPart({ kept: { mistakes: { samples } } });
 
+const cases: readonly (readonly [string, Evaluated__Output, RegExp | null])[] = [
+  ['accepts valid totals', good, null],
+  [
+    'rejects an empty confusion matrix',
+    withPart({ counts: { confusion: sparseOf([]) } }),
+    /0 samples .*confusion.*; expected 10/,
+  ],
+  [
+    'rejects a confusion matrix cell out of range',
+    withPart({ counts: { confusion: { cells: [4], counts: [10] } } }),
+    /with cell 4/,
+  ],
+  [
+    'rejects a confusion matrix that misses a sample',
+    withPart({ counts: { confusion: sparseOf([7, 2]) } }),
+    /part 0, which has 9 samples in/,
+  ],
+  [
+    'rejects more top-5 hits than samples',
+    withPart({ sums: { topFive: 11 * fixedPointScale } }),
+    /11 of 10 .*top five/,
+  ],
+  [
+    'rejects a missing loss sum',
+    { ...good, parts: good.parts.map((part) => ({ ...part, sums: {} })) },
+    /part 0, which has no sum of loss$/,
+  ],
+  ['rejects missing score histograms', { ...good, counts: {} }, /reported 0 positive scores; expected 10/],
+  [
+    'rejects a score histogram with too few entries',
+    { ...good, counts: { ...good.counts, negativeScores: sparseOf([9]) } },
+    /reported 9 negative scores; expected 10/,
+  ],
+  [
+    'rejects a score for a nonexistent class',
+    { ...good, counts: { ...good.counts, negativeScores: { cells: [512], counts: [10] } } },
+    /negative scores with cell 512/,
+  ],
+  ['accepts valid confidence bins', withPart({ counts: confidence }), null],
+  [
+    'rejects an eleventh confidence bin',
+    withPart({ counts: { confidence: { cells: [10], counts: [10] } } }),
+    /confidences with cell 10/,
+  ],
+  [
+    'rejects a wrong count of temperature-scaled confidences',
+    withPart({ counts: { ...confidence, temperedConfidence: sparseOf([9]) } }),
+    /has 9 confidences; expected 10/,
+  ],
+  [
+    'rejects correct predictions in an empty confidence bin',
+    withPart({ counts: { ...confidence, confidenceRight: sparseOf([1]) } }),
+    /more correct/,
+  ],
+  [
+    'accepts confidence bins in which every prediction is correct',
+    withPart({ counts: { ...confidence, confidenceRight: confidence.confidence } }),
+    null,
+  ],
+  [
+    'rejects more correct predictions than samples in one confidence bin',
+    withPart({ counts: { confidence: sparseOf([4, 6]), confidenceRight: sparseOf([1, 7]) } }),
+    /more correct/,
+  ],
+  [
+    'accepts a part without samples or sums',
+    { parts: [{ part: 0, count: 0, badSamples: 3, sums: {}, counts: {}, kept: {} }], counts: {} },
+    null,
+  ],
+  ['accepts mistakes with probabilities of 1 and 0', mistakes({ ...mistake, rank: 1 }, { ...mistake, rank: 0 }), null],
+  ['accepts a valid retained mistake', mistakes(mistake), null],
+  [
+    'rejects more than eight retained mistakes',
+    mistakes(...new Array<typeof mistake>(9).fill(mistake)),
+    /9 samples; expected at most 8/,
+  ],
+  ['rejects a sample index out of range', mistakes({ ...mistake, sample: 20 }), /invalid .*"sample":20/],
+  ['rejects a true class out of range', mistakes({ ...mistake, about: { truth: 2, prediction: 1 } }), /invalid/],
+  ['rejects a predicted class out of range', mistakes({ ...mistake, about: { truth: 0, prediction: 2 } }), /invalid/],
+  ['rejects a probability below 0', mistakes({ ...mistake, rank: -0.5 }), /invalid/],
+  [
+    'rejects a mistake whose prediction is correct',
+    mistakes({ ...mistake, about: { truth: 1, prediction: 1 } }),
+    /invalid/,
+  ],
+  ['rejects a probability of NaN', mistakes({ ...mistake, rank: Number.NaN }), /invalid/],
+  ['rejects a probability above 1', mistakes({ ...mistake, rank: 1.5 }), /invalid/],
+];
+
 describe('validation of reported classification totals', () => {
-  const cases: readonly (readonly [string, Evaluated__Output, RegExp | null])[] = [
-    ['accepts valid totals', good, null],
-    [
-      'rejects an empty confusion matrix',
-      withPart({ counts: { confusion: sparseOf([]) } }),
-      /0 samples .*confusion.*; expected 10/,
-    ],
-    [
-      'rejects a confusion matrix cell out of range',
-      withPart({ counts: { confusion: { cells: [4], counts: [10] } } }),
-      /with cell 4/,
-    ],
-    [
-      'rejects a confusion matrix that misses a sample',
-      withPart({ counts: { confusion: sparseOf([7, 2]) } }),
-      /part 0, which has 9 samples in/,
-    ],
-    [
-      'rejects more top-5 hits than samples',
-      withPart({ sums: { topFive: 11 * fixedPointScale } }),
-      /11 of 10 .*top five/,
-    ],
-    [
-      'rejects a missing loss sum',
-      { ...good, parts: good.parts.map((part) => ({ ...part, sums: {} })) },
-      /part 0, which has no sum of loss$/,
-    ],
-    ['rejects missing score histograms', { ...good, counts: {} }, /reported 0 positive scores; expected 10/],
-    [
-      'rejects a score histogram with too few entries',
-      { ...good, counts: { ...good.counts, negativeScores: sparseOf([9]) } },
-      /reported 9 negative scores; expected 10/,
-    ],
-    [
-      'rejects a score for a nonexistent class',
-      { ...good, counts: { ...good.counts, negativeScores: { cells: [512], counts: [10] } } },
-      /negative scores with cell 512/,
-    ],
-    ['accepts valid confidence bins', withPart({ counts: confidence }), null],
-    [
-      'rejects an eleventh confidence bin',
-      withPart({ counts: { confidence: { cells: [10], counts: [10] } } }),
-      /confidences with cell 10/,
-    ],
-    [
-      'rejects a wrong count of temperature-scaled confidences',
-      withPart({ counts: { ...confidence, temperedConfidence: sparseOf([9]) } }),
-      /has 9 confidences; expected 10/,
-    ],
-    [
-      'rejects correct predictions in an empty confidence bin',
-      withPart({ counts: { ...confidence, confidenceRight: sparseOf([1]) } }),
-      /more correct/,
-    ],
-    [
-      'accepts confidence bins in which every prediction is correct',
-      withPart({ counts: { ...confidence, confidenceRight: confidence.confidence } }),
-      null,
-    ],
-    [
-      'rejects more correct predictions than samples in one confidence bin',
-      withPart({ counts: { confidence: sparseOf([4, 6]), confidenceRight: sparseOf([1, 7]) } }),
-      /more correct/,
-    ],
-    [
-      'accepts a part without samples or sums',
-      { parts: [{ part: 0, count: 0, badSamples: 3, sums: {}, counts: {}, kept: {} }], counts: {} },
-      null,
-    ],
-    [
-      'accepts mistakes with probabilities of 1 and 0',
-      mistakes({ ...mistake, rank: 1 }, { ...mistake, rank: 0 }),
-      null,
-    ],
-    ['accepts a valid retained mistake', mistakes(mistake), null],
-    [
-      'rejects more than eight retained mistakes',
-      mistakes(...new Array<typeof mistake>(9).fill(mistake)),
-      /9 samples; expected at most 8/,
-    ],
-    ['rejects a sample index out of range', mistakes({ ...mistake, sample: 20 }), /invalid .*"sample":20/],
-    ['rejects a true class out of range', mistakes({ ...mistake, about: { truth: 2, prediction: 1 } }), /invalid/],
-    ['rejects a predicted class out of range', mistakes({ ...mistake, about: { truth: 0, prediction: 2 } }), /invalid/],
-    ['rejects a probability below 0', mistakes({ ...mistake, rank: -0.5 }), /invalid/],
-    [
-      'rejects a mistake whose prediction is correct',
-      mistakes({ ...mistake, about: { truth: 1, prediction: 1 } }),
-      /invalid/,
-    ],
-    ['rejects a probability of NaN', mistakes({ ...mistake, rank: Number.NaN }), /invalid/],
-    ['rejects a probability above 1', mistakes({ ...mistake, rank: 1.5 }), /invalid/],
-  ];
   for (const [name, evaluated, said] of cases) {
     it(name, () => {
       const problem = classesProblem(evaluated, { outputs: 2, samples: 20, temperatures: [] });
