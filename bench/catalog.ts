@@ -293,11 +293,11 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./large-video/large-video.ts')).benchLargeVideo,
     },
     monitoring: {
-      summary: "The dashboard's answers and the alerts for a simulated video job, with a real Prometheus",
+      summary: 'Dashboard answers and alerts with a real Prometheus',
       options: {
         cases: 'elastic,bucket,decoding,gpu,time-left-gpu,time-left-cpu,alerts',
         seconds: '1200 (of the healthy pass)',
-        folder: 'keeps the logs, and the first screen of every second',
+        folder: 'keeps the logs and the panel values',
       },
       accumulates: true,
       load: async () => (await import('./large-video/monitoring.ts')).benchMonitoring,

@@ -36,7 +36,7 @@ export async function locate(source: string, field: string, options: IndexOption
       throw new ThawError('SourceNotFound', `${field}: ${source} does not exist inside spec.data.source`);
     throw new ThawError(
       'NotSupported',
-      `${field}: found ${source}, but only local data is supported here; download it first`,
+      `${field}: found "${source}", but only local data is supported here; download it first`,
     );
   }
   if (scheme !== 'file') {

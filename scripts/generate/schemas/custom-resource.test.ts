@@ -58,7 +58,7 @@ test('the job CRD declares the scale subresource and the columns for kubectl get
   const columns = narrow?.map(({ name }) => name.toUpperCase());
   assert.deepEqual(columns, ['STATE', 'PROGRESS', 'STAGE', 'LOSS', 'TRAINERS', 'NOW', 'ETA', 'REASON', 'AGE']);
   const wide = version?.additionalPrinterColumns.filter((column) => 'priority' in column).map(({ name }) => name);
-  assert.deepEqual(wide, ['Served', 'Next']);
+  assert.deepEqual(wide, ['Bottleneck', 'Served', 'Next']);
   const { replicas } = schema.properties?.spec?.properties?.trainers?.properties ?? {};
   assert.equal(replicas?.default, 1, 'GET /scale fails where replicas may be missing');
   assert.deepEqual(schema.properties?.spec?.properties?.trainers?.default, {}, 'and it is filled in');

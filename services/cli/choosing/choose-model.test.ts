@@ -43,16 +43,24 @@ await writeTable('classes.csv', 300, (i) => `class-${i % 15}`);
 await writeTable('few.csv', 12, (i) => `class-${i % 2}`);
 await writeTable('tags.csv', 60, (i) => ['a', 'b', 'a|b'][i % 3] as string);
 
-/** Gives the models in `informed` features that encode each sample's labels, and the others constant ones. */
-function scriptFeatures(context: TestContext, informed: readonly string[]): Omit<FeatureSubject, 'weights'>[] {
+/**
+ * Gives the models in `informed` features that encode each sample's labels, those in `partly` for every second
+ * sample, and the others constant ones.
+ */
+function scriptFeatures(
+  context: TestContext,
+  informed: readonly string[],
+  partly: readonly string[] = [],
+): Omit<FeatureSubject, 'weights'>[] {
   const subjects: Omit<FeatureSubject, 'weights'>[] = [];
   scriptedModels(context, {
     computeFeatures({ subject }) {
       subjects.push(subject);
       const { sets, classes } = readManifest(subject.manifest);
-      const isInformed = informed.includes(subject.job.model.source);
-      const encoded = (labels: readonly number[]) => classes.map((_, i) => Number(isInformed && labels.includes(i)));
+      const { source } = subject.job.model;
       const rows = subject.refs.map(({ set, index }) => {
+        const isInformed = informed.includes(source) || (partly.includes(source) && index % 2 === 0);
+        const encoded = (labels: readonly number[]) => classes.map((_, i) => Number(isInformed && labels.includes(i)));
         const { labels, regions } = sets[set as 'train'];
         const found = regions && unpackAnnotations(regions.at(index) as Uint8Array);
         if (found?.kind !== 'mask')
@@ -87,21 +95,24 @@ async function choose(
 }
 
 describe('model selection by linear probe', () => {
-  for (const [informed, expected] of [
-    [['file:other'], 'file:other'],
-    [['file:usual'], 'file:usual'],
-    [['file:usual', 'file:other'], 'file:usual'],
+  const [usual, other] = ['file:usual', 'file:other'];
+  for (const [what, informed, partly, expected, finding] of [
+    ['only the alternative separates the classes', [other], [], other, '100% with file:other, so'],
+    ['only the default separates the classes', [usual], [], usual, 'with file:other, which is chance level'],
+    ['the default separates the classes better', [usual], [other], usual, 'and 100% with file:usual'],
+    ['the alternative separates the classes better', [], [other], other, '% with file:usual'],
+    ['both separate the classes equally well', [], [usual, other], usual, '% with file:usual'],
   ] as const) {
-    it(`chooses ${expected} if the features of ${informed.join(' and ')} separate the classes`, async (context) => {
-      scriptFeatures(context, informed);
+    it(`chooses ${expected} if ${what}`, async (context) => {
+      scriptFeatures(context, informed, partly);
       const { model, choice = '' } = await choose('classes.csv');
       assert.equal(model, expected);
-      assert.match(choice, new RegExp(`accuracy on 128 clips is .*100% with ${informed[0]}`));
+      assert.match(choice, new RegExp(`accuracy on 128 clips is .*${finding}`));
     });
   }
 
   it('probes each model on a small subset, with at most 12 classes and no test samples', async (context) => {
-    const subjects = scriptFeatures(context, []);
+    const subjects = scriptFeatures(context, [], [other]);
     await choose('classes.csv', { set: ['model.input.segments=4', 'train.schedule={preset: full}'] });
     for (const source of ['file:usual', 'file:other']) {
       const own = subjects.filter(({ job }) => job.model.source === source);
@@ -129,7 +140,7 @@ describe('model selection by linear probe', () => {
       trial,
     });
     assert.equal(model, 'file:other-image');
-    assert.match(choice, /mean IoU on 24 images is 100% with file:other-image and \d?\d% with/);
+    assert.match(choice, /mean IoU on 24 images is 100% with file:other-image/);
   });
 
   it('extracts no features and keeps the default model for a tiny training set', async (context) => {

@@ -76,7 +76,7 @@ interface Scores {
 }
 
 /** Scores the default model only if the alternative is neither saturated nor at chance level. */
-export async function verdict({ other, chance, usual }: Scores): Promise<TrialResult> {
+async function verdict({ other, chance, usual }: Scores): Promise<TrialResult> {
   const percent = (score: number): string => `${Math.round(100 * score)}%`;
   const first = `${percent(other.score)} with ${other.model}`;
   if (other.score - chance <= leadMin) return { finding: `${first}, which is chance level`, isBetter: false };
