@@ -115,7 +115,7 @@ it('thaw status --watch prints a line per change, then the outcome', async (cont
   const [first = '', ...rest] = world.stdoutText().split('\n');
   assert.match(
     first,
-    /^stage 2 of 3 "block5", epoch 3 of at most 12, step 14\/24, .* 1\/2 trainers, about 1:23 left in total$/,
+    /^stage 2 of 3 "block5", epoch 3 of at most 12, step 14\/24, .* 1\/2 trainers, 41 % done, about 1:23 left in total$/,
   );
   assert.match(rest.join('\n'), /^digits failed: \[NonFinite\]/);
   assert.equal(world.status(), 1);
