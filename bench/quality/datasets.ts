@@ -208,7 +208,6 @@ export const datasets: readonly Dataset[] = [
     paths: ['data/BTC/CONLL-format'],
     data: 'data.jsonl',
     recipe: recipes.entities,
-    isHeldOut: true,
   },
 ];
 

@@ -80,6 +80,17 @@ test('thaw init on a GPU chooses linear probing then fine-tuning (lp-ft) for ima
   assert.deepEqual(parse(ofImages).train, { schedule: { preset: 'lp-ft' } });
 });
 
+test('thaw init chooses to fine-tune all layers in small batches for NER with 100 or more samples', async (context) => {
+  const sentence = (row: number) => JSON.stringify({ tokens: ['Ada', 'wrote', `${row}`], tags: ['B-PER', 'O', 'O'] });
+  const sentences = (rows: number) => Array.from({ length: rows }, (_, row) => `${sentence(row)}\n`).join('');
+  const { init, read } = await aFolder(context, { 'many.jsonl': sentences(140), 'few.jsonl': sentences(110) });
+  await init('many.jsonl');
+  await init('few.jsonl');
+  const { data, train } = parse(await read('many.yaml'));
+  assert.deepEqual([data.shards, train], [2, { schedule: { preset: 'lp-ft' } }]);
+  assert.equal(parse(await read('few.yaml')).train, undefined);
+});
+
 for (const field of ['model.adapters.rank=4', 'train.schedule.stages=[{name: a, epochs: 1}]', 'defaults=2']) {
   test(`thaw init chooses no fine-tuning strategy if the user passes --set ${field}`, async (context) => {
     const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });

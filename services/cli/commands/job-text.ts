@@ -21,7 +21,7 @@ const schedules: Partial<Record<GuessedJob['task'], string>> = {
 };
 
 const lastBlocksLine = 'schedule: {preset: last-blocks}   # train the head, then unfreeze the last blocks';
-/** The presets of a job that benefits from unfreezing. All layers were more accurate only for images (ADR 33). */
+/** The presets of a job that benefits from unfreezing. NER needs all layers, and images gain from them (ADR 33). */
 const unfreezing = {
   partial: { preset: 'last-blocks', reason: 'slower than linear-probe, but usually better' },
   full: { preset: 'lp-ft', reason: 'trains all layers, which usually beats linear-probe' },
@@ -58,7 +58,8 @@ export function jobText(guessed: GuessedJob, { dataPath, gpus, several, set = []
   };
   const isShort = Object.keys(data).length === 1;
   const unfreezes = benefitsFromUnfreezing(task, trainSamples) && !set.some((field) => scheduleFields.test(field));
-  const { preset, reason } = unfreezing[gpus && task === 'imageClassification' ? 'full' : 'partial'];
+  const trainsAllLayers = task === 'tokenClassification' || (gpus && task === 'imageClassification');
+  const { preset, reason } = unfreezing[trainsAllLayers ? 'full' : 'partial'];
   const presetReason = `${reason} with ${fineTuningSamplesMin[task]}+ samples`;
   const train = { ...(several?.batch && trainSettings(several.batch)), ...(unfreezes && { schedule: { preset } }) };
   const hasTrain = Object.keys(train).length > 0;

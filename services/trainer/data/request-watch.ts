@@ -1,4 +1,4 @@
-// Tracks whether loading is unreleased up by downloads. Blocks are consumed in the order of their requests, so only the oldest
+// Tracks whether loading is held up by downloads. Blocks are consumed in the order of their requests, so only the oldest
 // open request matters: later ones may wait for room in the download budget just because decoding is slow.
 
 import type { FileLease } from './download-scheduler.ts';

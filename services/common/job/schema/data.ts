@@ -12,6 +12,8 @@ export const augmentationSchema = oneOf(
 ).describe('One augmentation: exactly one key.');
 
 const column = (meaning: string) => z.string().min(1).optional().describe(meaning);
+const splitSource = (split: string) =>
+  source(`Source of the ${split} set.`, 'file:PATH, example:NAME or s3://BUCKET/KEY');
 
 export const splitSchema = z
   .strictObject({
@@ -39,9 +41,9 @@ export const splitSchema = z
       ),
     folders: z
       .strictObject({
-        train: source('Source of the training set.'),
-        validation: source('Source of the validation set.'),
-        test: source('Source of the test set.'),
+        train: splitSource('training'),
+        validation: splitSource('validation'),
+        test: splitSource('test'),
       })
       .optional()
       .describe('A separate source for each split, instead of fractions.'),
