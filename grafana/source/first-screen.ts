@@ -138,7 +138,11 @@ const answers = [
     .textMode(BigValueTextMode.ValueAndName)
     .reduceOptions(new ReduceDataOptionsBuilder().calcs(['lastNotNull'])),
   estimate(
-    { title: 'Estimated time left', unit: 's', description: 'Includes an estimate of when each stage will stop early.' },
+    {
+      title: 'Estimated time left',
+      unit: 's',
+      description: 'Includes an estimate of when each stage will stop early.',
+    },
     `0 * ${hasEnded} or ${whileRunning(remaining)}`,
   ),
   estimate(

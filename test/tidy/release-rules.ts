@@ -9,7 +9,7 @@ export interface Release {
 }
 
 /** Edit this only when you make a release. */
-export const lastRelease: Release = { version: '0.3.0', protocolVersion: 18, latestDefaults: 3, numericsVersion: 2 };
+export const lastRelease: Release = { version: '0.4.0', protocolVersion: 19, latestDefaults: 4, numericsVersion: 2 };
 
 const sectionLinesMax = 60;
 

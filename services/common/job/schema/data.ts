@@ -46,7 +46,9 @@ export const splitSchema = z
         test: splitSource('test'),
       })
       .optional()
-      .describe('A separate source for each split, instead of fractions.'),
+      .describe(
+        'A separate source for each split, instead of fractions. In a bucket, these are s3: folders in `source`.',
+      ),
   })
   .describe(
     'Train/validation/test split: either deterministic by the hash of the sample ID and stratified by class ' +
