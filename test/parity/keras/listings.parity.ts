@@ -36,12 +36,11 @@ const trainSamples = shards * microBatch;
 const python = await pythonWith(['tensorflow-cpu==2.21.0', 'keras==3.15.1', 'safetensors==0.8.0']);
 if (typeof python === 'string') throw new Error(python);
 
-const folder = await temporaryFolder({ after });
-
 for (const { example, hidden } of [
   { example: 'vgg16', hidden: 0 },
   { example: 'skin-lesions', hidden: 128 },
 ]) {
+  const folder = await temporaryFolder({ after });
   describe(`examples/${example}.yaml and Keras`, () => {
     let losses: readonly number[] = [];
     let start: Weights = new Map();
@@ -67,7 +66,7 @@ for (const { example, hidden } of [
       assert.equal(keras.length, steps);
       const apart = losses.map((loss, step) => Math.abs(loss / (keras[step] as number) - 1));
       context.diagnostic(`loss ${losses[0]} to ${losses.at(-1)}; at most ${Math.max(...apart).toExponential(1)} apart`);
-      assert.ok((losses.at(-1) as number) < (losses[0] as number) / 2, 'hardly anything was learnt');
+      assert.ok((losses.at(-1) as number) < (losses[0] as number) / 2, 'the loss hardly fell');
       assert.ok(Math.max(...apart) <= lossTolerance, `${apart}`);
     });
 
