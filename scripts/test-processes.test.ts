@@ -21,7 +21,7 @@ test('the test runner uses one process per package, and one process per file und
   );
 });
 
-test('test files that share a process start running only after all of them have loaded', async (context) => {
+test('a test process loads all of its test files before running any test', async (context) => {
   const folder = await temporaryFolder(context);
   const [text = ''] = testProcesses([{ in: 'services/a/quick.mjs' }, { in: 'services/a/slow.mjs' }]).values();
   await writeFiles(folder, {

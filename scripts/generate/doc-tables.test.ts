@@ -7,7 +7,7 @@ import { fillTables } from './doc-tables.ts';
 const block = (marker: string, row = '| old |') => `<!-- ${marker} -->\n\n${row}\n\n<!-- end -->`;
 const fill = (page: string, ...tables: [string, string][]) => fillTables('docs/benchmarks.md', page, new Map(tables));
 
-test('a benchmark table in the docs is rejected if no result file generates it', () => {
+test('generating the docs fails on a benchmark table that has no matching result file', () => {
   assert.throws(() => fill('Text\n\n| typed |'), /\| typed \|/);
   assert.throws(() => fill(block('generated: benchmark sft')), /benchmark sft/);
 });

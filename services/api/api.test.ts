@@ -60,7 +60,7 @@ test("a run that fails throws the command's code and message", async (context) =
   await assert.rejects(plan('a', odd), { code: 'Internal', message: 'error [Unheard] x' });
 });
 
-test("an abort signal ends the command, and its reason becomes the error's cause", async (context) => {
+test('aborting an API call throws Cancelled, with the abort reason as the cause', async (context) => {
   const options = await insteadOfThaw(
     context,
     "process.on('SIGINT', () => process.exit(130));\nawait new Promise((r) => setTimeout(r, 60000));",
@@ -72,7 +72,7 @@ test("an abort signal ends the command, and its reason becomes the error's cause
   });
 });
 
-test('the temporary file for a job passed as an object is deleted once the command produces output', async (context) => {
+test('a job object is passed to the CLI in a temporary file, which is deleted after the first output', async (context) => {
   const cwd = await temporaryFolder(context);
   const seen: unknown[] = [];
   const work = async function* (file: string) {
@@ -102,7 +102,7 @@ async function shellForThaw(context: TestContext, script: string) {
   return { cwd: folder, env: { PATH } };
 }
 
-test("leaving the for-await loop over a run's events stops the run and waits for its checkpoint", async (context) => {
+test('breaking out of a loop over run events interrupts the run and waits for a clean shutdown', async (context) => {
   const options = await shellForThaw(context, `trap ': > stored; exit 130' INT\necho '{"kind":"x"}'\nread -r _`);
   for await (const _event of run('a', options)) break;
   assert.ok((await readdir(options.cwd)).includes('stored'));
@@ -153,7 +153,7 @@ test('concurrent jobs passed as objects get separate temporary files, which are 
   assert.deepEqual(await readdir(cwd), []);
 });
 
-test("a run without a final event throws the command's error, or a fallback message", async (context) => {
+test('a run whose process exits unexpectedly throws an error with the stderr text, if any', async (context) => {
   for (const [script, message] of [
     ["echo ' Killed ' >&2", 'Killed'],
     ['echo >&2', /without an error message$/],

@@ -36,7 +36,7 @@ async function aModel(context: TestContext, reply: Parameters<typeof aServer>[1]
   return { ...server, model };
 }
 
-test('a loaded model sends files and buffers to its local server as raw bytes, and text samples as JSON', async (context) => {
+test('predict sends files and buffers to the model server as raw bytes, and texts as JSON', async (context) => {
   const { model, options, calls } = await aModel(context, (body, type) => [200, { body, type }]);
   assert.equal(model.task, 'any');
   assert.match((await calls()).at(-1) ?? '', / serve out\/a --listen 127\.0\.0\.1:0 --json --body-megabytes 5$/);
@@ -49,7 +49,7 @@ test('a loaded model sends files and buffers to its local server as raw bytes, a
   await assert.rejects(model.predict('b.png'), { code: 'SourceNotFound', message: /^b\.png: cannot be read/ });
 });
 
-test('predict handles each HTTP error status by returning the error, retrying or throwing', async (context) => {
+test('predict returns an error result on HTTP 422, retries on 503, and throws on 413 or 500', async (context) => {
   const replies: Reply[] = [
     [422, { error: 'no picture' }],
     [503, {}],

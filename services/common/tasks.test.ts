@@ -4,7 +4,7 @@ import { taskNames } from './task-names.ts';
 import { inferenceCommand, isLowerBetter, metricRules, modelDescription, nounOf, tasks } from './tasks.ts';
 
 for (const kind of ['losses', 'metrics'] as const) {
-  it(`${kind} that share a name across tasks also share their definition`, () => {
+  it(`${kind} with the same name have the same definition in every task`, () => {
     const known = new Map<string, unknown>();
     for (const [name, meaning] of taskNames.flatMap((task) => Object.entries(tasks[task].objective[kind]))) {
       assert.deepEqual(known.get(name) ?? meaning, meaning, `"${name}" means two things`);

@@ -93,7 +93,7 @@ test("the plan's time estimates scale inversely with the machine's speed", async
   assert.deepEqual([data.pace, data.windows], [pace, windows]);
 });
 
-test("the plan summary lists augmented views, the retention task and each stage's cached features", async (context) => {
+test("the plan summary shows each stage's feature cache size, including augmented copies of the samples", async (context) => {
   const baseDir = await temporaryFolder(context);
   await writeTinyJob(baseDir, { images: { classes: ['circle', 'square'], perClass: 10 } });
   const jobText = aTinyJob({ spec: { data: { augment: [{ flip: {} }], views: 4 }, trainers: { replicas: 2 } } });

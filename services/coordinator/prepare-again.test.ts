@@ -32,7 +32,7 @@ async function goneOnWith(out: string, options: PrepareOptions & JobText, begun:
   return again;
 }
 
-test('a run from an older version resumes with its samples and splits, but not with changed data', async (context) => {
+test('a run started by an older version resumes with the same samples and splits', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { classes: ['circle', 'square', 'stripes', 'rhombus', 'cross'], perClass: 4 } });
   const images = path.join(folder, 'images');
@@ -106,7 +106,7 @@ test('an NER run from an older version resumes with the same entities and tokens
   await resumed('A ');
 });
 
-test('a language model run from an older version resumes without the end-of-text tokens it omitted', async (context) => {
+test('a language model run started by an older version resumes with the same tokenization', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   await writeFile(path.join(folder, 'all.txt'), 'A line of some words.<|endoftext|>\n\n'.repeat(600));

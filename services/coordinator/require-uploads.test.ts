@@ -49,7 +49,7 @@ test('the error for a mistyped source path lists the entries of the nearest exis
   assert.equal(await said('file:images/elephants'), 'images contains cats, jobs');
 });
 
-test("a job waits for no upload if its inputs are another job's output or on another volume", async (context) => {
+test('a job does not wait for uploads of inputs that come from another job or a mounted volume', async (context) => {
   const baseDir = await temporaryFolder(context);
   const spec = { model: { source: 'file:jobs/team/digits' }, data: { source: 'file:/mnt/pictures' } };
   await requireUploads({ jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir }, path.join(baseDir, 'cache'));
@@ -66,7 +66,7 @@ test('an unreachable model hub becomes a NotUploaded error that suggests thaw up
   assert.equal(orNotUploaded(other), other);
 });
 
-test("a failed download of an example's package is reported as a NotUploaded error", () => {
+test('a failed download of an example dataset is reported as a NotUploaded error', () => {
   const found = new ThawError('SourceNotFound', 'no example', { cause: new PackageUnreachable('nobody answers') });
   assert.equal((orNotUploaded(found) as ThawError).code, 'NotUploaded');
 });

@@ -78,7 +78,7 @@ test('a run resumes although the dataset can no longer be listed', async (contex
   assert.deepEqual(bytesOf(await resume()), bytesOf(begun));
 });
 
-test('a run from an older version that stored only the manifest resumes from that manifest', async (context) => {
+test('a run from an older version resumes with the original samples after new images are added', async (context) => {
   const folder = await imageFolder(context);
   const { begun, resume, out } = await stoppedRun(folder);
   await rm(resultFiles(out).dataset, { recursive: true });
@@ -96,7 +96,7 @@ test('resuming fails and names a missing or modified sample, even if its size is
   await assert.rejects(resume(), { code: 'OutputConflict', message: /square\/003\.png is missing/ });
 });
 
-test('resuming fails if the data settings have changed, despite the stored manifest', async (context) => {
+test("resuming fails if the job's data settings have changed", async (context) => {
   const { resume } = await stoppedRun(await imageFolder(context));
   const jobText = aTinyJob({ spec: { data: { ignore: ['**/000.png'] } } });
   await assert.rejects(resume({ jobText }), { code: 'OutputConflict' });
@@ -157,7 +157,7 @@ test('resuming fails and names a deleted or replaced S3 object, even if its size
   }
 });
 
-test('a bucket listing error fails a resumed run, but does not affect a coordinator failover', async (context) => {
+test("an HTTP 403 from the dataset's bucket fails a resume, but not a coordinator failover", async (context) => {
   const { begun, resume } = await runOnBucket(context);
   const s3 = { endpoint: `http://${await serveHttp(context, (_, response) => response.writeHead(403).end())}` };
   await assert.rejects(resume({ s3 }), { code: 'SourceNotFound', message: /403/ });

@@ -107,7 +107,7 @@ after(async () => {
 });
 
 describe('a coordinator', () => {
-  it('serves metrics before it has claimed its job', async () => {
+  it('serves Prometheus metrics while the job is still being prepared', async () => {
     let whilePreparing = '';
     const run = start('scraped', {
       async openNats() {
@@ -161,7 +161,7 @@ describe('a coordinator', () => {
     assert.deepEqual([await markOf('served'), existsSync(files.coordinator)], [['served', 'Cancelled', null], false]);
   });
 
-  it('resumes a job from its output folder alone, even if the broker still has the old job state', async () => {
+  it('resumes a job from the output folder without being given the job file', async () => {
     const out = path.join(folder, 'resumed');
     await start('resumed').cancel();
     const { blobs } = resultFiles(out);
@@ -225,7 +225,7 @@ describe('a coordinator', () => {
     ['BrokerLost', true, 'Running'],
     ['Cancelled', true, 'Cancelled'],
   ] as const) {
-    it(`that ends with ${code}, ${isReplaced ? 'with' : 'without'} a successor, marks the run as ${state}`, async () => {
+    it(`that exits with ${code} marks the run as ${state} ${isReplaced ? 'with' : 'without'} a replacement coordinator`, async () => {
       const openNats = () => Promise.reject(new ThawError(code, 'before the broker was there'));
       const { ended } = start(state, { openNats, ...(isReplaced && { dismissed: Promise.resolve() }) });
       await assert.rejects(ended, { code });
@@ -233,7 +233,7 @@ describe('a coordinator', () => {
     });
   }
 
-  it("on a cluster keeps reporting the job's outcome until it is dismissed", async () => {
+  it('on a cluster still answers status requests after the job has ended', async () => {
     const news = new EventEmitter();
     const run = start('pod', { dismissed: once(news, 'dismissed').then(() => undefined) });
     const jobs = connectJobs(`127.0.0.1:${(await run.ready).grpcPort}`, access);

@@ -15,7 +15,7 @@ import { aPreparedJob } from './testing/a-prepared-job.ts';
 
 const prepared = aPreparedJob({ stages: [] });
 
-it('storeArtifacts stores the blobs that trainers fetch, and optional ones only if the job has them', async (context) => {
+it('the job definition, model graph, weights and dataset manifest are stored for trainers to download', async (context) => {
   const blobs = diskBlobStore(await temporaryFolder(context));
   const { artifacts: plain } = await storeArtifacts(prepared, { blobs });
   assert.deepEqual(Object.keys(plain).sort(), ['dataRoot', 'graph', 'job', 'manifest', 'weights']);
@@ -43,7 +43,7 @@ it('the shared cache folder is created, unless it is in a bucket', async (contex
   await assert.rejects(storeArtifacts(blocked, { blobs }), { code: 'StorageFailed', message: /cache\.shared/ });
 });
 
-it('weights whose hash is already cached are written to the blob store only when first read', async (context) => {
+it('pretrained weights with a cached hash are not copied to the blob store until they are read', async (context) => {
   const folder = await temporaryFolder(context);
   const stored = async (run: string, offers: boolean, value = 3) => {
     const gamma = largeTensor([4], { type: 'F32', origin: `all ${value}` }, () => new Float32Array(4).fill(value));

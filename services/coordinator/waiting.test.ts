@@ -34,7 +34,7 @@ it('a coordinator that is waiting to start streams the reason to watching client
   taken.close();
 });
 
-it('untilUploaded retries on NotUploaded, but on no other error', async () => {
+it('waiting for an upload retries after a NotUploaded error, but fails on other errors', async () => {
   const told: Wait[] = [];
   const waiting = { report: (wait: Wait) => told.push(wait), over: async () => undefined };
   const errors = [

@@ -10,7 +10,7 @@ const namesIn = (...given: Parameters<typeof weightBlobs>) => weightBlobs(...giv
 /** Only shapes decide, so that no tensor needs its values. */
 const hollow = (size: number) => ({ shape: [size], data: new Float32Array() });
 
-it('pretrained weights, randomly initialized weights and the original classifier get separate blobs', () => {
+it('pretrained and randomly initialized weights are stored in separate blobs', () => {
   assert.deepEqual(namesIn(graph, weights), [source, drawn]);
   const withOld = new Map([...weights, ['backbone/logits/kernel', hollow(4)]]);
   assert.deepEqual(namesIn(graph, withOld), [source, drawn, ['backbone/logits/kernel']]);
@@ -28,7 +28,7 @@ it("a large text model's weights are split into blobs of about 2^27 values", () 
   ]);
 });
 
-it('adapter weights are classified as randomly initialized, not pretrained', () => {
+it('adapter weights are stored in the same blob as the other randomly initialized weights', () => {
   const kernels = ['text_adapter_down/kernel', 'text_adapter_up/kernel'];
   const specs = kernels.map((name) => ({ name, shape: [4], role: 'kernel' as const }));
   const layer: Layer = { path: 'text', kind: 'Dense', config: {}, inputs: [], weights: specs, outputShape: [4] };
@@ -37,7 +37,7 @@ it('adapter weights are classified as randomly initialized, not pretrained', () 
   assert.deepEqual(namesIn(adapted, all), [source, [...drawn, ...kernels]]);
 });
 
-it("a pretrained model's own head does not count as randomly initialized", () => {
+it("a pretrained model's original head is stored in a separate blob", () => {
   const withOld = new Map([...weights, ['backbone/head/kernel', hollow(4)]]);
   assert.deepEqual(namesIn(graph, withOld), [source, drawn, ['backbone/head/kernel']]);
 });

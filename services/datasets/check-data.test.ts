@@ -74,7 +74,7 @@ test('a split fails as soon as its bad samples exceed the allowed fraction', asy
   );
 });
 
-test('missing files count toward data.maxBadSamples for the whole dataset, not per split', async (context) => {
+test('the data.maxBadSamples option limits the fraction of missing files in the whole dataset', async (context) => {
   const { samples, missing, isEnough, over } = await checked(context, { '3.txt': '' }, 0.04);
   assert.deepEqual([samples, missing], [20, [{ id: '3.txt', set: null, reason: 'is missing' }]]);
   assert.deepEqual([isEnough, over], [false, [{ of: 'listed', bad: 1, samples: 20, allowed: 0 }]]);

@@ -4,7 +4,7 @@ import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { dataSpecOf } from './data-spec.ts';
 
-test("the job's data settings are passed to the dataset reader, with jsonl treated like csv", () => {
+test("the job's data settings are passed to the dataset reader", () => {
   const specOf = (data: object) => dataSpecOf(parseJobFile(aTinyJob({ spec: { data } }), 'job.yaml').job.spec);
   const { split, labels, missingMax, source } = specOf({ maxBadSamples: 0.25 });
   assert.deepEqual([source, labels, missingMax], ['file:images', 'classes', 0.25]);

@@ -5,7 +5,7 @@ import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts
 import { writeModel } from '../../test/support/fixtures/tiny-texts.ts';
 import { eosTokenFor } from './eos-token.ts';
 
-test('only language modeling splits files at an end-of-text token', async (context) => {
+test("the tokenizer's end-of-text token is used for language modeling, but not for text classification", async (context) => {
   const folder = await temporaryFolder(context);
   await writeModel(folder, {}, new Map());
   const files = { tokenizer: path.join(folder, 'tokenizer.json'), config: path.join(folder, 'tokenizer_config.json') };

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { listWithExtraction, writtenFolder } from './extracted-samples.ts';
 
-test('texts from table cells are extracted into one cache file and addressed by byte range', async (context) => {
+test('texts from table cells are cached in one file, each with a byte offset and length', async (context) => {
   const folder = await temporaryFolder(context);
   const texts = ['Grüße', '', 'z'];
   const { pieces, written } = await listWithExtraction(folder, 'list', async (list) => ({
@@ -26,7 +26,7 @@ test('texts from table cells are extracted into one cache file and addressed by 
   );
 });
 
-test('extracted texts larger than the write buffer are written exactly once', async (context) => {
+test('a text larger than the write buffer does not corrupt the texts that are cached after it', async (context) => {
   const folder = await temporaryFolder(context);
   const long = await listWithExtraction(folder, 'list', async (list) => {
     list.add('x'.repeat(2 ** 20));

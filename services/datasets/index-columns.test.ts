@@ -5,7 +5,7 @@ import { FileDigestColumn } from './digests/digest-files.ts';
 import { readDistinctFiles, readLabels } from './index-dataset.ts';
 import { SampleList } from './sample-list.ts';
 
-test('a file that contains several samples is hashed once, and all its samples get that digest', async () => {
+test('a file that contains several samples is hashed only once', async () => {
   const files = new TextList();
   for (const file of ['b', 'a', 'b', 'c', 'a']) files.push(file);
   const facts = await readDistinctFiles(files, async (unique) => {
@@ -35,7 +35,7 @@ test('label strings are converted to class indices or regression targets', () =>
   assert.equal(readLabels(column('a'), { ...reading, labels: 'masks' }).numberOf('a'), 0);
 });
 
-test("samples in a file that is not hashed all get that file's version stamp instead of a digest", async () => {
+test('samples from the same unhashed file share one file version identifier', async () => {
   const stamps = new DigestColumn(Buffer.from('aabb', 'hex'), 2);
   const found = await readDistinctFiles(['a', 'a', 'b'], async () => ({
     bytes: Float64Array.of(1, 2),

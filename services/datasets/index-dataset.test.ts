@@ -111,7 +111,7 @@ test('files of a dataset too large to hash are identified by name, size and modi
   assert.notEqual((await unread()).manifest.digest, manifest.digest);
 });
 
-test('separately configured train, validation and test folders give sample ids prefixed with the split', async (context) => {
+test('with a separate folder for each split, sample IDs start with the split name', async (context) => {
   const files = {
     ...classFolders('train', ['a', 'b']),
     ...classFolders('val', ['a'], 2),
@@ -391,7 +391,7 @@ test('tars selected by a brace pattern form one dataset, which is checked for du
   assert.match(warnings.join(), /2 images .*across splits/);
 });
 
-test('class folders are accepted with data.format imageFolder and data.split.group path', async (context) => {
+test('class folders are read when the data.split.group option is set to path', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b'], 1));
   const spec = {
     source: 'file:set',

@@ -58,7 +58,7 @@ test('separate tables for the splits share one class list', async (context) => {
   );
 });
 
-test('a misaligned answer is reported with its split', async (context) => {
+test('the report of an answer that is missing from its context names the split, file and line', async (context) => {
   const asked = (answer: string) => JSON.stringify({ question: 'Who?', context: 'Ada', answer });
   const { samples } = await listed(context, 'jsonl', [asked('Ada'), asked('Bob'), asked('Ada')], { labels: 'answers' });
   assert.deepEqual(
@@ -94,7 +94,7 @@ test('a split whose keypoint names differ from those of the training set is reje
   );
 });
 
-test('a question answering file is read even if data.format names an unrelated format', async (context) => {
+test('a question answering file is accepted even if the data.format option is imageFolder', async (context) => {
   const asked = JSON.stringify({ question: 'Who?', context: 'Ada', answer: 'Ada' });
   const { format } = await listed(context, 'jsonl', [asked, asked, asked], {
     labels: 'answers',
@@ -103,7 +103,7 @@ test('a question answering file is read even if data.format names an unrelated f
   assert.equal(format, 'imageFolder');
 });
 
-test('conversation groups are detected when each split is a separate file', async (context) => {
+test('the group field of conversations is recognized when each split is a separate file', async (context) => {
   const asked = (prompt: string) => JSON.stringify({ prompt, completion: 'Yes', group: 'one' });
   const both = `${asked('Is it?')}\n${asked('Was it?')}`;
   const { samples } = await listed(context, 'jsonl', [both, asked('Will it?'), asked('May it?')], {
@@ -134,7 +134,7 @@ test("the dataset's count of action segments is the sum over all splits", async 
   assert.deepEqual([samples.length, samples.segmentCount], [3, 6]);
 });
 
-test('language modeling splits given as one text file each are divided into parts', async (context) => {
+test('language modeling cuts the train, validation and test text files into smaller samples', async (context) => {
   const text = 'A line of some words.\n\n'.repeat(20);
   assert.equal((await listed(context, 'txt', [text, text, text], { labels: 'none' })).areParts, true);
 });

@@ -7,7 +7,7 @@ import { FileDigestColumn } from './digests/digest-files.ts';
 import { type ManifestParts, makeManifest } from './make-manifest.ts';
 import { type ListedSample, SampleList } from './sample-list.ts';
 
-test('the dataset digest hashes the classes, the keypoints and each sample exactly once', () => {
+test('the dataset digest is the SHA-256 of the class names, keypoint definitions and sample list', () => {
   const ids = Array.from({ length: 1000 }, (_, i) => `${1000 + i}.png`);
   const listed = new SampleList(
     '/data',

@@ -29,7 +29,7 @@ test('Unicode variants of a label or group name are merged', () => {
   );
 });
 
-test('Unicode variants of inferred group names and annotation class names are merged', () => {
+test('inferred group names and annotation class names are Unicode-normalized', () => {
   const list = new SampleList(
     '/data',
     samples.map((sample) => ({ ...sample, likelyGroup: sample.label })),
@@ -77,7 +77,7 @@ test('a SampleList rounds time ranges to milliseconds and preserves byte offsets
   assert.deepEqual([list.at(1)?.timeRange, list.at(1)?.offset, list.at(2)], [{ start: 3 }, 70, undefined]);
 });
 
-test('start and end times in milliseconds are stored only for samples with time ranges', () => {
+test('the time ranges of samples are stored in milliseconds, and omitted if there are none', () => {
   const timeRanges = samples.map((sample, i) => ({ ...sample, timeRange: { start: i, end: i + 0.5 } }));
   assert.deepEqual(timeRangesOf(timeRanges), { timeRanges: [0, 500, 1000, 1500, 2000, 2500] });
   assert.deepEqual(timeRangesOf(samples), {});

@@ -56,7 +56,7 @@ test('the data sanity check inspects eight evenly spaced samples per split, skip
   assert.deepEqual(found, ['train 0.png 1.png 3.png 4.png 6.png 7.png 9.png 10.png', 'validation 1.png', 'test']);
 });
 
-test('the data sanity check reads a sample from its byte range and passes on its time range', async () => {
+test('the data sanity check inspects only the byte range and time range of a clip in a tar', async () => {
   const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
   const train = {
     ids: ['a'],

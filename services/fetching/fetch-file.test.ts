@@ -173,7 +173,7 @@ describe('a file from an HTTP URL', () => {
     assert.equal(requests.length, 3);
   });
 
-  it('is downloaded from the start after an unsolicited 304', async () => {
+  it('is downloaded from the start if the server answers a resume request with 304', async () => {
     answers = [cutOff, status(304), file(content)];
     assert.deepEqual(await readFile((await fetchIt()).file), content);
     assert.deepEqual([requests[1]?.['if-none-match'], requests[2]?.range], [undefined, undefined]);
@@ -220,7 +220,7 @@ describe('a file from an HTTP URL', () => {
     assert.deepEqual(await left(), []);
   });
 
-  it('is rejected on a digest mismatch even if it was cached earlier without a pin', async () => {
+  it('is rejected for a wrong checksum even if it is already cached', async () => {
     answers = [file(other)];
     await fetchIt();
     await assert.rejects(fetchIt(pin), { code: 'ModelInvalid', message: /expected sha256=/ });

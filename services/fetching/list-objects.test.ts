@@ -51,7 +51,7 @@ it('listing a bucket fails if the server returns an HTML page instead of an S3 o
   });
 });
 
-it('a listing follows continuation tokens and does not treat folder markers as files', async (context) => {
+it('a paginated S3 listing distinguishes files from folder placeholder objects', async (context) => {
   const queries: string[] = [];
   const server = createServer(({ url = '' }, response) => {
     queries.push(url.replace('/pictures/?list-type=2&encoding-type=url&', ''));

@@ -60,7 +60,7 @@ for (const [from, location, reason] of [
   });
 }
 
-test('the redirect check blocks the last address of each private IP range and allows adjacent public ones', async () => {
+test('redirects are blocked up to the last address of each private IP range, but not to adjacent IPs', async () => {
   const mayLeadTo = async (address: string) =>
     (await redirectTarget(new URL(outside), 'https://other.example/', async (host) =>
       host === 'other.example' ? [address] : lookup(host),

@@ -205,7 +205,7 @@ it('presigning a URL waits for the credential service instead of returning an un
   assert.match((await file.server.readable(file.url, 60)).search, /Credential=ASIANEW/);
 });
 
-it('an expired token is replaced once the credentials file is renewed', async (context) => {
+it('an S3 read with expired credentials succeeds once the credentials file is updated', async (context) => {
   const profile = (id: string) => `[default]\naws_access_key_id = ${id}\naws_secret_access_key = ${secretAccessKey}\n`;
   await withHome(context, { credentials: profile('ASIAOLD') });
   const renew = () => writeFile(`${process.env.AWS_SHARED_CREDENTIALS_FILE}`, profile('ASIANEW'));
@@ -220,7 +220,7 @@ it('a read from a private bucket fails without retries if no credentials are con
   );
 });
 
-it('a credential lookup that finds nothing returns the reason', async (context) => {
+it('a failed search for AWS credentials reports why none were found', async (context) => {
   await withHome(context, {});
   assert.deepEqual(await find(), { keys: null, reason: 'Could not load credentials from any providers' });
 });

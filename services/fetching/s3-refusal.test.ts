@@ -152,7 +152,7 @@ test('an S3 error suggests setting AWS_REGION only if a wrong region caused it',
   }
 });
 
-test('an S3 error is explained or retried by its error code, regardless of its HTTP status', async () => {
+test('the error code in an S3 response determines the error message and whether to retry', async () => {
   for (const [code, meaning] of Object.entries({
     NoSuchBucket: 'no bucket models',
     NoSuchKey: 'no such key.*s3://models/',

@@ -66,7 +66,7 @@ test('HF_TOKEN takes precedence over the token from `hf auth login`', async (con
   });
 });
 
-test('Hub error messages depend on the status, the error headers and whether a token was sent', async () => {
+test('Hub errors distinguish private, gated and missing models from an invalid token', async () => {
   const name = { repository: 'owner/model', revision: 'v9' };
   const reason = async (status: number, headers = {}, environment = {}) => {
     const hub = await openHub(name, environment);
@@ -100,7 +100,7 @@ test('a Hub mirror URL must be HTTP(S) without credentials, query or fragment', 
   assert.ok(!(said instanceof Response) && /HF_HUB_OFFLINE/.test(said.reason));
 });
 
-test('AWS buckets use virtual-hosted URLs, and dotted names and custom endpoints use path style', () => {
+test('S3 URLs are virtual-hosted, except for custom endpoints and bucket names with dots', () => {
   const urlOf = (name: string, environment = {}) => s3Bucket(name, environment).url.href;
   assert.equal(urlOf('photos'), 'https://photos.s3.us-east-1.amazonaws.com/');
   assert.equal(urlOf('my.photos', { region: 'eu-west-1' }), 'https://s3.eu-west-1.amazonaws.com/my.photos/');

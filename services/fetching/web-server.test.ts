@@ -19,7 +19,7 @@ test('a redirect to another origin drops the Authorization header and keeps othe
   assert.deepEqual(seen, ['/a bytes=1- token', '/b bytes=1- token', '/c bytes=1- undefined']);
 });
 
-test('the HTTP client follows only redirects with a Location header, and does not retry redirect loops', async (context) => {
+test('the HTTP client follows redirects and gives up after ten', async (context) => {
   const server = createServer(({ url = '' }, response) => {
     const [, status, next] = url.split('/');
     response.writeHead(Number(status), next ? { location: next === 'again' ? url : `/${next}` } : {}).end();

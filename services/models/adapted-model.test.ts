@@ -5,7 +5,7 @@ import { withAdapterWeights } from './adapted-model.ts';
 
 const weightsOf = (name: string) => new Map([[name, { shape: [1], data: new Float32Array(1) }]]);
 
-test('loading trained adapters into a base model combines their weights and their digests', () => {
+test('a model loaded with adapters has both the base weights and the adapter weights', () => {
   const joined = (ofSource: string, ofAdapters: string) =>
     withAdapterWeights(
       {

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { largeField, writePieces } from './large-fields.ts';
 
-test('a protobuf field written in pieces starts with its tag and total length', async (context) => {
+test('a large protobuf field is encoded correctly when written from several buffers', async (context) => {
   const file = `${await temporaryFolder(context)}/message`;
   await writePieces(file, largeField(7, [Buffer.alloc(100, 1), Buffer.alloc(200, 2)]));
   await assert.rejects(writePieces(file, []), { code: 'EEXIST' });

@@ -4,7 +4,7 @@ import { chain } from '../../test/support/layer-cases.ts';
 import { forwardMacs, stepMacs } from './mac-count.ts';
 import { tinyCausalLm } from './program/testing/tiny-causal-lm.ts';
 
-test('a layer’s MACs cover the forward pass, input gradients and weight gradients', () => {
+test('the multiply-accumulate count of a training step includes the forward and backward passes', () => {
   const steps = ['Dense', 'Dense', 'Dense'].map((kind) => [kind, { units: 10 }] as const);
   const { graph } = chain('x', steps, [10]);
   const suffix = graph.layers.map(({ path }) => path);

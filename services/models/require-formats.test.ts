@@ -47,7 +47,7 @@ it('an unsupported export operation is named in the error', () => {
   assert.throws(() => ops.fft, { code: 'NotSupported', message: /operation fft / });
 });
 
-it('an export also includes safetensors if Thaw could not reload any of the requested formats', () => {
+it('safetensors is added to the export formats if Thaw cannot load any of the requested ones', () => {
   assert.deepEqual(withReadable(['onnx', 'savedModel']), ['onnx', 'savedModel', 'safetensors']);
   assert.deepEqual(withReadable(['onnx', 'keras']), ['onnx', 'keras']);
   for (const format of ['timm', 'transformers', 'gguf'] as const)

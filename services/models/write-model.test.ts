@@ -14,7 +14,7 @@ import { byteTokenizer, writeTinyTexts } from '../../test/support/fixtures/tiny-
 import { openModelSource } from './sources/open-model-source.ts';
 import { writeModel } from './write-model.ts';
 
-test('an exported tokenizer config gets an eos_token unless that could change the chat template output', async (context) => {
+test('export adds a missing eos_token to the tokenizer config of a language model, but not a chat model', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const [tokenizer = '', config = ''] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>

@@ -9,7 +9,7 @@ const epochs = epochRecordsPerStageMax + 12;
 const { report, log } = someRun([aStage({ steps: 4 * epochs }), aStage({ name: 'block' })]);
 const last = { epoch: epochs + 1, stage: 1 };
 
-it('the run history recovers from the event log the epochs that the report omits', () => {
+it('the run history reads epochs from the event log if they are missing from the report', () => {
   assert.equal(report.stages[0]?.history.length, epochRecordsPerStageMax);
   const history = runHistory(report.stages, loggedEpochs(log));
   assert.deepEqual(

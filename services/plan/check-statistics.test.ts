@@ -26,7 +26,7 @@ test('batch normalization with full micro-batches causes no warning', () => {
   assert.deepEqual(checkStatistics(aStage('adapt')), []);
 });
 
-test('a stage that updates no batch normalization statistics is not checked', () => {
+test('a tiny training set causes no batch normalization warning if the statistics are frozen', () => {
   const statistics = { moved: noStatistics, adapted: noStatistics };
   assert.deepEqual(checkStatistics(aStage('train', { statistics, trainSamples: 4 })), []);
 });
@@ -45,7 +45,7 @@ test('the batch normalization warning appears if the smallest shard has 2 to 7 s
   assert.deepEqual([8, 31, 32].map(fewest), [['2'], ['7'], []]);
 });
 
-test('with batchNorm: adapt, the small-batch check counts all augmented views in a shard, not the micro-batch', () => {
+test('a micro-batch of one causes no warning if the batchNorm option is "adapt" and there are enough samples', () => {
   assert.deepEqual(checkStatistics(aStage('adapt', { microBatch: 1, trainSamples: 4, views: 2 })), []);
 });
 

@@ -99,7 +99,7 @@ test('a failed download while probing video durations is an error', async () => 
   await assert.rejects(typicalSeconds(dataset), { code: 'BucketUnavailable' });
 });
 
-test('a resumed run keeps its frame sampling and job digest, whatever the video durations', async () => {
+test('a resumed run samples video frames with the same settings as when the run started', async () => {
   const { job } = await prepare('file:ranges.csv');
   const resumed = await prepare('file:whole.csv', { overrides: { preprocessing: job.model.preprocessing } });
   assert.deepEqual(samplingIn(resumed), ['dense', 1, 8]);
@@ -110,7 +110,7 @@ test('a resumed run keeps its frame sampling and job digest, whatever the video 
   }
 });
 
-test('jobs with older defaults keep center-clip sampling, with a warning that suggests a segment count', async () => {
+test('a job pinned to older defaults samples only the middle of each video, with a warning', async () => {
   const spec = { defaults: 3 };
   const centered = await prepare('file:whole.csv', { spec });
   assert.deepEqual(samplingIn(centered), [undefined, undefined, 8]);

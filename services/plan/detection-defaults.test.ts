@@ -19,7 +19,7 @@ it('an object detection job gets a default head, loss and schedule that suit its
   const asBackbone = 'model.cut=conv4_block1_out';
 
   await context.test(
-    'DETR keeps its pretrained box head, "no object" class and the classes whose names match',
+    'fine-tuning DETR reuses the pretrained weights of the box head and of classes with matching names',
     async () => {
       const { job, weights, manifest } = await prepare();
       const source = await openModelSource('file:detr', { baseDirectory: baseDir });
@@ -50,7 +50,7 @@ it('an object detection job gets a default head, loss and schedule that suit its
   });
 
   await context.test(
-    'jobs with older defaults keep the original loss, layers and schedule of the built-in detection head',
+    'a detection job pinned to older defaults gets the older head, loss and learning rate schedule',
     async () => {
       const [{ job }, { job: first }] = [await prepare(asBackbone), await prepare(asBackbone, 'defaults=1')];
       assert.deepEqual([job.train.loss.kind, job.stages[0]?.curve], ['qualityBoxes', 'cosine']);
@@ -60,7 +60,7 @@ it('an object detection job gets a default head, loss and schedule that suit its
     },
   );
 
-  await context.test('the set prediction loss is rejected without object queries', async () => {
+  await context.test("DETR's set prediction loss is rejected for a detection head that is not DETR-style", async () => {
     await assert.rejects(prepare(asBackbone, 'train.loss={setPrediction: {}}'), {
       code: 'JobInvalid',
       message: /spec\.train\.loss/,

@@ -20,7 +20,7 @@ function aJob(spec: object): ParsedJob {
 
 const fault = (message: string, data: object = {}) => new ThawError('HeadMismatch', message, { data: data as never });
 
-test("an error found after parsing gets its field's location", async () => {
+test('an error found while preparing a job points to the line and field in the job file', async () => {
   const parsed = aJob({});
   const thrown = (error: Error, ...place: [] | [typeof locateModelField]) =>
     withJobLocation(parsed, () => Promise.reject(error), ...place).catch(({ message }: Error) => message);
@@ -41,7 +41,7 @@ test("an error found after parsing gets its field's location", async () => {
   assert.equal(await withJobLocation(parsed, () => 5), 5);
 });
 
-test('errors in a head layer, a layer pattern or a stage point to its index in the job file', () => {
+test('an error in one item of a list, such as a head layer or a stage, points to that item in the job file', () => {
   const head = [{ dense: {} }, { dropout: {} }, { dense: {} }];
   const place = (message: string) => locateHeadField(fault(message), aJob({ model: { head } }))?.slice(2);
   assert.deepEqual(place('head/dense_1 (Dense): x'), ['head', 2]);

@@ -92,7 +92,7 @@ for (const [trainers, shards, microBatch] of [
   });
 }
 
-test('the batch advice preserves the global batch size of a stage with its own microBatch', async () => {
+test('the suggested GPU batch settings keep the global batch size of a stage that overrides the micro-batch', async () => {
   const { advised } = gpuBatches(await aGpuJob({}, { stages: [head, { ...all, microBatch: 3 }] }));
   assert.deepEqual(advised?.stages, [{ name: 'all', microBatch: 24 }]);
 });
@@ -106,7 +106,7 @@ test('the batch advice splits the batch into more shards for a GPU with less mem
   assert.deepEqual([isDivisible, advised], [false, null]);
 });
 
-test('a micro-batch whose activations have 2^31 elements is never advised, whatever the memory', async () => {
+test('the suggested micro-batch keeps every activation tensor below 2^31 elements, even with unlimited memory', async () => {
   const prepared = await aGpuJob();
   const largest = Math.max(...prepared.graph.layers.filter(({ kind }) => kind.includes('Conv')).map(floatsOf));
   const wide = enlarged(prepared, Math.ceil(2 ** 31 / 64 / largest));

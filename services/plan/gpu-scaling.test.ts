@@ -40,7 +40,7 @@ async function estimate(
   return { configured, advised, own, best };
 }
 
-test('a second GPU is estimated to speed up training with local steps, but to slow it down without them', async () => {
+test('a second GPU node is estimated to speed up training only if the nodes synchronize less often', async () => {
   const [one, two] = [await estimate({}, 1), await estimate({}, 2, 'nodes')];
   assert.ok(two.own.stepSeconds > one.best.stepSeconds);
   assert.deepEqual([two.own.fastest.trainers, two.best.fastest.trainers], [1, 2]);
@@ -78,7 +78,7 @@ test('local steps are not advised for a stage whose time is dominated by feature
   assert.ok((await estimate({ ...head, epochs: 2000 }, 4)).best.localSteps > 1);
 });
 
-test("GPUs that share a machine's cores decode no faster than one", async () => {
+test('adding a GPU to a machine does not shorten the estimated time of CPU-bound feature extraction', async () => {
   const seconds = async (gpus: number) =>
     (await estimate({}, gpus, 'machine', { machine: { cores: 2, gpus: 2 } })).best.featureSeconds;
   assertNear([await seconds(2), 2 * (await seconds(4))], [await seconds(1), await seconds(1)], 1e-6);
@@ -107,7 +107,7 @@ test('neither more GPUs nor the advised settings ever increase the estimated tim
   }
 });
 
-test('the time estimate lets nodes transfer data in parallel with a bucket, but not with the coordinator', async () => {
+test('estimated transfers are faster with several nodes only if the data is in a bucket', async () => {
   const local = await aLargeGpuJob(folder, { trainable: ['head/**'] });
   const inBucket = { ...local, remote: {}, sharedBucket: {} } as PreparedJob;
   const transfers = (prepared: PreparedJob, placement: Placement) => {
@@ -122,7 +122,7 @@ test('the time estimate lets nodes transfer data in parallel with a bucket, but 
   assert.deepEqual(transfers(local, 'machine'), [0, 0]);
 });
 
-test('the feature extraction estimate counts decoding for every sample, but only one download per file', async () => {
+test('the time estimate counts one download for a file that several samples share', async () => {
   const prepared = await aLargeGpuJob(folder);
   const { manifest, plan } = prepared;
   const { train, validation, test: tested } = plan.samples;
@@ -143,7 +143,7 @@ test('the advice for a large dataset keeps the default batch settings on any num
   assert.equal(severalGpuSettings(prepared, hardware, 4)?.batch, null);
 });
 
-test('more GPUs are advised only if they cut the time by 10% and save 30 seconds over one GPU', () => {
+test('more GPUs are recommended only if they save at least 10% of the time and at least 30 seconds', () => {
   const chosen = (...times: number[]) => worthwhile(times.map((seconds) => ({ seconds }))).seconds;
   assert.deepEqual([chosen(60, 40, 31), chosen(1000, 910, 600, 550), chosen(1000, 1100)], [60, 600, 1000]);
 });
@@ -163,7 +163,7 @@ test('the GPU scaling estimate uses measured step times if they are available', 
   assertNear([(await estimate({}, 1, 'machine', { slowdowns })).own.stepSeconds / 80], [1], 0.001);
 });
 
-test('suggested multi-GPU settings keep the global batch size, rounded to a multiple of the GPU count', async () => {
+test('suggested multi-GPU settings split the global batch evenly among the GPUs', async () => {
   const prepared = await aLargeGpuJob(folder);
   const layouts = [2, 3, 4].map((gpus) => severalGpuSettings(prepared, hardware, gpus) ?? assert.fail());
   assert.deepEqual(

@@ -47,7 +47,7 @@ test('a model summary lists the input shape, blocks, layers and the layers at wh
   );
 });
 
-test("a text model's summary has its maximum sequence length, and an unsupported input is rejected", () => {
+test("a text model's summary states the default and maximum sequence length", () => {
   const described = (graph: object) =>
     modelSummary('file:a', { graph, preprocessing: { tokens: 8 }, defaultCut: 'input' } as never).preparation;
   const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;

@@ -7,7 +7,7 @@ import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.t
 import { tinyGraph } from '../../test/support/fixtures/tiny-graph.ts';
 import { nextBlocks } from './next-blocks.ts';
 
-test('caching features for unfreezing one more block is suggested only for video jobs', () => {
+test('only video jobs are advised to cache extra features for a later run that unfreezes more layers', () => {
   const graph = tinyGraph();
   const next = (select: readonly string[], changes: Partial<ResolvedJob> = {}): readonly string[] | null => {
     const job = resolvedTinyJob();
@@ -28,7 +28,7 @@ test('caching features for unfreezing one more block is suggested only for video
   assert.equal(next(['head/**'], { trainers: { ...trainers, cache: { alsoFor: [['head/**', 'last(2)']] } } }), null);
 });
 
-test('caching features for one more block is not suggested if the job detects actions, uses adapters or freezes no block', () => {
+test('action detection, adapter and full fine-tuning jobs are not advised to cache features for later runs', () => {
   const graph = tinyGraph();
   const resolved = resolvedTinyJob();
   const job = { ...resolved, task: 'videoClassification' } as const;

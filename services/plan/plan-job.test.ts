@@ -20,7 +20,7 @@ function prepare(baseDir: string, spec: Fields) {
   });
 }
 
-test("the plan has the job's trainer, checkpoint and output settings, and counts missing samples", async (context) => {
+test("the training plan includes the job's trainer, checkpoint and output settings", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 3 } });
   const rows = ['train', 'validation', 'test'].flatMap((set, i) =>
@@ -38,7 +38,7 @@ test("the plan has the job's trainer, checkpoint and output settings, and counts
   assert.deepEqual([plan.maxBadSamples, plan.missingSamples, missing], [0.5, 1, ['gone.png']]);
 });
 
-test("the model that evaluates forgetting on the previous task includes the job's adapters", async (context) => {
+test("forgetting of the previous task is measured with the job's adapters applied", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 1 });

@@ -38,7 +38,7 @@ const data = (changes: Fields): Fields => ({ spec: { data: changes } });
 const stage = (changes: Fields): Fields =>
   train({ schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1, ...changes }] } });
 
-test('the best epoch is chosen by output.metric in the last stage, and by advanceOn in earlier stages', async () => {
+test('the output.metric option selects the best epoch of the last stage only', async () => {
   const stages = [
     { name: 'head', trainable: ['head/**'], epochs: 2, advanceOn: { metric: 'accuracy' } },
     { name: 'block', trainable: ['head/**', 'last(1)'], epochs: 2, advanceOn: { metric: 'loss' } },
@@ -64,7 +64,7 @@ test('a batch larger than the training set causes a warning', async () => {
   assert.equal((await prepare({ spec: { train: { microBatch: 5 } } })).plan.warnings, undefined);
 });
 
-test('engine wasm causes a warning, which explains why auto selected it', async () => {
+test('a job that uses the slow WebAssembly engine gets a warning', async () => {
   const warningsWith = async (engine: string, hasTensorflow: boolean): Promise<readonly string[] | undefined> =>
     (await prepare({ spec: { trainers: { engine } } }, { hasTensorflow })).plan.warnings;
   assert.equal(await warningsWith('auto', true), undefined);
@@ -141,7 +141,7 @@ test("a prepared job's graph, weights, manifest, stages and plan are consistent"
   );
 });
 
-test("a stage's trainable tensors, layers and graph partition are consistent", async () => {
+test('each stage splits the model into a frozen part and a part that contains all trainable layers', async () => {
   const { graph, stages } = await prepare();
   const [head, both] = stages;
   assert.deepEqual(head?.layers, ['head/dense', 'head/output']);
@@ -335,7 +335,7 @@ for (const [what, changes, code, message] of oldTasks) {
   });
 }
 
-test('a retention set becomes an extra split that is evaluated with the pretrained classifier', async () => {
+test('a dataset for measuring forgetting becomes an extra split and uses the pretrained classifier', async () => {
   await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 3 });
   const [plain, watched] = [await prepare(), await prepare({ spec: { retention: { source: 'file:old' } } })];
   const { retention, ...others } = watched.manifest.sets;
@@ -453,7 +453,7 @@ test('model.input.size sets the input shape of a model with a dynamic size', asy
   assert.deepEqual(graph.layers[0]?.outputShape, [32, 32, 3]);
 });
 
-test('a split column assigns the splits, and cannot be combined with fractions', async (context) => {
+test('a CSV file with a "split" column defines the splits, so split fractions are rejected', async (context) => {
   const at = await temporaryFolder(context);
   await cp(folder, at, { recursive: true });
   const rows = ['train', 'validation', 'test'].flatMap((set, i) =>

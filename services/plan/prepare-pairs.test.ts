@@ -31,7 +31,7 @@ async function firstRow({ manifest, dataRoot }: Awaited<ReturnType<typeof prepar
   return ids.map((id) => (id === 256 ? '|' : '.')).join('');
 }
 
-test('BERT gives the second text the second token type, and the model records that it takes pairs', async (context) => {
+test('a BERT sentence-pair job adds separator tokens and token type embeddings', async (context) => {
   const prepare = await preparing(context, 'bert');
   const prepared = await prepare();
   assert.equal(await firstRow(prepared), '|.|.|');

@@ -50,12 +50,12 @@ test('action detection trains its head on per-timestep features, with one backbo
   assert.equal(plan.usualTimes?.testSeconds, 2 * ofAll + ofWindow);
 });
 
-test('training the backbone is rejected in action detection, where it runs per window', async () => {
+test('an action detection job that trains the backbone is rejected', async () => {
   await assert.rejects(prepare({ trainable: ['head/**', 'last(1)'] }), {
     code: 'JobInvalid',
     message: /stage "head" trains backbone\/block3_conv, .*window/,
   });
 });
 
-test('batchNorm: adapt is rejected in action detection, where the backbone runs per window', () =>
+test('an action detection job that sets the batchNorm option to "adapt" is rejected', () =>
   assert.rejects(prepare({ batchNorm: 'adapt' }), /stage "head" trains batchNorm: adapt;/));

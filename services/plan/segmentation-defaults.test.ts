@@ -28,7 +28,7 @@ it('a semantic segmentation job gets a default head, loss and schedule', async (
   });
 
   await context.test(
-    'the head trains at a constant learning rate until the mean IoU plateaus, then with cosine decay',
+    'the default learning rate is constant until the mean IoU plateaus, then follows a cosine decay',
     async () => {
       const [head, decay, ...others] = (await prepare()).job.stages;
       assert.deepEqual(

@@ -66,7 +66,7 @@ test("a trainer's memory estimate includes the EMA weights and one gradient per 
   );
 });
 
-test('the memory estimate counts the full attention matrix, except in frozen video layers that compute it in chunks', () => {
+test('the memory estimate for attention grows quadratically with length, but is capped for frozen video layers', () => {
   const network = (places: number, config: object): Graph => {
     const shape = { weights: [], inputs: [], outputShape: [places, 8] };
     const attention = { path: 'a', kind: 'Attention', config: { heads: 2, ...config }, ...shape };
@@ -106,7 +106,7 @@ function withKernel(prepared: PreparedJob, { partition }: PreparedStage, shape: 
   };
 }
 
-test('the memory estimate of a 3D convolution counts one input copy per kernel frame, plus two', () => {
+test('the memory estimate of a 3D convolution includes temporary copies of the input', () => {
   const held = (frames: number): number => {
     const config = { filters: 1, kernel_size: [frames, 1, 1], padding: 'same' };
     return outputsOf(layerChain([4, 2, 2, 3], ['conv', 'Conv3D', config]), ['backbone/conv']);
@@ -156,14 +156,14 @@ test("a trainer's memory and disk estimates respect the job's cache limits", asy
   assert.equal(withFile(0), withFile(2 ** 20), 'a file of unknown size counts as a mebibyte');
 });
 
-test('the feature cache estimate counts every augmented view, but excludes training samples if mixup runs on pixels', () => {
+test('the feature cache estimate counts every augmented copy of a sample, unless mixup prevents caching', () => {
   const rows = (train: object, windows?: object) =>
     cachedSamples({ job: { train }, plan: { samples: { train: 100, validation: 10 }, windows } } as never, 3);
   assert.deepEqual([rows({}), rows({ mixup: { at: 'pixels' } })], [310, 10]);
   assert.equal(rows({}, { train: 40, validation: 8, ofSample: 4 }), (3 * 40 + 8) / 4);
 });
 
-test("the memory estimate keeps a layer's output alive until its last consumer has run", () => {
+test('the peak memory estimate counts only the activations that are needed at the same time', () => {
   const dense = (name: string, units: number) => [name, 'Dense', { units }] as const;
   const graph = layerChain([1], dense('a', 20), dense('b', 3), dense('c', 10));
   assert.equal(largestLive(graph, ['backbone/a', 'backbone/b', 'backbone/c']), 20 + 3);

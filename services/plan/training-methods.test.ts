@@ -54,7 +54,7 @@ test('the estimated epoch time divides steps and feature extraction among the tr
   assert.ok(Math.abs(ratio - 4) < 1e-6, String(ratio));
 });
 
-test('the measured machine speed is not distorted by the fixed overhead of a head-only step', async (context) => {
+test('the machine speed measurement is not skewed by the per-step overhead of training a small head', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const schedule = { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] };
@@ -89,7 +89,7 @@ test('of the methods within 10% of the fastest, the one with the least memory is
   assert.deepEqual(recommendedMethod([way(100, 5), way(105, 5)]), way(100, 5));
 });
 
-test("only the training methods that the model supports are offered, with the job's adapters", async (context) => {
+test('the plan suggests adapter training only for a model that supports adapters', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   const stages = [{ name: 'a', trainable: ['head/**', 'adapters'], epochs: 1 }];
@@ -104,7 +104,7 @@ test("only the training methods that the model supports are offered, with the jo
   );
 });
 
-test('time estimates account for test-time augmentation, and for pixel mixup bypassing the feature cache', async (context) => {
+test('time estimates include the extra cost of test-time augmentation and mixup', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   const prepared = await prepareJob({

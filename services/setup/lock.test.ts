@@ -81,7 +81,7 @@ test('setup waits for a lock held on another host, and times out after an hour',
   assert.equal(await readlink(lock), owner);
 });
 
-test('setup does not delete its lock on release if another process has taken the lock over', async (context) => {
+test('a finishing setup does not delete a lock that another process has taken over', async (context) => {
   const { folder, lock } = await aFolder(context);
   await withLock(folder, () => rm(lock).then(() => symlink(gone, lock)));
   assert.equal(await readlink(lock), gone);

@@ -30,7 +30,7 @@ test('the error for a failed program shows the first ten and last ten lines of s
   }
 });
 
-test("a missing program is reported by its path, or with the caller's message if given", async () => {
+test("the error for a missing program names the program's path, unless a custom message is given", async () => {
   await assert.rejects(run('/nowhere/pip', []), { message: /^\/nowhere\/pip could not be started: .*ENOENT/ });
   await assert.rejects(run('/nowhere/pip', [], { missing: 'install it' }), new SetupError('install it'));
 });
@@ -61,7 +61,7 @@ test('a setup step prints its name, and then its duration', async (context) => {
   assert.deepEqual(said, ['thaw setup: ffmpeg …\n', 'thaw setup: ffmpeg: done in 2.3 s\n']);
 });
 
-test('a usually fast setup step prints its name only after three seconds', async (context) => {
+test('an optional setup progress message is printed only if the step takes at least three seconds', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const said = complaintsOf(context);
   await announceIfSlow('quick', async () => context.mock.timers.tick(2999));

@@ -26,7 +26,7 @@ test('a trainer does not start if its metrics port is busy', async (context) => 
   assert.match(stderr, new RegExp(`error \\[SettingInvalid\\] .*metrics .*${busy}`));
 });
 
-test('a trainer exits silently if its launcher exits before naming the coordinator', () => {
+test("a trainer exits silently if the launcher dies before sending the coordinator's address", () => {
   const { status, stderr } = startWith({ THAW_LAUNCHED: '1' });
   assert.deepEqual([status, stderr], [143, '']);
 });

@@ -65,7 +65,7 @@ describe('a job whose processes are started separately, as in Kubernetes pods', 
       THAW_LISTEN: address,
     });
 
-  it('a new coordinator takes over after SIGTERM and keeps reporting the final state of the job', async () => {
+  it('finishes under a replacement coordinator after the first coordinator receives SIGTERM', async () => {
     const first = coordinator('job-1');
     const { env, release } = await slowSteps(folder, { from: 3 });
     const trainer = start('trainer', { ...env, THAW_COORDINATOR: address, THAW_TRAINER_NAME: 'pod' });

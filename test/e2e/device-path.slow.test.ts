@@ -22,7 +22,7 @@ import { play } from './chaos/play.ts';
  */
 const weightTolerance = 1e-5;
 
-describe('the device path', { skip: await skipWithoutEngine() }, () => {
+describe('a job that keeps the training state in simulated GPU memory', { skip: await skipWithoutEngine() }, () => {
   it('trains bitwise identical weights on one trainer and on four, despite kills, a join and a resume', async (context) => {
     process.env.THAW_TEST_DEVICE_PATH = '1';
     const folder = await temporaryFolder(context);
@@ -50,7 +50,7 @@ describe('the device path', { skip: await skipWithoutEngine() }, () => {
 
   // Between them, these cover cached features, stages without frozen layers, pixels, adapters and generation.
   for (const task of ['objectDetection', 'chat'] as const) {
-    it(`matches the weights and validation losses of the host path, on two trainers: ${task}`, async (context) => {
+    it(`gives nearly the same weights and validation losses as with the state in host memory: ${task}`, async (context) => {
       const folder = await temporaryFolder(context);
       await writeWorkload(folder, taskWorkload(task));
       const trained = (trainers: number, switchValue: string) => {

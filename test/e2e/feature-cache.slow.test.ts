@@ -162,7 +162,7 @@ describe('a job that was killed while it filled its cache', { skip: skipWithoutN
 });
 
 describe('features for a later job that unfreezes other layers', { skip: skipWithoutNatsServer() }, () => {
-  it("are precomputed if cache.alsoFor lists the later job's trainable layers", async (context) => {
+  it('are precomputed by an earlier job with the cache.alsoFor option', async (context) => {
     const folder = await temporaryFolder(context);
     const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')), THAW_STAGE_BYTES: '0' };
     const lastBlock = ['head/**', 'last(1)'];

@@ -72,7 +72,7 @@ describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, ()
     assert.equal(pixels.filter((number) => number === 1).length, area);
   });
 
-  it('both tasks have the same first-epoch validation loss, within 1%, on the WebAssembly engine', async () => {
+  it("the WebAssembly engine matches the default engine's first-epoch validation loss within 1%", async () => {
     for (const [task, out] of Object.entries({ keypointDetection: 'points', instanceSegmentation: 'instances' })) {
       const args = ['run', `${task}.yaml`, '--set', 'trainers.engine=wasm', '--out', `${out}-wasm`, '--json'];
       const run = await startThaw(args, { cwd: folder });

@@ -89,7 +89,7 @@ describe('a video job in a bucket', { skip: await skipWithoutEngine() }, () => {
     assert.ok(calm.measured.decodesPerClip >= 1 && measured.decodesPerClip < 0.1, JSON.stringify(measured));
   });
 
-  it('survives outages, failing requests and killed coordinators with the same weights', async () => {
+  it('ends with the same weights despite outages, failing requests and killed coordinators', async () => {
     const disturb = everyFault(5, { stalls: false });
     const options = { replicas: 2, fields, trainers: streamedFeatures, disturb };
     const { measured, events } = await runWatched(setup, options, ['Extracting', 'Training', 'Succeeded']);

@@ -93,7 +93,7 @@ describe('a job that monitors forgetting of the pretraining task', { skip: await
     assert.ok(drops.length === 1 || stage?.best.epoch !== drops.length - 1);
   });
 
-  it('reverts a stage that exceeds maxDrop if onExceed is rollback', async () => {
+  it('can roll back a stage that loses too much accuracy on the pretraining task', async () => {
     const stages = [
       { name: 'head', trainable: ['head/**'], epochs: 1 },
       { name: 'all', trainable: ['head/**', 'backbone/**'], epochs: 8, learningRate: 0.02, onEnter: 'restoreBest' },

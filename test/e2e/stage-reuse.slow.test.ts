@@ -82,7 +82,7 @@ describe('a job with cached stages', { skip: await skipWithoutEngine() }, () => 
     return done((await killAll(thaw)).stdout);
   }
 
-  it('starts at the first changed stage, and is bitwise identical to a fresh run', async (context) => {
+  it('retrains only from the first stage whose settings changed, and matches an uncached run bitwise', async (context) => {
     const cache = await ownCache(path.join(folder, 'cache'));
     const first = await finish('job.yaml', cache);
     assert.deepEqual([first.reused, first.started], [[], [0, 1, 2]]);

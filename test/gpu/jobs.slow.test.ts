@@ -118,7 +118,7 @@ it('thaw init writes gpus: 1 to the job file if there is a usable GPU, unless --
   }
 });
 
-it('the mock GPU driver exposes no device unless the cache folder is marked as a test cache', async (context) => {
+it('the mock GPU driver refuses to initialize outside a test environment', async (context) => {
   const job = await aGpuJob(context, images);
   await rm(path.join(job.env.THAW_CACHE as string, 'null-gpu'));
   assert.match((await runThaw(runArgs, job)).said, /EngineUnavailable.*cuInit/);

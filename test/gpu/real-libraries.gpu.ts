@@ -49,7 +49,7 @@ describe('the real NVIDIA libraries', () => {
       await assert.rejects(inImage(['env', 'CUDA_VISIBLE_DEVICES=0', ...train]), /runtimeClassName/);
     });
 
-    it('the base image check fails without zlib', async () => {
+    it('a base image without zlib is rejected as incompatible with cuDNN', async () => {
       const script = `${repositoryRoot}/services/cli/images/check-base.cjs:/thaw/check-base.cjs:ro`;
       const mounts = [script, hidden('/lib/x86_64-linux-gnu/libz.so.1')];
       await assert.rejects(

@@ -34,7 +34,7 @@ it('the GPU self-test passes when the CPU substitutes for the GPU', async (conte
   assert.equal(stdout, text);
 });
 
-it('the GPU self-test fails if two GPUs agree only because both compute all zeros', async (context) => {
+it('the GPU self-test fails on GPUs that output only zeros, even though the GPUs agree with each other', async (context) => {
   const gpu = await nullGpu(await temporaryFolder(context), { NULL_GPU_COUNT: '2' });
   const { status, text, passed, stdout } = await runSelfTest(context, gpu.env, {
     gpuIds: ['0', '1'],

@@ -11,7 +11,7 @@ import { repositoryRoot } from '../../services/setup/locations.mjs';
 const read = (name: string): Promise<string> => readFile(path.join(repositoryRoot, name), 'utf8');
 const component = async (name: string) => parse(await read(`deploy/k8s/components/${name}`));
 
-it('both Prometheus configurations scrape the metrics of model serving pods', async () => {
+it('model serving pods are scraped by both the Prometheus Operator and standalone Prometheus', async () => {
   const [deployment] = servingObjects({
     name: 'photos',
     namespace: 'team',
@@ -32,7 +32,7 @@ it('both Prometheus configurations scrape the metrics of model serving pods', as
   assert.match(port, new RegExp(`^(${keep.regex})$`));
 });
 
-it('the monitoring docs add the release label to every object that kube-prometheus-stack selects', async () => {
+it('the documented labeling command for kube-prometheus-stack covers the PodMonitor and the alert rules', async () => {
   const objects = await Promise.all(
     ['pod-monitor', 'rules'].map((name) => component(`prometheus-operator/${name}.yaml`)),
   );

@@ -19,7 +19,7 @@ it('every stacked panel starts its axis at 0', () => {
   for (const { title, fieldConfig } of stacked) assert.equal(fieldConfig?.defaults?.min, 0, title);
 });
 
-it('no stat panel keeps the last value of a series that has ended', () => {
+it('stat panels use instant queries, so that they never show stale values', () => {
   for (const { type, title, targets = [] } of boards.flatMap(allPanels)) {
     if (type === 'stat') assert.ok(targets.length > 0 && targets.every(({ instant }) => instant), title);
   }
@@ -32,7 +32,7 @@ it('every dashboard preselects the default data source', () => {
   }
 });
 
-it("the job dashboard's top row shows state, progress, samples, time left, bottleneck and scaling gain", () => {
+it("the job dashboard's top row has the six summary panels in the expected order", () => {
   const topRow = firstScreen(job).filter(({ gridPos }) => gridPos?.y === 1);
   assert.deepEqual(
     topRow.map(({ title }) => title),
@@ -122,7 +122,7 @@ describe('the job dashboard', { skip: skipWithoutPrometheus() }, () => {
     .map(({ expr }): Expectation => [`count(${expr})`, [{ labels: '{}', value: 1 }]]);
 
   for (const name of operations) {
-    it(`has data in every initially visible panel if the job reports only the operation ${name}`, (context) =>
+    it(`has data in every initially visible panel while the job only reports ${name} as its current activity`, (context) =>
       evaluate(context, { [operation(name)]: '1x10' }, oneSeriesEach));
   }
 

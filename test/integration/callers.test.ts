@@ -108,12 +108,12 @@ after(async () => {
   await Promise.all([secured.close(), inTheClear.close()]);
 });
 
-it('the gRPC access rules cover exactly the methods that are served', () => {
+it('every gRPC method has an access rule, and no rule names an unknown method', () => {
   assert.deepEqual(Object.keys(table).sort(), methods);
 });
 
 for (const role of roles) {
-  it(`the ${role} role may call only its own gRPC methods, and each denial gives the reason`, async () => {
+  it(`a client with the ${role} role can call only the gRPC methods allowed for that role`, async () => {
     for (const [method, { may }] of Object.entries(table)) {
       refused = [];
       const error = await call(ofRole.get(role) as Client, method, token);

@@ -37,7 +37,7 @@ describe("the coordinator's leader lock in the NATS key-value store", {
   const stateOf = (uid: string, coordinatorId = 'a'.repeat(16)) =>
     initialState(aPlan(), { uid, runToken: 'c'.repeat(16), coordinatorId, term: 1 });
 
-  it('is acquired with term 1 if no coordinator holds it', async () => {
+  it('is acquired by the first coordinator that asks for it', async () => {
     const key = await openJobKey(broker, { uid: 'FIRST', monotonic });
     const taken = await key.take(stateOf('FIRST'));
     assert.equal(taken.term, 1);
@@ -68,7 +68,7 @@ describe("the coordinator's leader lock in the NATS key-value store", {
   });
 
   for (const order of ['first', 'second'] as const) {
-    it(`is acquired by only one of two competing coordinators (the ${order} starts earlier)`, async () => {
+    it(`is acquired by only one of two competing coordinators (the ${order} one starts earlier)`, async () => {
       const uid = `BOTH-${order}`;
       const incumbent = await openJobKey(broker, { uid, monotonic });
       await incumbent.take(stateOf(uid));

@@ -76,7 +76,7 @@ describe('a coordinator that waits for its broker', () => {
     });
   }
 
-  it('reports a dataset download to the launcher before the download starts', async () => {
+  it('announces a dataset download on stdout before the download starts', async () => {
     const jobFile = path.join(folder, 'fetching.yaml');
     await writeFile(jobFile, aTinyJob({ spec: { data: { source: 'example:emoji' } } }));
     // Without PATH there is no npm, so the download is announced and then fails.

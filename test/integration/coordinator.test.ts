@@ -273,7 +273,7 @@ describe('a job', { skip: noNats }, () => {
     await first.ended;
   });
 
-  it('reports the reason to the launcher immediately when a locally started trainer is rejected', async (context) => {
+  it('tells the launcher immediately why a local trainer was rejected', async (context) => {
     const run = await startRun(context);
     const first = run.startTrainer(0, goodTrainer());
     await untilReady(run.address);
@@ -347,7 +347,7 @@ describe('trainers that join and leave', { skip: noNats }, () => {
     finalWeights(prepared.graph, prepared.weights, readFloatTensors(stateOf(2), 'state'), 'state'),
   );
 
-  it('are replaced while the job continues', async (context) => {
+  it('do not stop the job or change the final weights', async (context) => {
     const run = await startRun(context);
     const staying = run.startTrainer(0, goodTrainer());
     const idle: TrainerScript = { answer: async () => null };
@@ -366,7 +366,7 @@ describe('trainers that join and leave', { skip: noNats }, () => {
     );
   });
 
-  it('are dropped immediately when their launcher reports that they exited', async (context) => {
+  it('are removed from the job as soon as the launcher reports that the process exited', async (context) => {
     const run = await startRun(context);
     const silent: TrainerScript = { answer: async () => null };
     const trainers = [0, 1].map((i) => run.startTrainer(i, silent));

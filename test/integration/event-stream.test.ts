@@ -52,7 +52,7 @@ it('the event log rewrites a truncated last line, and duplicates no complete eve
   assert.equal(await readFile(file, 'utf8'), lines.join(''));
 });
 
-it('a resumed job numbers new events after the last event in the log file, even if NATS missed that event', {
+it("a resumed job continues the event log's sequence numbers without gaps or duplicates", {
   skip,
 }, async () => {
   const file = path.join(folder, 'ended.jsonl');

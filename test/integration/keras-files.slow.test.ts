@@ -66,7 +66,7 @@ describe('Keras files', { skip }, () => {
       });
     }
     for (const format of weightsAlone) {
-      it(`the weights in ${name}.${format} load into their own architecture and give Keras' outputs`, async () => {
+      it(`loading only the weights from ${name}.${format} into the same architecture gives Keras' outputs`, async () => {
         const graph = await topologyOf(name);
         const { layers, what } = await readKerasWeights(path.join(folder, `${name}.${format}`));
         await requireOutputsOf(name, graph, matchLayers(graph, layers, what));
@@ -90,7 +90,7 @@ describe('Keras files', { skip }, () => {
     await requireOutputsOf('automatic', graph, matchLayers(graph, nameless, what));
   });
 
-  it("Keras' layer order is reconstructed regardless of the order of layers in the graph", async () => {
+  it('layers are sorted into the order that Keras uses, whatever order the model lists them in', async () => {
     const graph = await topologyOf('automatic');
     const turned = { ...graph, layers: [...depthFirst(graph, graph.output)] };
     assert.notDeepEqual(turned.layers, graph.layers);

@@ -96,7 +96,7 @@ test("the local NATS server's peer port rejects plaintext connections, even with
   }
 });
 
-test("the local NATS server accepts the trainer's and the peers' passwords only on their respective ports", {
+test("the local NATS server rejects a peer's password on the trainer port, and vice versa", {
   skip,
 }, async (context) => {
   const { toPeerPort, toInboxPort, peer, owner } = await aServer(context);
@@ -114,7 +114,7 @@ test('the local NATS server binds its unencrypted port to 127.0.0.1 only', { ski
   assert.deepEqual([...new Set(listening)], ['0100007F']);
 });
 
-test('the local NATS server lets peers only publish gradients, and its trainer only subscribe to them', {
+test("on a trainer's local NATS server, peers may only publish gradients and the trainer may only subscribe", {
   skip,
 }, async (context) => {
   const { toPeerPort, toInboxPort } = await aServer(context);

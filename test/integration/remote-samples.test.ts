@@ -119,7 +119,7 @@ test('a trainer fetches each sample from a remote tar archive with one direct re
   assert.deepEqual([asked.length - before, counted.bytes], [samples, 0]);
 });
 
-test('a redirected sample URL is requested through the coordinator instead of by the trainer', async (context) => {
+test('a trainer downloads samples through the coordinator if the data server redirects', async (context) => {
   const { asked, counted, said, readAll, samples } = await served(context, 'elsewhere');
   await readAll();
   assert.equal(asked.filter((one) => one.startsWith('coordinator')).length, 1 + samples);

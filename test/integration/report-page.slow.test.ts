@@ -49,7 +49,7 @@ before(async () => {
   pages = { exported: path.join(folder, 'exported.html'), withMistakes };
 });
 
-it('the report page is written next to the report, and embeds images of mistakes', async () => {
+it('the exported HTML report embeds the misclassified test images', async () => {
   const [exported, withMistakes] = [await readFile(pages.exported, 'utf8'), await readFile(pages.withMistakes, 'utf8')];
   assert.ok(exported.includes(report.weightsDigest));
   const mistakes = result.prepared.manifest.sets.test.ids.length;

@@ -84,7 +84,9 @@ it('the GPU feature cache adds no samples when free memory is low', { skip }, ()
   assert.deepEqual([fromHost(1, 2, 3), fromHost(1, 2, 3)], [[3], [3]]);
 });
 
-it('the GPU feature cache uses memory that TensorFlow has reserved but training does not need', { skip }, () => {
+it("the GPU feature cache uses spare memory in TensorFlow's pool even if the GPU reports no free memory", {
+  skip,
+}, () => {
   const { device, memory, fromHost } = aCache();
   memory.freeBytes = 0;
   device.caches.trainingBytes = memory.totalBytes - 2 * 2 ** 14;

@@ -27,7 +27,7 @@ const facts: TextFacts = {
   dropout: {},
 };
 
-it("a text's features are bitwise identical at any batch position, including after BERT's frozen pooler", {
+it("BERT's pooled output for a text is bitwise identical when the batch order is reversed", {
   skip: await skipWithoutTensorflow(),
 }, async () => {
   const graph = textGraph(facts, { sequenceLength: positions, isPooled: true });

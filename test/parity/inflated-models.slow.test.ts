@@ -28,12 +28,12 @@ const networks: Readonly<Record<string, Architecture['build']>> = {
   efficientnetB0: efficientnetB0.build,
 };
 
-describe('an inflated image model', { skip }, () => {
+describe('an image model inflated to a 3D video model', { skip }, () => {
   before(async () => {
     await tf.setBackend('tensorflow');
   });
   for (const [name, build] of Object.entries(networks)) {
-    it(`${name}: a static clip gives the same output as its frame`, () => {
+    it(`${name}: a clip of one repeated image gives the same output as the image model`, () => {
       const size = name === 'inceptionV3' ? 96 : 64;
       const graph = build({ height: size, width: size });
       const weights = soundWeights(graph);

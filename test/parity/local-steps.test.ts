@@ -114,7 +114,7 @@ describe('local SGD on the device', { skip }, () => {
     { ...everything, isSplit: true, optimizer: { kind: 'momentum', momentum: 0.9, nesterov: false } },
   ];
   for (const options of cases) {
-    it(`matches the host within rounding after two rounds with ${JSON.stringify(options)}`, async (context) => {
+    it(`matches local SGD on the host after two synchronizations, with ${JSON.stringify(options)}`, async (context) => {
       const host = await using('host', { shards, ...options }, async (opened) => train(opened, 2));
       const device = await using('device', { shards, ...options }, async (opened) => train(opened, 2));
       const distances = stateDistances(device.state, host.state);

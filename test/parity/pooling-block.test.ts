@@ -22,7 +22,7 @@ const factsOf = (config: object) => transformerFacts(config, what) as TextFacts;
 before(() => createEngine({ kind: 'cpu', threads: 1, gpus: 0 }));
 
 for (const [name, size] of Object.entries(sizes)) {
-  test(`a mean-pooling ${name} classifier gives the same probabilities after export as a standard classifier`, () => {
+  test(`exporting a mean-pooling ${name} classifier to the transformers format preserves the probabilities`, () => {
     const config = { model_type: name, ...size, ...classifier, max_position_embeddings: 9, vocab_size: 7 };
     const graph = textGraph(factsOf(config), { sequenceLength: 6, isPooled: false, poolsMean: true });
     const values = caseValues({ name, kinds: [], graph });

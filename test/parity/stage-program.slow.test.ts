@@ -17,7 +17,7 @@ import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 const skip = await skipWithoutTensorflow();
 const microBatch = 16;
 
-describe('the stages of a pretrained MobileNetV2', { skip }, () => {
+describe('the frozen layers of a pretrained MobileNetV2', { skip }, () => {
   it('compute the same features for a sample regardless of the other samples in its batch', async () => {
     const prepared = await digitsJob();
     const { graph, weights, job, stages } = prepared;

@@ -38,7 +38,7 @@ for (const path of ['host', 'device'] as const) {
       assert.equal(liveDeviceTensors(), before);
     });
 
-    it('encodes a checkpoint of the state at capture time, even while later steps change the state', () =>
+    it('does not alter an earlier checkpoint that is still being serialized', () =>
       using(path, { ...everything, isSplit: true }, async ({ train, exchange, step, state }) => {
         await train(1);
         step.apply(await exchange(), 0.01);
@@ -120,7 +120,7 @@ describe('a training step on the device', { skip }, () => {
   }
 
   for (const bits of [32, 16] as const) {
-    it(`sends the same ${bits}-bit gradient sums as the host`, async () => {
+    it(`produces the same ${bits}-bit gradient sums as a step on the host`, async () => {
       const options = { bits, isSplit: bits === 16 };
       const sums = await using('host', options, async ({ exchange }) => (await exchange()).sums.slice());
       const alone = await using('device', options, ({ train }) => train(1));
@@ -154,7 +154,7 @@ describe('a training step on the device', { skip }, () => {
       }));
   }
 
-  it('sends no gradients from a discarded step', () =>
+  it('sends no gradients after the step is discarded', () =>
     using('device', {}, async ({ exchange, layout }) => {
       const { local, computed, exponents } = await exchange();
       computed[0]?.dispose?.();

@@ -10,7 +10,7 @@ const untilFound = 200;
 
 describe('the simulator', { concurrency: 2 }, () => {
   for (const { name, what, near } of bugs) {
-    it(`reports a failing seed when ${what}`, async () => {
+    it(`detects an injected bug in which ${what}`, async () => {
       const found = await runWith(name, near);
       assert.match(found, /^SEED=\d+ at \w+: .+$/m);
     });

@@ -64,13 +64,13 @@ test('the job CRD declares the scale subresource and the columns for kubectl get
   assert.deepEqual(schema.properties?.spec?.properties?.trainers?.default, {}, 'and it is filled in');
 });
 
-test('the job CRD has no defaults for shards, microBatch and localSteps, which depend on the dataset', () => {
+test('the job CRD sets no default for the shards, microBatch and localSteps fields', () => {
   const { data, train } = schema.properties?.spec?.properties ?? {};
   for (const field of [data?.properties?.shards, train?.properties?.microBatch, train?.properties?.localSteps])
     assert.ok(field && field.default === undefined);
 });
 
-test('the job CRD documents its status fields and preserves unknown ones', () => {
+test('the status schema of the job CRD has field descriptions and allows unknown fields', () => {
   const { status } = schema.properties ?? {};
   assert.match(status?.properties?.progress?.properties?.percent?.description ?? '', /Percentage/);
   assert.match(status?.properties?.conditions?.items?.properties?.reason?.description ?? '', /Machine-readable/);

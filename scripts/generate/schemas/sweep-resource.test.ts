@@ -25,7 +25,7 @@ test('the CRD accepts a local sweep file and rejects invalid ones', () => {
   assert.match(valueProblems(schema, { ...example, spec: { job: {} } }).join('\n'), /parameters is missing/);
 });
 
-test('the sweep CRD has the same kind as sweep files, and preserves unknown status fields', () => {
+test('the sweep CRD declares the kind used in sweep files and allows unknown status fields', () => {
   assert.equal(definition.spec.names.kind, example.kind);
   assert.equal(schema.properties?.status?.['x-kubernetes-preserve-unknown-fields'], true);
 });

@@ -60,7 +60,7 @@ test('chat sends pasted or backslash-continued lines as one message', async () =
   );
 });
 
-test('the chat history drops rejected messages and old turns that exceed the context length', async () => {
+test('messages that do not fit the context length are dropped from the chat history', async () => {
   const { isRequested, world } = await talked(['a\r', 'long\r', 'full\r', 'on\r']);
   assert.deepEqual(isRequested.slice(2), [
     ['a', 'A', 'full'],
@@ -74,7 +74,7 @@ test('chat increments the sampling seed for each reply', async () => {
   assert.deepEqual([isRequested, seeds], [[['hush'], ['a']], [1, 2]]); // biome-ignore format: a table
 });
 
-test('chat prints a cut-off notice for a reply that hits the context length, but not for Ctrl-C', async () => {
+test('chat reports a reply as cut off at the context length, but not when the user presses Ctrl-C', async () => {
   const listeners = process.listenerCount('SIGINT');
   const { world } = await talked(['stop it\r', 'edge\r', 'whole\r']);
   assert.equal(world.stdoutText(), 'STOP\nEDGE\nWHOLE\n');

@@ -32,7 +32,7 @@ for (const [what, text, expected] of [
   test(what, () => assert.equal(flowed(text, 10), expected));
 }
 
-test('streamed text holds back an incomplete word only while the word is under 24 columns wide', () => {
+test('a streamed word that reaches 24 characters is printed without waiting for the word to end', () => {
   const flow = streamingWrapper(80);
   assert.deepEqual([flow.add('a'.repeat(23)), flow.add('b')], ['', `${'a'.repeat(23)}b`]);
 });

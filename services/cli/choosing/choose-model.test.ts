@@ -131,7 +131,7 @@ describe('model selection by linear probe', () => {
     assert.match(choice, /average precision on \d+ clips is 100% with file:other/);
   });
 
-  it('scores masks by the mean IoU of sampled pixels', async (context) => {
+  it('compares semantic segmentation models by mean IoU', async (context) => {
     scriptFeatures(context, ['file:other-image']);
     const trial = probeTrial('file:other-image');
     const { model, choice = '' } = await choose('shapes', {

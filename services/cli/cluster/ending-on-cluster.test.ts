@@ -43,7 +43,7 @@ async function endingOf(
   return { ending, shown };
 }
 
-test("a finished job's events and report are read from its PVC if live updates ended early", async (context) => {
+test("the CLI reads a finished job's events and report from the PVC if the event stream ended early", async (context) => {
   const files = { 'events.jsonl': 'one\ntwo\ntorn', 'report.json': '{"name":"digits"}' };
   const predictCommand = 'thaw results digits -n team && thaw predict out/digits FILE…';
   assert.deepEqual(await endingOf(context, { job: complete, last: null }, files), {

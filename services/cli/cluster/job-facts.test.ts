@@ -33,7 +33,7 @@ test('the status of a finished cluster job has its outcome and a desired trainer
   assert.equal(ended('Failed', 'NonFinite').code, 'NonFinite');
 });
 
-test("a sweep's status lists its trials without their normalized search-space coordinates", () => {
+test("a sweep's status lists each trial with only its user-facing fields", () => {
   const { metadata, apiVersion } = aFineTuneJob();
   const trial = { number: 1, state: 'running', standings: [], settings: 'rate 0.1' };
   const conditions = [condition('Running', 'False', 'Unschedulable', 'no room')];
@@ -91,7 +91,7 @@ test("a recurring job's desired trainer count is zero between runs", () => {
   assert.deepEqual([wanted(true), wanted(false)], [2, 0]);
 });
 
-test("a cluster job's progress includes the current activity and advice only if the operator reports them", () => {
+test("a cluster job's progress omits optional fields that the operator does not report", () => {
   const progressOf = (more: object) => {
     const progress = { stage: 'head', epoch: 2, step: 7, percent: 50, ...more };
     return jobFacts(aFineTuneJob({ status: { progress } as never })).progress;

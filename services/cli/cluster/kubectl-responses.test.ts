@@ -165,7 +165,7 @@ test('a data upload restarts a cluster job only if the job is waiting for that d
   assert.equal(await wakeJob({ ...job, kubectl: answering({}).kubectl }), false);
 });
 
-test('only the default PersistentVolumeClaim is created automatically', async () => {
+test('a missing PVC with a custom name causes an error instead of being created', async () => {
   const made = { metadata: { namespace: 'team' } };
   assert.equal(await namespaceOfClaim(answering({ get: made }).kubectl, 'thaw'), 'team');
   assert.equal(await namespaceOfClaim(answering({ get: '\n' }).kubectl, 'thaw'), null);

@@ -74,7 +74,7 @@ for (const { stderr, code } of complaints) {
   });
 }
 
-it('after the kubectl client is closed, only cleanup commands such as deleting pods still run', async (context) => {
+it('a closed kubectl client rejects all commands except cleanup commands', async (context) => {
   const { folder, calls } = await shellPrograms(context, { kubectl: 'echo gone' });
   const { stderr } = capturedWorld({ cwd: folder, cacheDirectory: folder });
   const kubectl = createKubectl({ env: { PATH: folder }, stderr }, {});
@@ -85,7 +85,7 @@ it('after the kubectl client is closed, only cleanup commands such as deleting p
   assert.deepEqual(await calls(), ['kubectl delete pods']);
 });
 
-it('stderr is passed through for a slow kubectl call, such as a login, but not for a fast call', async (context) => {
+it("kubectl's stderr is shown to the user only if the call takes at least two seconds", async (context) => {
   const { folder } = await shellPrograms(context, { kubectl: 'echo "log in for $1" >&2' });
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   const kubectl = createKubectl({ ...world, env: { PATH: folder } }, {});
@@ -178,7 +178,7 @@ it('a long-running kubectl process runs in its own process group and is killed w
   assert.deepEqual(process.listeners('exit'), before);
 });
 
-it('buffered stderr, such as a password prompt, is shown once a kubectl call becomes slow', async (context) => {
+it('a password prompt from kubectl is shown to the user if the call keeps waiting', async (context) => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   const started = scriptedPrograms(context, () => undefined);
   const timer = context.mock.method(globalThis, 'setTimeout', () => undefined);

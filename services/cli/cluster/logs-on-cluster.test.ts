@@ -131,7 +131,7 @@ it('the error for a job without logs names the PVC that was searched', async (co
   });
 });
 
-it('pod logs are requested from the last seen timestamp, and no line is shown twice', async () => {
+it("polling a pod's logs shows no line twice", async () => {
   const [first, second] = [line('01.000', 'a', 'first'), line('02.000', 'a', 'second')];
   const { kubectl, calls } = fakeKubectl({ logs: [first, first + second] });
   const followed = followPodLogs(kubectl);
@@ -168,7 +168,7 @@ it("thaw logs --follow --trainer streams one trainer's log until the job is dele
   }
 });
 
-it("following a pod's logs runs one kubectl logs call at a time, and retries after a failure", async () => {
+it("following a pod's logs retries a failed kubectl call without opening duplicate streams", async () => {
   const { kubectl, calls } = fakeKubectl({ logs: [new ThawError('ClusterFailed', 'not started'), ''] });
   const followed = followPodLogs(kubectl);
   for (let i = 0; i < 3; i++) {

@@ -54,7 +54,7 @@ test('waiting for a manually triggered run fails if the recurring job is deleted
   }
 });
 
-test('a failed recurring job starts no run, and the error gives the reason', async () => {
+test('manually triggering a failed recurring job is rejected with the reason for the failure', async () => {
   const { named } = aCluster('MODIFIED', begun);
   const conditions = [
     { status: 'False', reason: 'Scheduled' },

@@ -73,7 +73,7 @@ for (const { what, args, state, event, isRequested, written, complaints, status 
   });
 }
 
-it('thaw cancel reports a run as cancelled if it was killed during shutdown', async (context) => {
+it('thaw cancel still prints "cancelled" if the run is killed while shutting down', async (context) => {
   const folder = await temporaryFolder(context);
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   let ending: Promise<void> | undefined;

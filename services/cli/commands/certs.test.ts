@@ -40,7 +40,7 @@ it('thaw certs creates a CA and a certificate for each role, with owner-only key
   }
 });
 
-it('thaw certs creates only missing certificates, unless --renew reissues all of them except the CA', async (context) => {
+it('thaw certs replaces existing certificates only with --renew, and never replaces the CA', async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   const first = await contents(cwd);
@@ -66,7 +66,7 @@ it('thaw certs rejects an incomplete CA instead of creating a second CA', async 
   assert.deepEqual((await certs(cwd, '.')).made, all, 'a new authority keeps nothing that the old one has signed');
 });
 
-it("loading a role's certificates names the missing file", async (context) => {
+it('the error for a missing TLS key names the file and suggests thaw certs', async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   await rm(certificateFiles(cwd, 'operator').key);

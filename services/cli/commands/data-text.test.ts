@@ -50,7 +50,7 @@ for (const [what, changes, lines] of cases) {
   test(`the data check summary reports ${what}`, () => assert.deepEqual(linesOf(changes), lines));
 }
 
-test('the data check suggests raising maxBadSamples, unless all action segments are unusable', () => {
+test('the data check suggests raising the maxBadSamples option only if some data is usable', () => {
   const firstLine = (listed: number) => {
     const over = [{ of: 'moments', bad: 1, samples: listed, allowed: 0 }] as const;
     return linesOf({ moments: { listed, unusable: [found('a')] }, over })[0] ?? '';

@@ -156,7 +156,7 @@ it("thaw evaluate and thaw predict use the model's saved calibration, test-time 
   assert.deepEqual(opened, Array(2).fill(['imageClassification', 1.5, testViews, report.loss, 'cpu']));
 });
 
-it('evaluation splits a long video into non-overlapping parts, each with its own action segments', () => {
+it('evaluation splits a long video and its action annotations into consecutive clips', () => {
   const jump = { label: 1, isIgnored: false, edges: [10, 0, 14, 1] } as const;
   const regions = [packAnnotations({ kind: 'boxes', width: 16, height: 1, boxes: [jump] })];
   const video = { ids: ['a'], files: ['/a.mp4'], labels: [0], timeRanges: [0, 16_000], regions };

@@ -96,7 +96,7 @@ async function aCoordinator(context: TestContext, view: Partial<JobView> = {}): 
   return `127.0.0.1:${server.port}`;
 }
 
-it('following a job still shows all events if the coordinator exits before streaming them', async (context) => {
+it('the CLI shows all events of a run even if the coordinator exits before streaming them', async (context) => {
   const { coordinator, shown, followed } = await follow(context, await hangingUpServer(context));
   coordinator.exit();
   assert.deepEqual(await followed, { jobEnd: succeeded, lost: null });
@@ -217,7 +217,7 @@ it('the coordinator is notified when a trainer process exits', async (context) =
   assert.equal(told[0], 'trainer-0 7 exited with code 0');
 });
 
-it('a run scales back to its initial trainer count on entering a stage without autoscaling', async (context) => {
+it('a run returns to its initial trainer count when an autoscaled training stage ends', async (context) => {
   const isRequested: number[] = [];
   const address = await aCoordinator(context, {
     status: () => ({

@@ -53,7 +53,7 @@ it('thaw generate prints the prompt and its continuation', async () => {
   assert.equal(world.stderrText(), '');
 });
 
-it("thaw generate stops at EOS even if the base model's tokenizer config defined no EOS token", async () => {
+it('thaw generate stops at the EOS token that was saved with the fine-tuned model', async () => {
   const config = JSON.parse(await readFile(path.join(folder, 'out/model/tokenizer_config.json'), 'utf8'));
   assert.deepEqual(config, { model_max_length: 48, eos_token: '<|endoftext|>' });
   const { ended, tokens } = await written(['', '--temperature', '100', '--tokens', '3000']);

@@ -80,14 +80,14 @@ test('thaw init on a GPU chooses linear probing then fine-tuning (lp-ft) for ima
   assert.deepEqual(parse(ofImages).train, { schedule: { preset: 'lp-ft' } });
 });
 
-test('thaw init chooses to fine-tune all layers in small batches for NER with 100 or more samples', async (context) => {
+test('thaw init chooses linear probing then fine-tuning for NER only if there are enough samples', async (context) => {
   const sentence = (row: number) => JSON.stringify({ tokens: ['Ada', 'wrote', `${row}`], tags: ['B-PER', 'O', 'O'] });
   const sentences = (rows: number) => Array.from({ length: rows }, (_, row) => `${sentence(row)}\n`).join('');
   const { init, read } = await aFolder(context, { 'many.jsonl': sentences(140), 'few.jsonl': sentences(110) });
   await init('many.jsonl');
   await init('few.jsonl');
   const { data, train } = parse(await read('many.yaml'));
-  assert.deepEqual([data.shards, train], [2, { schedule: { preset: 'lp-ft' } }]);
+  assert.deepEqual([data.shards, train], [2, { schedule: { preset: 'full' } }]);
   assert.equal(parse(await read('few.yaml')).train, undefined);
 });
 

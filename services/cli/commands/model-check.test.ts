@@ -25,7 +25,7 @@ function worldWith(programs: string): CapturedWorld {
   return { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env: { PATH: path.join(folder, programs) } };
 }
 
-it('a chat run saves tokenized prompts, without the final reply, for verifying exported models', async () => {
+it('chat fine-tuning saves sample prompts for verifying the exported model', async () => {
   const { questions } = JSON.parse(await readFile(path.join(folder, 'out/questions.json'), 'utf8'));
   assert.ok(questions.length > 0);
   for (const { turns, text, tokens } of questions) {
@@ -81,7 +81,7 @@ it('thaw model check suggests thaw model export for a format that has not been e
   });
 });
 
-it('a run still succeeds if the saved prompts for verifying its exports are unreadable', async (context) => {
+it('a run still succeeds if the prompt file for export verification is corrupt', async (context) => {
   const out = path.join(folder, 'out');
   const questions = await readFile(path.join(out, 'questions.json'));
   context.after(() => writeFiles(out, { 'questions.json': questions }));

@@ -50,7 +50,7 @@ it('thaw plan reports the batch normalization mode of each stage', async () => {
   );
 });
 
-it('thaw plan shows the dataset that monitors catastrophic forgetting, with the allowed accuracy drop', async () => {
+it('thaw plan shows the dataset used to detect catastrophic forgetting, and the allowed accuracy drop', async () => {
   const source = 'file:old';
   const oldTask = async (retention: object | undefined): Promise<string | undefined> =>
     /^previous task.*$/m.exec(await plan({ retention }))?.[0];

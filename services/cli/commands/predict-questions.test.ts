@@ -75,7 +75,7 @@ it('thaw predict reads JSONL questions from a file or from stdin', async (contex
   assert.equal(world.stderrText(), 'gone.jsonl does not exist\n1 of 3 could not be read\n');
 });
 
-it('the prediction queue returns answers in question order, with an error for an empty context', async (context) => {
+it('queued questions are answered in order, and a question with an empty context gets an error', async (context) => {
   findsDigits(context);
   const result = await openTrainedModel(out);
   const queue = await openPredictionQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });

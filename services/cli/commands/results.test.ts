@@ -13,7 +13,7 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { type KubectlResponses, workspaceResponses } from '../testing/fake-kubectl.ts';
 import { downloadFolder, resultsCommand } from './results.ts';
 
-test('thaw results downloads into a separate "-cluster" folder if a local run occupies the target folder', async (context) => {
+test('thaw results adds "-cluster" to the download folder\'s name to avoid overwriting a local run', async (context) => {
   const folder = await temporaryFolder(context);
   const [free, own, copied] = ['free', 'own', 'copied'].map((name) => path.join(folder, name)) as [
     string,
@@ -67,7 +67,7 @@ async function aCluster(
   return { cwd, root, results, claims };
 }
 
-test('thaw results lists an unfinished output as stopped if its job is no longer running', async (context) => {
+test('thaw results lists a job as stopped if the job ended without recording a final state', async (context) => {
   const items = [aFineTuneJob(), { ...aFineTuneJob({ conditions: complete }), metadata: { name: 'over' } }];
   const jobs = { 'get finetunejobs': [{ items }, new ThawError('SetupMissing', 'no such kind')] };
   const { results, claims } = await aCluster(context, { a: 'Succeeded', over: 'Running', digits: 'Running' }, jobs);
@@ -113,7 +113,7 @@ test("thaw results can download and delete an earlier job's output while another
   await assert.rejects(results('digits.1'), { message: /no output of digits\.1 / });
 });
 
-test("thaw results downloads a recurring job's currently deployed run while a newer run is training", async (context) => {
+test("thaw results can download a recurring job's deployed model while a newer run is training", async (context) => {
   const job = aFineTuneJob({ status: { repeat: { isUnderWay: true, served: 'digits-1' } } });
   const { results } = await aCluster(context, { digits: 'Succeeded' }, { 'get finetunejobs': job });
   assert.match(await results('digits'), /^digits succeeded/);

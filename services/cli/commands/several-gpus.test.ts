@@ -45,7 +45,7 @@ test('thaw init chooses no more trainers than fit in memory', async (context) =>
   assert.deepEqual([await replicas(1e12), await replicas(2e9)], [4, undefined]);
 });
 
-test('command-line trainer or batch settings disable the automatic multi-GPU choice', () => {
+test('thaw init does not choose a GPU count if the user sets the trainer count or batch settings', () => {
   for (const set of ['trainers.replicas=2', 'data.shards=4', 'spec.train.microBatch=8', 'train.localSteps=1'])
     assert.equal(leavesTrainersOpen({ set: [set] }), false, set);
   assert.deepEqual([{ kube: true }, { folds: 3 }, { set: ['train.seed=2'] }].map(leavesTrainersOpen), [

@@ -42,7 +42,7 @@ it('thaw upload fails for samples that exist only on the cluster, unless --delet
   assert.deepEqual([first.status(), second.status(), second.stderrText()], [1, 0, '']);
 });
 
-it("thaw upload resolves a sweep's sources relative to its job file", async (context) => {
+it("thaw upload finds a sweep's data relative to the job file, not the working directory", async (context) => {
   const { upload } = await aJob(context);
   assert.match((await upload('sweep.yaml')).stdoutText(), /^images: 2 of 2 files sent, 8 B\nsweep: all files/);
 });
@@ -60,7 +60,7 @@ it('thaw upload accepts a sample named "..a.png", but rejects "../a.png" outside
   });
 });
 
-it('thaw upload also sends the dataset that monitors catastrophic forgetting', async (context) => {
+it('thaw upload also sends the dataset used to detect catastrophic forgetting', async (context) => {
   const { upload } = await aJob(context, { data: { source: 'example:unheard' }, retention: { source: 'file:images' } });
   const world = await upload('job.yaml');
   assert.match(world.stdoutText(), /^images: 2 of 2 files sent/);

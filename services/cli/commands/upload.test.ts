@@ -143,7 +143,7 @@ it('thaw results lists the job outputs on the cluster and downloads one by name'
   await assert.rejects(results('digits'), { message: /namespace has none/ });
 });
 
-it('thaw results --delete removes one output, but not while its job or serving Deployment exists', async (context) => {
+it('thaw results --delete refuses to delete an output that a job or a serving Deployment still uses', async (context) => {
   const { world, root } = await aCluster(context, {
     'get finetunejobs': ['finetunejob.thaw.dev/digits', ''],
     'get deployments/digits-serve': ['deployment.apps/digits-serve', ''],

@@ -27,7 +27,7 @@ it('models to compare can be given as paths relative to the working directory or
   ]);
 });
 
-it("a compared model inherits the job's frame count, but not its preprocessing or feature layer", () => {
+it("each model in a comparison inherits the job's frame count, but not the job's preprocessing", () => {
   const job = 'task: videoClassification\nmodel: {source: own, cut: c, input: {preset: unit, size: 64, frames: 4}}';
   assert.deepEqual(candidates(job, ['hf:a/b'])[0]?.set, ['model={source: hf:a/b, input: {frames: 4}}']);
 });
@@ -37,14 +37,14 @@ it('--set overrides apply to every compared model, but cannot replace the model 
   assert.deepEqual(found?.set, ['model={source: hf:a/b}', 'model.input.size=96']);
 });
 
-it('the path of a compared model is made relative to the job folder, unless the path is absolute', () => {
+it('model comparison converts relative model paths to be relative to the job folder', () => {
   assert.deepEqual(
     candidates(images, ['/nets/c', 'jobs']).map(({ source }) => source),
     ['file:/nets/c', 'file:.'],
   );
 });
 
-it("candidate models inherit the job's frame rate and token limit", () => {
+it("each model in a comparison inherits the job's frame rate and token limit", () => {
   for (const [task, input] of [
     ['videoClassification', '{framesPerSecond: 2}'],
     ['textClassification', '{tokens: 16}'],

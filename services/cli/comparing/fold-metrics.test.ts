@@ -68,13 +68,13 @@ it('a linear probe for regression is scored by the mean absolute error, in the u
   assert.ok(error > 0.8 && error < 1.6, String(error));
 });
 
-it('cross-validation aborts if the callback that checks for cancellation throws', async () => {
+it('cross-validation can be cancelled', async () => {
   const judging = { metric: 'accuracy', classes: 2, folds: 5 } as const;
   const stop = () => Promise.reject(new Error('stopped'));
   await assert.rejects(foldMetrics(samplesOf({ width: 4, signal: 1 }), judging, stop), /stopped/);
 });
 
-it("a fold's balanced accuracy counts a class that is absent from the training folds as zero recall", async () => {
+it('cross-validated balanced accuracy counts a class without training samples as zero recall', async () => {
   const samples = [[0, 1, 2], [1, 2], [1, 2]].flatMap((labels, i) =>
     labels.map((label) => ({ features: Float32Array.of(label === 2 ? 1 : 0), label, fold: i + 1 })),
   ); // biome-ignore format: a table
@@ -87,7 +87,7 @@ it("a fold's balanced accuracy counts a class that is absent from the training f
   assert.equal(figures[0], 2 / 3);
 });
 
-it("model comparison uses the job's metric, but replaces loss with accuracy or MAE", () => {
+it("models are compared by accuracy or MAE if the job's metric is the loss", () => {
   for (const [task, metric, compared] of [
     ['imageClassification', 'balancedAccuracy', 'balancedAccuracy'],
     ['textClassification', 'macroF1', 'macroF1'],

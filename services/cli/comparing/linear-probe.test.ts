@@ -57,7 +57,7 @@ for (const [what, width, signal] of [
   });
 }
 
-it("the linear probe's ridge penalty search stops early if neighboring penalties give the same error", async () => {
+it('the linear probe stops tuning the ridge penalty once the error stops improving', async () => {
   const samples = samplesOf(2, 0).map((sample) => ({ ...sample, targets: Float64Array.of(1) }));
   let pauses = 0;
   await outOfFoldPredictions(samples, async () => void pauses++);

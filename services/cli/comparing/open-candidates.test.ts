@@ -16,7 +16,7 @@ it('an error while loading a compared model starts with the name of that model',
   }
 });
 
-it('internal errors from opening a candidate model pass through unchanged', () =>
+it('model comparison rethrows an unexpected TypeError unchanged', () =>
   assert.rejects(
     withModelInErrors('hf:a/b', () => Promise.reject(new TypeError('x is undefined'))),
     { name: 'TypeError', message: 'x is undefined' },

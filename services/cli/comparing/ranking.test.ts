@@ -70,7 +70,7 @@ it('the fastest model that is not significantly worse than the best model is rec
   assert.deepEqual([found.networks[0]?.source, found.recommended], ['small', 'quicker']);
 });
 
-it("models are distinguished by a paired Student's t-test over 16 folds", () => {
+it('the model ranking uses a paired t-test to decide whether a model is worse than the best', () => {
   // Differences of m ± 1 over 16 folds have t = m √15, and 2.131 is the critical value.
   const isLikeBest = (m: number) => {
     const other = aNetwork(

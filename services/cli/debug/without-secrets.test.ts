@@ -35,7 +35,7 @@ describe('secret redaction', () => {
     assert.deepEqual(secretValues({ MY_API_KEY: 'one', PATH: '/bin', THAW_TOKEN: 'two' }), ['one', 'two']);
   });
 
-  it('removes known values of eight or more characters, and prefers the longest match', () => {
+  it('removes a known secret only if it has at least eight characters', () => {
     const byValue = withoutSecrets(['1234567', 'abcdefgh', 'abcdefgh-and-more']);
     assert.equal(byValue('1234567 abcdefgh abcdefgh-and-more'), '1234567 [removed] [removed]');
   });

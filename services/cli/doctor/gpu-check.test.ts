@@ -53,7 +53,7 @@ for (const [what, gpus, device, withoutGpu, state, found] of [
   });
 }
 
-it("the GPU check suggests gpus: 1 if the GPU is supported but TensorFlow's CUDA build is not installed", () => {
+it('the GPU check suggests setting "gpus: 1" if a supported GPU is present but not yet set up', () => {
   for (const [gpu, device, withoutGpu, downloads] of [
     [h100, 'CPU', null, true],
     [h100, 'CPU', missing, false],

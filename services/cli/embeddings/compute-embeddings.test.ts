@@ -70,7 +70,7 @@ for (const [what, count, options, processes, partSize] of [
   });
 }
 
-it('embeddings that are computed without batching bypass the feature cache', async (context) => {
+it('the feature cache is disabled when embeddings are computed without batching', async (context) => {
   const caches: unknown[] = [];
   scriptedModels(context, {
     openVectors({ model }) {

@@ -21,7 +21,7 @@ async function aFolder(context: TestContext) {
 
 const preset = 'model.input.preset=unit';
 
-it('image and video embeddings are the mean-pooled features of the layer chosen by model.cut', async (context) => {
+it('image and video embeddings are mean-pooled from the layer that the model.cut option names', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyModel(path.join(folder, 'net'));
   const mean = 'head/global_average_pooling';
@@ -70,7 +70,7 @@ it('the embedder samples video frames uniformly by default, and densely on reque
   assert.equal(digests.size, cases.length);
 });
 
-it('the embedder pads texts to at least 16 tokens and at most the configured token limit', async (context) => {
+it('the text length for embeddings is limited by the model.input.tokens option', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyEncoder(folder, 'bert');
   for (const [wanted, expected] of [
@@ -101,7 +101,7 @@ it('embedder errors name the invalid setting in --set syntax', async (context) =
   }
 });
 
-it('the hash that identifies an embedding model depends on the token limit, tokenizer and pooling mode', async (context) => {
+it("an embedding model's fingerprint changes with the token limit, tokenizer or pooling mode", async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyEncoder(folder, 'bert');
   const digests = [(await open('bert')).digest, (await open('bert', ['model.input.tokens=20'])).digest];

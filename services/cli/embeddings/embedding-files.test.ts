@@ -69,7 +69,7 @@ for (const name of ['set.npy', 'set.parquet']) {
     assert.deepEqual(await read(folder, name), rows);
   });
 
-  it(`${name}: discarding a write keeps the previous embeddings and leaves no other file`, async (context) => {
+  it(`${name}: an aborted write keeps the existing embeddings and leaves no temporary file`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeEmbeddings(path.join(folder, name), twoRows);
     const before = await readdir(folder);

@@ -106,7 +106,7 @@ it('looking up queries by ID returns the right embeddings across several Parquet
   ]);
 });
 
-it('a query image in a tar shard is matched to its stored embedding by byte offset', async (context) => {
+it('a nearest-neighbor query from a tar archive reuses the stored embedding of the same image', async (context) => {
   const entries = [1, 0].map((part) => ({ id: `of ${part}`, file: `part-${part}.tar`, offset: 512, bytes: 1 }));
   const { cwd, find } = await aSet(context, [...entries, { id: 'later', file: 'part-0.tar', offset: 1536, bytes: 1 }]);
   await writeFiles(cwd, { 'part-0.tar': tarFile({ 'a.png': 'a' }), 'part-1.tar': tarFile({ 'b.png': 'b' }) });

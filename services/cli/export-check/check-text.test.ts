@@ -16,7 +16,7 @@ const same = {
   differences: [],
 } as const;
 
-it('the summary of a passing export check counts the compared prompts, tokens and near-tied tokens', () => {
+it('the summary of a passing export check states how many prompts and tokens were compared', () => {
   golden('matching export', checkText(same, ''));
   assert.match(checkText({ ...same, ties: 1 }, ''), /, 9 tokens, .* 1 tie /);
 });

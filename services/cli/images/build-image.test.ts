@@ -138,7 +138,7 @@ test('the cache key of the dependency image changes with the npm packages and th
   assert.equal(await partsKey(trainer, env), keys[0]);
 });
 
-test('building an image that needs a broker fails if nats-server is not installed', async (context) => {
+test('building a container image with a message broker fails if nats-server is not installed', async (context) => {
   await assert.rejects(partsKey(image, { THAW_CACHE: await temporaryFolder(context) }), { code: 'SetupMissing' });
 });
 

@@ -31,7 +31,7 @@ test('the error for a missing npm package names that package and the package tha
   assert.throws(() => packageClosure(root, ['c']), /npm package c is not installed/);
 });
 
-test('dependency install paths are correct when Thaw itself is installed under node_modules', async (context) => {
+test('bundled npm packages get correct paths even if Thaw is installed inside node_modules', async (context) => {
   const root = path.join(await temporaryFolder(context), 'node_modules', 'thaw');
   await install(root, 'node_modules/a', { version: '1.2.3' });
   const folder = path.join(root, 'node_modules/a');

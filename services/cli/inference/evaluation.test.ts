@@ -67,7 +67,7 @@ it('the results of several evaluation batches are combined into overall metrics'
   );
 });
 
-it('the evaluation shows a dash for a class without samples, and for the AUC of a single class', () => {
+it('the evaluation summary shows a dash for undefined metrics, such as AUC with only one class', () => {
   const evaluated = { parts: [aPart(0, 1, [2, 1, 0, 0], 0)], counts: {} };
   const text = evaluationText(evaluationOf(evaluated, noOrYes, { ids: [], badSamples: [] }));
   assert.match(text, /\nAUC +–\n/);

@@ -65,7 +65,7 @@ it('each text in an evaluation CSV file gets its file name and line number as it
   assert.deepEqual(texts.map(String), ['fine', 'bad, very']);
 });
 
-it('sorting evaluation samples by ID keeps each text with its sample', async () => {
+it('evaluation texts still match their sample IDs after sorting', async () => {
   const lines = Array.from({ length: 9 }, (_, i) => `text of ${i + 2},cat`);
   await writeFile(path.join(folder, 'long.csv'), ['text,label', ...lines].join('\n'));
   const isRequested = readLabeledData('long.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
@@ -75,7 +75,7 @@ it('sorting evaluation samples by ID keeps each text with its sample', async () 
   assert.deepEqual(texts.slice(0, 2).map(String), ['text of 10', 'text of 2']);
 });
 
-it('sorting evaluation clips by ID keeps each time range with its sample', async () => {
+it('the time ranges of evaluation clips still match their sample IDs after sorting', async () => {
   for (const name of ['a.mp4', 'b.mp4']) await writeFile(path.join(folder, name), '');
   const rows = ['path,label,start,end', 'b.mp4,dog,3,4', 'b.mp4,cat,0,1', 'a.mp4,dog,5,7'];
   await writeFile(path.join(folder, 'clips.csv'), rows.join('\n'));
@@ -146,10 +146,10 @@ it('regression targets in evaluation data are loaded unchanged', async () => {
   assert.deepEqual((await readLabeledData('ages.csv', { ...options([]), task: 'regression' })).labels, [-7, 2.5]);
 });
 
-it("the unknown-class error lists at most eight of the model's classes", () =>
+it('the error for an unknown class lists at most eight valid classes', () =>
   assert.rejects(readLabeledData('images', options([...'0123456789'])), { message: /"6", "7" and 2 more$/ }));
 
-it('the error for evaluation classes that the model does not know lists all of those classes', async () => {
+it('the error for unknown classes in evaluation data names every unknown class', async () => {
   await writeFile(path.join(folder, 'zoo.csv'), 'text,label\none,zebra\ntwo,cats\nthree,cat\n');
   await assert.rejects(readLabeledData('zoo.csv', { ...options(['cat', 'emu']), task: 'textClassification' }), {
     message: /: found classes "cats", "zebra".*; expected .* classes "cat", "emu"$/,

@@ -78,7 +78,7 @@ test('a file of questions is recognized by its extension, ignoring case', async 
   );
 });
 
-test("a sample's model outputs are concatenated even if the sample's inputs span several batches", async () => {
+test('the outputs of a sample that spans several inference batches are concatenated', async () => {
   const samples = [['1'], ['2', '3'], ['torn', '4'], ['5']].map((rows) => ({ name: '', file: '', rows }));
   const predict: Inference['predict'] = async (rows, _isSoon, onProgress) => {
     if (rows[0] === '1') onProgress?.({ kind: 'progress', phase: 'features', done: 1, total: 9 });
@@ -109,7 +109,7 @@ test('a text sample is passed to the inference process as a file path with an op
   );
 });
 
-test('question answering stores one token sequence per context window, consecutively in one file', async (t) => {
+test('question answering splits a long context into several token sequences', async (t) => {
   const { samples } = await ask(t, { 'a.txt': 'so far, '.repeat(8), 'b.txt': 'Ada came.' }, { question: 'Who?' });
   assert.deepEqual(
     samples.map(({ name, rows }) => [name, rows.length > 1]),
@@ -126,7 +126,7 @@ test('question answering stores one token sequence per context window, consecuti
   );
 });
 
-test('question answering input is detected as JSON by its content, even without a file extension', async (t) => {
+test('question answering recognizes JSON input that has no file extension', async (t) => {
   await assert.rejects(ask(t, { 'a.txt': 'Ada came.' }, {}), { message: /^a\.txt: .*without a question; / });
   assert.equal((await ask(t, { stdin: '{"question": "Who?", "context": "Ada came."}' }, {})).samples.length, 1);
 });

@@ -27,7 +27,7 @@ const summary: ModelSummary = {
 
 const wide = { columns: 80, layers: false };
 
-test('the model summary lists the backbone blocks, then the layers that a new head replaces', () => {
+test('the model summary lists the backbone blocks, then the layers that fine-tuning replaces', () => {
   golden('summary', modelText(summary, wide));
   const whole = { ...summary, layers: summary.layers.filter(({ kept }) => kept) };
   assert.match(modelText(whole, wide), /\n\nno layers follow b2: /);
@@ -66,7 +66,7 @@ test('model summary fields wrap with a hanging indent, without splitting long wo
   );
 });
 
-test('the model summary lists the layers replaced by a new head in full if there are at most four', () => {
+test('the model summary names every layer of the original head if the head has at most four layers', () => {
   assert.match(modelText({ ...summary, layers: summary.layers.slice(0, -1) }, wide), /\n {2}t1, t2, t3, t4\n/);
 });
 

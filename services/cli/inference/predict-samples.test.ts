@@ -68,7 +68,7 @@ test('short clips are predicted in batches, but long videos are predicted one at
   }
 });
 
-test('NER on a text stored within a larger file returns offsets relative to that text', async (context) => {
+test("NER offsets are relative to the sample's text, not to the file that contains the text", async (context) => {
   const folder = await temporaryFolder(context);
   const [file = '', tokenizer = '', config = ''] = ['texts', 'a.json', 'b.json'].map((name) => path.join(folder, name));
   await writeFiles('/', { [file]: 'Bob Ada Eve', [tokenizer]: JSON.stringify(byteTokenizer()), [config]: '{}' });

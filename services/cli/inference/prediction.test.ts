@@ -78,7 +78,7 @@ describe('the prediction table', () => {
     );
   });
 
-  it('truncates a long file name at the start, and not at all without a width limit', () => {
+  it('shortens a long file name from the left only if the table width is limited', () => {
     const name = `${'folder/'.repeat(20)}picture.png`;
     assert.match(predictionTable([aPrediction(name)], { headings, top: 3, columns: 80 }), /\n….*\/picture\.png {2}cat/);
     assert.ok(

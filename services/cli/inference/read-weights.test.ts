@@ -8,7 +8,7 @@ import { functional, kerasInput, kerasLayer } from '../../../test/support/fixtur
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readWeights } from './read-weights.ts';
 
-test('loading a Keras Normalization layer reads its mean and variance, but not its sample count', async (context) => {
+test('the mean and variance of a Normalization layer survive saving to and loading from a Keras archive', async (context) => {
   const files = resultFiles(await temporaryFolder(context));
   const topology = functional([kerasInput([2, 2, 3]), kerasLayer('Normalization', 'norm', ['input'], { axis: [-1] })]);
   const { graph } = readLayersModel(topology, { prefix: 'backbone' });

@@ -18,7 +18,7 @@ const failed = '{"kind":"jobFailed","code":"NonFinite","message":"the loss becam
 const cancelled = '{"kind":"jobCancelled","reason":"enough"}\n';
 const facts = { name: 'digits', jobDigest: 'sha256:1' };
 
-test('a stopped run that did not succeed takes its status from its last failure or cancellation event', async (context) => {
+test('the status of an unsuccessful run comes from the last failure or cancellation in the event log', async (context) => {
   const done = await stopped(context, { state: 'Succeeded' }, failed);
   assert.deepEqual([done.state, done.weightsDigest, done.seconds, done.test?.loss], ['Succeeded', 'sha256:9', 12, 0.5]);
   assert.deepEqual(await stopped(context, {}, `${cancelled}${failed}{"kind":"jobCa`), {
@@ -28,7 +28,7 @@ test('a stopped run that did not succeed takes its status from its last failure 
   assert.deepEqual(await stopped(context, {}, failed + cancelled), { ...facts, state: 'Cancelled', message: 'enough' });
 });
 
-test('a stopped run is reported as Killed if its output folder still records a process ID', async (context) => {
+test('a run whose process exited without cleaning up is reported as Killed', async (context) => {
   const other = '{"kind":"epochEvaluated"}\n';
   assert.equal((await stopped(context, { pid: 1 }, failed)).state, 'Killed');
   assert.equal((await stopped(context, { state: 'Cancelled' }, other)).state, 'Cancelled');

@@ -4,7 +4,7 @@ import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { timeContext } from './time-context.ts';
 
-test('action detection converts output time steps to seconds using the window length', async (context) => {
+test("action detection converts the model's output time steps to seconds", async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 2 });
   // Four windows of 0.5 s have eight time steps of three outputs, so ten time steps last 2.5 s.
   const graph = { layers: [{ path: 'out', outputShape: [8, 3] }], output: 'out' } as never;

@@ -53,7 +53,7 @@ it('watching a starting run connects as soon as its coordinator listens', async 
   assert.deepEqual([(await watching)?.facts.state, shown], ['Cancelled', ['Training']]);
 });
 
-it('reading local logs waits for new lines only with --follow and a run in progress', async (context) => {
+it('thaw logs waits for new lines only if --follow is given and the run is in progress', async (context) => {
   const { served, run, pauses } = await aRun(context);
   const logs = (follow: boolean, trainer?: string) => run.logs({ follow, trainer }, () => assert.deepEqual(pauses, []));
   await logs(false);

@@ -214,7 +214,7 @@ it('a sweep is shown as pending until the operator has set its status', async (c
 });
 
 describe('a sweep file', () => {
-  it("identifies its run even if the file is invalid without the run's --set overrides", async (context) => {
+  it('can be passed to thaw status even if the file is incomplete without --set overrides', async (context) => {
     const { world, out } = await aLocalSweep(context, process.pid);
     const text =
       'kind: FineTuneSweep\nspec:\n  job: {task: imageClassification}\n  parameters: {train.seed: {values: [1]}}\n';
@@ -222,7 +222,7 @@ describe('a sweep file', () => {
     assert.match(await run(world, statusCommand, 'rates.yaml'), /^rates training\n/);
   });
 
-  it("identifies its run even if the run's folder name has a suffix, such as out/rates-b", async (context) => {
+  it("resolves to the sweep's output folder even if the folder name has a suffix, such as out/rates-b", async (context) => {
     const { world, out } = await aLocalSweep(context, process.pid);
     await rename(out, `${out}-b`);
     assert.match(await run(world, statusCommand, 'rates.yaml'), /output +out\/rates-b\n$/);
@@ -300,7 +300,7 @@ it('a sweep file resolves to the sweep, even if a cluster job has the same name'
   await assert.rejects(run(world, scaleCommand, 'rates.yaml', '2', '--kube'), { message: /^rates is a sweep/ });
 });
 
-it('cancelling a cluster sweep fails if the operator leaves the sweep suspended for over five seconds', async (context) => {
+it('cancelling a cluster sweep fails if the sweep stays suspended instead of ending', async (context) => {
   const pauses = withoutPauses(context);
   context.mock.method(performance, 'now', () => 70_000 + pauses.reduce((sum, pause) => sum + pause, 0));
   const [running, suspended, ended] = [aClusterSweep('Running'), aClusterSweep('Suspended'), aClusterSweep('Failed')];

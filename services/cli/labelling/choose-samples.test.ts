@@ -9,7 +9,7 @@ import { chooseSamples } from './choose-samples.ts';
 
 const label = { kind: 'classes', name: 'a', score: 0.5 } as const;
 
-test('sample selection for labeling replaces a near-duplicate image with the next most uncertain image', async (context) => {
+test('near-duplicate images are skipped when selecting a limited number of samples for labeling', async (context) => {
   const root = await temporaryFolder(context);
   const drawn = (seed: number) =>
     sharp(

@@ -16,7 +16,7 @@ test('thaw label --to appends .csv to a file name, and labels.csv to a folder pa
   assert.equal(destinationPath('todo/', folderWriter), 'todo/');
 });
 
-test('thaw label --to accepts an existing empty folder for class folders, but not for CSV output', async (context) => {
+test('an existing empty folder is a valid destination for exporting class folders, but not for a CSV file', async (context) => {
   const place = path.join(await temporaryFolder(context), 'todo');
   await mkdir(place);
   await requireNew(place, 'todo', folderWriter);

@@ -42,7 +42,7 @@ it('merging logs by time keeps a line without a timestamp after the preceding li
   assert.deepEqual(await processesIn(folder), ['trainer-0', 'trainer-1']);
 });
 
-it('a trial number as a log filter matches all processes of that trial only', () => {
+it('filtering logs by trial number matches only the processes of that trial', () => {
   assert.deepEqual(
     ['3', '3/trainer-0', '3/trainer', '1'].map((wanted) => matchesProcess('3/trainer-0', wanted)),
     [true, true, false, false],
@@ -57,7 +57,7 @@ it('a trial number as a log filter matches all processes of that trial only', ()
   assert.throws(() => requireLog([], 'trainer-1'), /: none$/);
 });
 
-it("a log file's first lines, if untimestamped, get the next line's timestamp or else the file's mtime", async (context) => {
+it('a log line without a timestamp at the start of a file gets the timestamp of the next line', async (context) => {
   const folder = await folderWith(context, {
     'nats-server.log': `starting\n${line('ready')}`,
     'trainer-0.stderr.log': 'crashed\n',
@@ -78,7 +78,7 @@ it('the log reader keeps no file open between reads', async (context) => {
   assert.deepEqual(await filesOpenIn(folder), []);
 });
 
-it('the log reader tracks a separate offset for each file', async (context) => {
+it('the log reader returns only the new lines of each file on every read', async (context) => {
   const folder = await temporaryFolder(context);
   const files = openLogFiles(folder, 'trainer-0');
   for (const text of ['one', 'two', 'three']) {

@@ -110,7 +110,7 @@ it('the broker keeps a GOMAXPROCS value that the user has set', () => {
 const shell = (script: string) =>
   startChild({ name: 'nats-server', command: '/bin/sh', args: ['-c', script], env: {} });
 
-it('a broker that exits at startup causes BrokerLost with its last stderr lines', async (context) => {
+it("the error for a message broker that exits at startup quotes the broker's stderr", async (context) => {
   const { start } = await played(context, { start: () => shell('echo starting >&2; echo port taken >&2; exit 3') });
   await assert.rejects(start(), {
     code: 'BrokerLost',

@@ -34,7 +34,7 @@ for (const { of, args, expected } of lastWords) {
   });
 }
 
-test('an exit description names the signal, even if a shell turned it into an exit code', () => {
+test('a child process with exit code 137 is reported as killed by SIGKILL', () => {
   const short = 'memory was short';
   for (const [exit, words] of [
     [{ code: 0, signal: null }, 'exited with code 0'],
@@ -82,7 +82,7 @@ test("a child process's error summary is the last error line on its stderr", asy
   assert.equal(child.errorSummary(), 'RangeError: too long');
 });
 
-test("a child's stderr is appended to its log file, including output from before logging began", async (context) => {
+test("a child process's log file includes stderr output written before the file was opened", async (context) => {
   const file = `${await temporaryFolder(context)}/stderr.log`;
   await writeFiles('/', { [file]: 'of the process before\n' });
   const spawned = scriptedPrograms(context, ({ child }) => child.stderr.write('early\n'));

@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { capturedWorld } from '../testing/captured-world.ts';
 import { startDetached } from './detached.ts';
 
-it('a detached launch returns once the run has started, or returns the output of a failed start', async (context) => {
+it('starting a run with --detach returns while the run continues in the background', async (context) => {
   const folder = await temporaryFolder(context);
   const log = path.join(folder, 'out', 'photos.log');
   const start = (program: string) => {

@@ -61,7 +61,7 @@ test('a local run shuts down its trainers first, then the coordinator, then the 
   assert.deepEqual(stopped, ['trainer-0', 'coordinator', 'nats-server']);
 });
 
-test("a restarted coordinator takes over the run at the previous coordinator's addresses", async (context) => {
+test('a restarted coordinator listens on the same addresses as before', async (context) => {
   const pause = { stage: 1, epochs: 3 };
   const { start, newest } = await aLauncher(context, { trainersOverride: 2, set: ['train.seed=2'], pause });
   const run = await start();
@@ -93,7 +93,7 @@ test('a restarted broker keeps its port and passwords', async (context) => {
   assert.ok(config.includes(`${fakeBrokerPort}`) && config.includes(trainer), config);
 });
 
-test('the first trainer uses a process started in advance, but a restarted trainer gets a new process', async (context) => {
+test('a pre-spawned trainer process is used for the first trainer start, but not for restarts', async (context) => {
   const { start, started, newest, children, out } = await aLauncher(context, { engine: 'tensorflow', threads: 3 });
   const run = await start();
   const copied = context.mock.method(children[1] as Child, 'copyStderr');
@@ -173,7 +173,7 @@ test('a prestarted trainer process that exited before it was needed is replaced 
   assert.equal(run.startTrainer('trainer-0').exit, null);
 });
 
-test('the job fails if a replacement coordinator refuses to take it over', async (context) => {
+test('a job fails if the restarted coordinator reports a startup error', async (context) => {
   const { start } = await aLauncher(context, {}, async (coordinator) =>
     coordinator.env.THAW_JOB_FILE
       ? getReady(coordinator)
@@ -212,7 +212,7 @@ test('the launcher starts no process after the user has asked to stop', async (c
   assert.deepEqual(started, []);
 });
 
-test('a failed download of a missing component such as ffmpeg causes SetupMissing', async (context) => {
+test('a failed ffmpeg download is reported as a SetupMissing error', async (context) => {
   const { folder } = await programsOnPath(context, { python3: 'exit 1' });
   const said: string[] = [];
   const needing = ensureComponents(['ffmpeg'], { THAW_CACHE: folder }, (what) => said.push(what));

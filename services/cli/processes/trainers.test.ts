@@ -133,7 +133,7 @@ it("a trainer's crash count is reset once it has been ready for 30 seconds", asy
   assert.deepEqual(run.waits(), []);
 });
 
-it('a late ready event from a killed trainer does not reset the restart backoff of its replacement', async (context) => {
+it('the restart backoff is not reset by a late "ready" event from a trainer that was already killed', async (context) => {
   const run = keeping(context, 1);
   const [first] = run.children;
   run.says('Training', 1, begun, joined(first?.pid ?? 0));
@@ -248,7 +248,7 @@ it('a trainer that the coordinator declares lost is killed and replaced', async 
   assert.equal(run.children.length, 3);
 });
 
-it('the rejection of a trainer on another machine does not affect the local trainers', (context) => {
+it('local trainers keep running when the coordinator rejects a remote trainer', (context) => {
   const run = keeping(context, 1);
   const refused = { kind: 'trainerRefused', trainer: 'far-0', code: 'EngineClassMismatch', message: 'other bits' };
   run.says('Training', 2, { kind: 'jobResumed' }, refused);
@@ -292,7 +292,7 @@ it('the restart backoff is not reset for a trainer that has connected but never 
   assert.deepEqual(run.waits(), [1000]);
 });
 
-it("a replayed event about a trainer's earlier rejection does not prevent restarting that trainer", async (context) => {
+it('a trainer is still restarted after an outdated rejection event is delivered a second time', async (context) => {
   const run = keeping(context, 1);
   const refused = { kind: 'trainerRefused', trainer: 'trainer-1', code: 'EngineClassMismatch', message: 'other bits' };
   run.says('Training', 1, refused);
@@ -302,7 +302,7 @@ it("a replayed event about a trainer's earlier rejection does not prevent restar
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
 });
 
-it("scaling down by one while two trainers await restart cancels the higher-numbered trainer's restart", async (context) => {
+it('scaling down from two crashed trainers to one restarts only trainer-0', async (context) => {
   const run = keeping(context, 2);
   for (const name of ['trainer-0', 'trainer-0', 'trainer-1', 'trainer-1']) await run.kill(name);
   run.says('Training', 1, begun);
@@ -312,7 +312,7 @@ it("scaling down by one while two trainers await restart cancels the higher-numb
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
 });
 
-it("a run fails if a trainer reports a fatal error before the coordinator's first update", async (context) => {
+it('a run fails if a trainer runs out of memory right after launch', async (context) => {
   const run = keeping(context, 2, (name) => (name === 'trainer-1' ? outOfMemory : stays));
   await run.children[1]?.exited;
   assert.deepEqual(

@@ -7,7 +7,7 @@ import { processWorld } from './process-world.ts';
 
 const started = { cwd: () => '/here', execArgv: ['--import', 'tsx'], argv: ['node', 'main.ts', 'run'] };
 
-test('the command context takes its streams, arguments and settings from the process and environment', () => {
+test("CLI commands receive the process's standard streams, arguments and environment settings", () => {
   const { own } = fakeProcess(started);
   const env = { THAW_COMMAND: './thaw', THAW_CACHE: '/cache', AWS_REGION: 'north', HF_TOKEN: 'hub' };
   const { notifyStarted: underWay, exitWith, stdin, stdout, stderr, ...values } = processWorld(own, env).world;
@@ -24,7 +24,7 @@ test("the CLI's program name defaults to thaw", () => {
   assert.equal(processWorld(own, {}).world.command, 'thaw');
 });
 
-test('a command keeps the first non-zero exit status that was set', () => {
+test("a command's non-zero exit status is not overwritten by a later status", () => {
   const { world, status } = processWorld(fakeProcess(started).own, {});
   const statuses = [0, 2, 1, 0].map((wanted) => {
     world.exitWith(wanted);

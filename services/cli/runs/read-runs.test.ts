@@ -149,7 +149,7 @@ test("a run's validation curve uses the latest result if an epoch was evaluated 
   ]);
 });
 
-test('compared runs keep their own job name and settings when sorted by metric', async (context) => {
+test('the run comparison shows the correct job name and settings for each run after sorting', async (context) => {
   const folder = await folderWith(context, { a: eventsOf([0.5]), b: eventsOf([0.9]) });
   const runs = ['a', 'b'].map((name, seed) =>
     stored(path.join(folder, name), { name: `job ${name}`, fields: { seed } }),

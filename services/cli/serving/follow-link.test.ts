@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import { followLink, linkedFolder } from './follow-link.ts';
 
-it("the model server retries loading a model symlink's new target after a failed load", async (context) => {
+it('the model server retries if loading fails after the model symlink points to a new model', async (context) => {
   const folder = await realpath(await temporaryFolder(context));
   const at = (name: string): string => path.join(folder, name);
   for (const run of ['a', 'b']) await mkdir(at(run));
@@ -51,7 +51,7 @@ it("the server waits for a dangling model symlink's target before trying to load
   assert.equal(await linkedFolder(run), run);
 });
 
-it('the model symlink is polled every 2 s, or after a minute if loading failed', async (context) => {
+it('the model server waits one minute before retrying a failed model reload', async (context) => {
   const folder = await temporaryFolder(context);
   const link = path.join(folder, 'link');
   await mkdir(path.join(folder, 'run/model'), { recursive: true });

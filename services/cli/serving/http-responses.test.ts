@@ -45,7 +45,7 @@ test('the model server rejects requests as busy while eight maximum-size request
   assert.equal(await read(request(1), lengthOf), 1);
 });
 
-test('the model server counts a small request by its Content-Length toward the limit on buffered bytes', async () => {
+test('the model server accepts many concurrent small requests, up to a limit on their total size', async () => {
   const { read } = createBodies(10, '');
   const small = Array.from({ length: 40 }, () => read(request(2), lengthOf));
   await assert.rejects(read(request(1), lengthOf), /busy/);
@@ -80,7 +80,7 @@ test("the model server's Prometheus metrics count requests per status code and t
   }
 });
 
-test("only the model server's first worker uses several CPU cores, and only for a large model", () => {
+test('the first inference worker uses all CPU cores for a large model, and one core for a small model', () => {
   const [large, small] = [224, 96].map((side) => ({ graph: timmGraph('resnet18')({ height: side, width: side }) }));
   assert.ok(large && small);
   assert.deepEqual(

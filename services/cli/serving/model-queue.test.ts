@@ -36,7 +36,7 @@ test('the inference queue closes without waiting for workers that are still load
   await assert.rejects(queue.submit('asked'), { code: 'Cancelled' });
 });
 
-test('the inference queue sends requests to the first worker unless that worker is busy', async () => {
+test('the inference queue prefers the first worker when all workers are idle', async () => {
   const opened: Inference[] = [];
   let release = (): void => undefined;
   const queue = await openModelQueue<string, number>(
@@ -61,7 +61,7 @@ test('the inference queue sends requests to the first worker unless that worker 
   await queue.close();
 });
 
-test('the inference queue rejects requests as unhealthy until a worker can load the model again', async (context) => {
+test('the inference queue is unhealthy and rejects requests while a crashed worker cannot reload the model', async (context) => {
   const models = scriptedModels(context);
   const pauses = withoutPauses(context);
   let hasRoom = true;

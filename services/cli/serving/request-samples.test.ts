@@ -45,7 +45,7 @@ test('samples in a batch request are named by their file name or array index', a
   assert.deepEqual(await named(part, 'multipart/form-data; boundary=x'), [true, 'a.txt']);
 });
 
-test("the model server's description of a valid request body depends on the model's task", () => {
+test('the help text for the expected request body matches the golden file for each task', () => {
   const tasks = ['imageClassification', 'textClassification', 'questionAnswering'] as const;
   golden(
     'expected bodies',

@@ -75,7 +75,7 @@ test("serving on a cluster prints a valid Deployment and Service for the job's t
   );
 });
 
-test('a serving Deployment uses the Recreate strategy and the pod affinity of its workspace volume', async (context) => {
+test("a serving Deployment uses the Recreate strategy and prefers nodes where the model's PVC is in use", async (context) => {
   const { world } = await aFakeCluster(context, script);
   await serveOnCluster(world, 'digits', { arguments: [] });
   const [printed] = parseAllDocuments(world.stdoutText());
@@ -119,7 +119,7 @@ async function servedRepeating(context: TestContext, repeat: object, options: Pa
   return { container: deployment.spec.template.spec.containers[0], service };
 }
 
-test('the serving pod of a recurring job mounts the folder of all its runs read-only', async (context) => {
+test('the serving pod of a recurring job mounts the job output folders read-only', async (context) => {
   const { container, service } = await servedRepeating(context, { served: 'digits-7' }, { image: 'mine:1' });
   const { image, command, ports, volumeMounts, startupProbe, readinessProbe } = container;
   assert.deepEqual([image, ...command], ['mine:1', 'thaw', 'serve', '/model/digits', '--listen', '[::]:8080']);

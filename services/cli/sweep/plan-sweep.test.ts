@@ -10,7 +10,7 @@ import { planSweep } from './plan-sweep.ts';
 
 const golden = goldenFile(import.meta.url);
 
-test("a sweep plan's epoch count accounts for stages shared between trials and for successive halving", async (context) => {
+test('the plan for a grid search with successive halving matches the golden file', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const { spec: job } = parse(aTinyJob()) as { readonly spec: object };

@@ -152,7 +152,7 @@ test('resuming a failed sweep retrains only the failed trials', async (context) 
   assert.equal(parse(await readFile(sweepFiles(out).trialJob(1), 'utf8')).spec.data.source, 'example:digits');
 });
 
-test('an unfinished sweep with trials is restarted from scratch only with --overwrite', async (context) => {
+test('restarting a partly finished sweep from scratch requires --overwrite', async (context) => {
   const { folder, run, resume } = await aMachine(context, () => 'fails');
   await writeFiles(folder, { 'rates.yaml': aSweepFile(), 'job.yaml': aTinyJob() });
   const trials = [aTrial(1, 0.5)];
@@ -182,7 +182,7 @@ test("a resumed sweep reuses a finished trial's test result, even if the project
 });
 
 test(
-  'a sweep trial that shares a stage with another trial starts once that stage has been trained',
+  'two sweep trials with an identical first stage run concurrently once that stage is trained',
   waitsForOthers,
   async (context) => {
     let begin = (): void => undefined;
@@ -201,7 +201,7 @@ test(
 );
 
 test(
-  'a trial that runs alone on the machine scales to the recommended number of trainers',
+  "a sweep's only running trial is scaled up to the recommended number of trainers",
   waitsForOthers,
   async (context) => {
     let scale = (_replicas: number): void => undefined;

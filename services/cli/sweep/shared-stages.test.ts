@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nothingShared, SharedStages } from './shared-stages.ts';
 
-test('a sweep trial waits only for the trial that is training the stages that both trials share', async () => {
+test('a sweep trial waits while another trial trains an identical first stage', async () => {
   const stages = new SharedStages({ sharedStages: 1, early: ['data.augment'] });
   const begun: string[] = [];
   const enter = async (name: string, augment: string) => {

@@ -60,7 +60,7 @@ it('Ctrl-C while submitting a sweep exits with status 130 and prints no success 
   assert.deepEqual([world.stdoutText(), world.status(), calls.length], ['', 130, 1]);
 });
 
-it("a sweep uses its file's namespace unless -n is given, and includes the --set overrides", async (context) => {
+it('the -n option overrides the namespace in the sweep file', async (context) => {
   const { run, calls, world, folder } = await aCluster(context);
   await writeFile(path.join(folder, 'rates.yaml'), `${file}metadata: {namespace: own}\n`);
   await run('--set', 'data.shards=4');

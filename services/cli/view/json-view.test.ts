@@ -15,7 +15,7 @@ function aView() {
   return { view: createJsonView({ stdout: stdout.stream, stderr: stderr.stream }), stdout, stderr };
 }
 
-it('the JSON view writes each event once and unchanged, followed only by the final line', () => {
+it('JSON output prints each event exactly once and ends with a runEnded line', () => {
   const { view, stdout, stderr } = aView();
   view.starting('starting the coordinator');
   for (const { update } of run.updates.slice(0, 100)) view.update(update);

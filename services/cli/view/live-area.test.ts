@@ -55,7 +55,7 @@ it('the live terminal area uses one write per redraw, and no write if nothing ha
   assert.equal(writes.length, 4);
 });
 
-it('the live area redraws in place on a terminal that is narrower than its lines', () => {
+it('redrawing the progress panel leaves no stale text, even if lines are wider than the terminal', () => {
   const screen = new TerminalScreen({ columns: 10, rows: 8 });
   const area = createLiveArea({ write: (text) => screen.write(text), rows: 8 });
   for (const text of ['first block, too wide', 'another block, too wide']) area.draw([], [text, text]);

@@ -201,7 +201,7 @@ it('the progress panel and event history fit any terminal width from 10 to 200 c
   );
 });
 
-it("on a narrow terminal, the validation line shows the best epoch's metric without its loss", () => {
+it('on a narrow terminal, the progress panel omits the validation loss of the best epoch', () => {
   const { state, now } = moments['training a later stage'];
   const validation = liveBlock(state, 60, now)[4] ?? [];
   assert.equal(paint(validation, false), 'validation  loss 0.1000  accuracy  90.0 %  best 90.0 %');

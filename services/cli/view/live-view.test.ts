@@ -35,7 +35,7 @@ function aView(terminal: FakeTerminal = fakeTerminal({ columns: 80, rows: 24 }))
   return { view, terminal, frame: () => frame(), play };
 }
 
-it('the live view draws the event history and the progress panel only on refresh ticks', () => {
+it('the live view buffers updates until the next screen refresh', () => {
   const { view, terminal, frame, play } = aView();
   play(0, 40);
   view.warn('the first\nand the second line');

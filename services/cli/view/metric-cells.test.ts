@@ -53,7 +53,7 @@ it('formatted losses and percentages have a fixed width, so that metric columns 
   );
 });
 
-it('metric cells show the loss and, if there is one, the metric that selects the best epoch', () => {
+it("an epoch's metrics are formatted as the loss followed by the main metric, if there is one", () => {
   const figures = { loss: 0.25, accuracy: 0.5, balancedAccuracy: 0.75 };
   assert.deepEqual(
     [titledCells({ loss: 0.25 }), titledCells(figures), metricCells(figures, 'balancedAccuracy')],

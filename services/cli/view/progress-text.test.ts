@@ -27,7 +27,7 @@ test('a progress line numbers stages and epochs from 1 and omits values that are
   assert.equal(textOf({ state: 'Preparing', progress: null }), 'preparing');
 });
 
-test('the progress line shows "testing" instead of an epoch during feature extraction for the test set', () => {
+test('the progress line starts with "testing" while features are computed for the test set', () => {
   const outlook = { operation: 'Testing', action: 'tested', bottleneck: 'decoding' };
   assert.equal(
     textOf({ state: 'Evaluating', reason: 'testing' }, { outlook, phase: 'features', phaseDone: 3, phaseTotal: 9 }),

@@ -77,7 +77,7 @@ test('the one-line status shows the stage, or the reason why training is not run
   );
 });
 
-test('the status of a sweep that tested all trials shows the mean test metric over the trials', () => {
+test("a sweep's status shows the mean test accuracy if all trials were evaluated on the test set", () => {
   const sweep = { name: 'a', running: false, state: 'Succeeded', tested: 'accuracy 80.0 % ± 5.0 %', test: { loss: 1 } };
   assert.deepEqual(linesOf(sweep, {}), ['a succeeded', 'test        accuracy 80.0 % ± 5.0 %, over all trials']);
 });

@@ -4,7 +4,7 @@ import { createStatusWatch } from './status-watch.ts';
 import { span } from './styled-line.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
 
-test('the status watch prints a line to a pipe for each status change, but not for each training step', () => {
+test("watching a run's status through a pipe prints a line per epoch, not per training step", () => {
   const { stream, writes } = fakeTerminal({ columns: 80, rows: 24, isTTY: false });
   const watch = createStatusWatch(stream, {});
   const say = (line: string | null, facts: object) => watch.update({ line, lines: [], facts } as never);
@@ -30,7 +30,7 @@ test('on a terminal, the status watch replaces the previous status with the late
   assert.deepEqual(shown(), []);
 });
 
-test('the status watch prints a line to a pipe when the state, stage, trial count or trainer count changes', () => {
+test("watching a run's status through a pipe prints a line when the state, stage or trainer count changes", () => {
   const { stream, writes } = fakeTerminal({ columns: 80, rows: 24, isTTY: false });
   const watch = createStatusWatch(stream, {});
   const turns = [{ state: 'Pending' }, { code: 'Unschedulable' }, { tried: '1/3' }, { trainersWanted: 2 }];

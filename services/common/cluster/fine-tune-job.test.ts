@@ -19,7 +19,7 @@ function aJob(metadata: Partial<FineTuneJob['metadata']>, pvc?: string): FineTun
   } as FineTuneJob;
 }
 
-test('a condition is found by its type, even if its status is False', () => {
+test('looking up a Kubernetes status condition by type also finds a condition whose status is False', () => {
   const conditions = [
     { type: 'Running', status: 'False' },
     { type: 'Failed', status: 'True' },
@@ -37,7 +37,7 @@ test("a job's queue and priority class come from its Kueue labels", () => {
   assert.deepEqual([queueOf(aJob({ labels: empty })), priorityClassOf(aJob({}))], [null, null]);
 });
 
-test("a trial's pause annotation is accepted only in the exact format that the operator writes", () => {
+test('a malformed thaw.dev/pause annotation on a job is ignored', () => {
   const pause = '{"stage":1,"epochs":4,"comparedBy":"accuracy"}';
   assert.equal(pauseOf(aJob({ annotations: { 'thaw.dev/pause': pause } })), pause);
   for (const other of ['', '{"stage":1}', `${pause} `, '{"stage":-1,"epochs":4,"comparedBy":"accuracy"}']) {
@@ -53,7 +53,7 @@ test('a job\'s output is stored on the configured PVC, which defaults to "thaw"'
   assert.equal(resultUri(aJob({}, 'disk')), 'pvc://disk/jobs/team/flowers');
 });
 
-test('a job with spec.repeat counts as recurring, but the runs that it creates do not', () => {
+test('a run created by a recurring job is not itself treated as a recurring job', () => {
   const spec = { repeat: {} } as FineTuneJob['spec'];
   const jobs = [aJob({}), { ...aJob({}), spec }, { ...aJob({ labels: { 'thaw.dev/run-of': 'flowers' } }), spec }];
   assert.deepEqual(jobs.map(isRepeating), [false, true, false]);

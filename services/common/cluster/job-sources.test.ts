@@ -8,7 +8,7 @@ function aJob(spec: object): ParsedJob {
   return { job, where: (field: readonly string[]) => field.join('.') } as unknown as ParsedJob;
 }
 
-test("a job's file: sources are listed for upload with their field names and normalized paths", () => {
+test('the local model and data paths of a job are collected and normalized for upload', () => {
   const model = { source: 'file:./nets//a.keras', weights: { source: 'file:w.h5' }, adapters: { source: 'file:old/' } };
   const found = fileSources(aJob({ model, retention: { source: 'file:x/../old-data/' } }));
   assert.deepEqual(
@@ -23,7 +23,7 @@ test("a job's file: sources are listed for upload with their field names and nor
   assert.deepEqual(fileSources(aJob({})), []);
 });
 
-test('data.source is only a base location, not a dataset, if train, validation and test each have a source', () => {
+test('data.source is not treated as a dataset if the train, validation and test paths are all given', () => {
   const folders = { train: 'file:a', validation: 'file:b', test: 's3://bucket/c' };
   const sources = uncheckedFileSources(aJob({ data: { source: 'file:all', split: { folders } } }));
   assert.deepEqual(
@@ -44,7 +44,7 @@ test("a path outside the job file's folder is rejected, with a symlink as the re
   assert.throws(() => fileSources(data('..')), /`ln -s \.\. data`.* file:data$/);
 });
 
-test("sources under the cluster workspace's jobs/ and cache/ folders need no upload", () => {
+test('paths under jobs/ and cache/ are recognized as already being on the cluster', () => {
   const isThere = (location: string) => isInClusterFolder({ field: [], kind: 'data', location });
   assert.deepEqual(['jobs/team/a/model', 'cache/x', 'jobs2/a', 'data/jobs'].map(isThere), [true, true, false, false]);
 });

@@ -20,7 +20,7 @@ const judged = [
   { epoch: 3, stage: 1, validation: null },
 ];
 
-test("a finished trial is scored by its last stage's best epoch, and a paused trial by its best epoch so far", () => {
+test("a finished trial's score is the best validation metric of its last training stage", () => {
   const soFar = { judged, epochs: 4, metric: 'accuracy' };
   assert.deepEqual(progressOf({ ...soFar, isTrained: true }).standing, { epochs: 4, value: 0.8, loss: 0.3 });
   assert.deepEqual(progressOf({ ...soFar, isTrained: false }).standing, { epochs: 4, value: 0.9, loss: 0.1 });

@@ -20,14 +20,14 @@ test('two packed string columns with the same bytes but different string boundar
   assert.equal(equals(['b/1.png', ...texts.slice(1)]), false);
 });
 
-test('a column of file hashes supports selecting entries and truncating each hash', () => {
+test('a packed array of file hashes can be reduced to a subset of shortened hashes', () => {
   const digests = new DigestColumn(Buffer.from('00112233445566778899aabb', 'hex'), 8);
   assert.deepEqual([...digests], ['00112233', '44556677', '8899aabb']);
   assert.deepEqual([...digests.pick(Uint32Array.of(2, 0), 4)], ['8899', '0011']);
   assert.deepEqual([digests.at(3), digests.at(-1), digests.at(-4)], [undefined, '8899aabb', undefined]);
 });
 
-test('the growable lists of integers, strings and byte arrays return the appended entries by index', () => {
+test('growable arrays of integers, strings and byte buffers return each appended entry by index', () => {
   const [counts, names, pieces] = [new CountList(), new TextList(), new PieceList()];
   for (let i = 0; i < 1000; i++) {
     counts.push(i);
@@ -57,7 +57,7 @@ test('strings are sorted stably by their UTF-8 bytes', () => {
   assert.deepEqual([...list.order()], [5, 2, 0, 4, 3, 1]);
 });
 
-test('a growable byte list accepts an entry much longer than all earlier entries', () => {
+test('appending a very long entry to a growable array of byte buffers preserves all entries', () => {
   const [pieces, long] = [new PieceList(), '猫'.repeat(2000)];
   for (const text of ['a', long]) pieces.push(Buffer.from(text));
   const packed = pieces.packed();

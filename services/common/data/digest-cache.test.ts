@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { digestOf } from './digest.ts';
 import { DigestCache } from './digest-cache.ts';
 
-test('the digest cache computes a digest only once per key and scope, even after being reopened', async (context) => {
+test('a cached digest is not recomputed, even after the cache is reopened', async (context) => {
   const cacheDirectory = path.join(await temporaryFolder(context), 'new');
   const opened = (scope: object = {}) => new DigestCache({ cacheDirectory, name: 'a', scope });
   let made = 0;

@@ -14,7 +14,7 @@ test("a video's duration is probed once, then read from the on-disk cache by lat
   assert.deepEqual([await other.of('a', probeOf(1)), await other.of('b', probeOf(1))], [3723.45, 2]);
 });
 
-test("a video's duration is not cached if the file is unreadable or has no content ID", async (context) => {
+test("a video's duration is not cached if the file is unreadable or its content hash is unknown", async (context) => {
   const cache = new DurationCache(await temporaryFolder(context));
   for (const content of ['a', undefined]) {
     assert.equal(await cache.of(content, probeOf('unreadable')), 'unreadable');

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { earlierRules, isReadBy } from './earlier-rules.ts';
 
-test('the change history in earlier-rules.ts lists every earlier version of the dataset reader, newest first', () => {
+test('every earlier version of the dataset reader is documented in earlier-rules.ts', () => {
   const source = readFileSync(new URL('earlier-rules.ts', import.meta.url), 'utf8');
   const versions = Array.from(source.matchAll(/^ \* \| (\d+) /gm), ([, version]) => Number(version));
   assert.deepEqual([...new Set(versions)], earlierRules);

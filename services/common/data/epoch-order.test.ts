@@ -34,7 +34,7 @@ test('the sample order depends on the seed, epoch and shard', () => {
   assert.equal(epochOrder(base).join(), orders[0]);
 });
 
-test("epochs cycle through a sample's augmented copies, each seeded by job seed, copy index and sample ID", () => {
+test('successive epochs cycle through the augmented copies of a sample', () => {
   assert.deepEqual(
     [0, 1, 2, 3, 4].map((epoch) => viewOf(epoch, 3)),
     [0, 1, 2, 0, 1],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assignParts, evaluationPartCount, evaluationParts, partsOwnedBy } from './evaluation-parts.ts';
 
-test('partitioning a split for evaluation covers every sample once, in batch-aligned parts', () => {
+test('dividing an evaluation set into chunks of whole batches covers every sample exactly once', () => {
   for (const samples of [0, 1, 31, 32, 33, 300, 5000, 70_001]) {
     const parts = evaluationParts(samples, 32);
     assert.deepEqual(
@@ -14,7 +14,7 @@ test('partitioning a split for evaluation covers every sample once, in batch-ali
   }
 });
 
-test('evaluation parts are assigned to trainers in contiguous ranges', () => {
+test('each trainer is assigned a contiguous range of the evaluation set', () => {
   assert.deepEqual(assignParts(5, 2), [0, 0, 0, 1, 1]);
   assert.deepEqual(assignParts(1, 3), [0]);
   const parts = [[0, 1], [2, 3], [4]];
@@ -28,13 +28,13 @@ test('evaluation parts are assigned to trainers in contiguous ranges', () => {
   ]);
 });
 
-test('a split is partitioned for evaluation into one part per batch, up to 64 parts', () => {
+test('an evaluation set is divided into at most 64 chunks of whole batches', () => {
   const sizes = (samples: number) => evaluationParts(samples, 2).map(({ length }) => length);
   assert.deepEqual(sizes(5), [2, 2, 1]);
   assert.deepEqual(sizes(130), [...Array(63).fill(2), 4]);
 });
 
-test('a GPU job divides evaluation into parts of about 128 samples, with the same number of parts per shard', () => {
+test('a GPU job divides the evaluation set into chunks of about 128 samples', () => {
   const count = (samples: number, shards: number, gpus = 1) =>
     evaluationPartCount(samples, 8, { trainers: { gpus }, data: { shards } });
   assert.deepEqual(

@@ -62,7 +62,7 @@ test('a manifest of another version is refused', () => {
 
 const stretched = { ...listed, stamps: contents, timeRanges: [0, 1500, 1500, 4000], offsets: [512, 2 ** 33] };
 
-test('a manifest round-trips file fingerprints, time ranges and byte offsets together', () => {
+test('a dataset manifest preserves file fingerprints, time ranges and byte offsets when written and read back', () => {
   const { train, test: behind } = readManifest(
     writeManifest({ ...manifest, sets: { ...manifest.sets, train: stretched } }),
   ).sets;
@@ -71,14 +71,14 @@ test('a manifest round-trips file fingerprints, time ranges and byte offsets tog
   assert.deepEqual([train.contents, asArrays(behind)], [undefined, asArrays(manifest.sets.test)]);
 });
 
-test('clips of one video share a file ID for downloading and caching, but members of one archive do not', () => {
+test('clips from the same video have the same file ID, but files in the same archive have different IDs', () => {
   const { offsets, ...ofOneFile } = { ...stretched, paths: ['a.mp4', 'a.mp4'], stamps: ['00', '00'] };
   const different = (of: typeof identityOf, columns: SampleColumns) => new Set([of(columns, 0), of(columns, 1)]).size;
   assert.deepEqual([different(identityOf, ofOneFile), different(fileIdentityOf, ofOneFile)], [2, 1]);
   assert.equal(different(fileIdentityOf, { ...ofOneFile, offsets }), 2);
 });
 
-test('a sample is identified by its file fingerprint and sample ID if present, and otherwise by its content hash', () => {
+test("a sample's identity is its content hash, or else is derived from its file fingerprint and sample ID", () => {
   assert.deepEqual([identityOf({ ...listed, contents }, 1), identityOf(listed, 1)], [contents[1], undefined]);
   assert.equal(identityOf(stretched, 1), digestOf(`${contents[1]} bé`).slice('sha256:'.length, -32));
   assert.deepEqual([fileNameOf(listed, 0), fileNameOf(stretched, 0)], ['x/a.png', 'x/a.png:512']);
@@ -99,7 +99,7 @@ test('a manifest stores sample paths only once if they equal the sample IDs', ()
   assert.throws(() => columnsOf({ sets }, 'retention'), /no split "retention"/);
 });
 
-test("a sample's file ID is the file's content hash if known, and otherwise depends on the file's fingerprint", () => {
+test("a file's ID changes with the file's fingerprint if no content hash is known", () => {
   const { offsets: _offsets, timeRanges, ...looked } = { ...stretched, stamps: ['00', '00'] };
   assert.equal(fileIdentityOf({ ...listed, contents, timeRanges }, 1), contents[1]);
   assert.equal(fileIdentityOf(looked, 1), identityOf(looked, 1));

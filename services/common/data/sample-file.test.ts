@@ -57,7 +57,7 @@ test("a sample's bytes are verified against the manifest's digest, if there is o
   assert.throws(() => requireContent(other, Buffer.from('one two three')), { code: 'DataInvalid' });
 });
 
-test('the size check for reading a file into memory accepts 2 GiB minus one byte and rejects 2 GiB', () => {
+test('a file must be smaller than 2 GiB to be read into memory', () => {
   requireOpenable(2 ** 31 - 1);
   assert.throws(() => requireOpenable(2 ** 31), /2 GiB/);
 });
@@ -128,7 +128,7 @@ test("a file's change fingerprint contains the inode, size, mtime and ctime", as
   await assert.rejects(sampleStamp({ ...piece, bytes: 6 }), /found 5 bytes; expected the 6/);
 });
 
-test("the resume offset for a sample inside a larger file is relative to the sample's start", async () => {
+test('when reading a sample embedded in a larger file, the offset counts from the start of the sample', async () => {
   const pieces: string[] = [];
   const sample = { file, bytes: 6, content: undefined, offset: 4 };
   for await (const piece of readSamplePieces(sample, { offset: 1, pieceBytes: 3 })) pieces.push(String(piece));

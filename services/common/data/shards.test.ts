@@ -36,7 +36,7 @@ function dealt(train: SampleColumns, shards: number): (string | undefined)[][] {
   return rows.map((own) => Array.from(own, (row) => train.ids.at(row)));
 }
 
-test('samples without classes are assigned round robin, in order of their ID hashes', () => {
+test('samples without class labels are distributed over the shards round robin', () => {
   const train = aSet([0.5, 7, 2, 2, 9]);
   const [a, b, c, d, e] = byDigest(train.ids);
   assert.deepEqual(dealt(train, 2), [[a, c, e], [b, d]]); // biome-ignore format: a table

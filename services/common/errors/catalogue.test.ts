@@ -20,7 +20,7 @@ it('only transient errors are retryable', () => {
   ]);
 });
 
-it('CoordinatorLost, TermSuperseded and BlobNotFound are classified as trainer disconnections', () => {
+it('exactly three error codes mean that a trainer was disconnected from the coordinator', () => {
   assert.deepEqual(disconnectedCodes.toSorted(), ['BlobNotFound', 'CoordinatorLost', 'TermSuperseded']);
 });
 
@@ -30,7 +30,7 @@ it('the SettingInvalid and SetupMissing errors each suggest their own remedy', (
   assert.match(errorCatalogue.SetupMissing.remedy, /thaw doctor/);
 });
 
-it('the help for the NothingLeft error names both causes: retention.maxDrop and --finish', () => {
+it('the help text of the NothingLeft error mentions the retention.maxDrop and --finish options', () => {
   const { summary, remedy } = errorCatalogue.NothingLeft;
   for (const text of [summary, remedy]) assert.match(text, /retention\.maxDrop.*--finish/);
 });

@@ -7,7 +7,7 @@ import { partsProblem, sumEvaluated, sumsOfAll } from './evaluation-sums.ts';
 
 const owners = fc.array(fc.nat(3), { minLength: 1, maxLength: 12 });
 
-it('evaluation sums are the same however the work is divided among trainers, in any reporting order', () => {
+it('evaluation totals do not depend on how the samples are divided among trainers', () => {
   fc.assert(
     fc.property(owners, fc.nat(10), fc.nat(), (partOwners, correct, cut) => {
       const members = [0, 1, 2, 3].map((member) => someEvaluated(partOwners, member, correct));
@@ -20,7 +20,7 @@ it('evaluation sums are the same however the work is divided among trainers, in 
   );
 });
 
-it('sample counts and loss sums add up across evaluation parts and across splits', () => {
+it('merging partial evaluation results adds up their sample counts and losses', () => {
   const kept = { worst: { samples: [{ sample: 0, rank: 1, about: {} }] } };
   const one = { count: 10, badSamples: 1, sums: { loss: 5 }, counts: { hits: { cells: [1], counts: [2] } }, kept };
   const other = {

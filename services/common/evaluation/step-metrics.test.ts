@@ -4,7 +4,7 @@ import { lossMaskStats } from '../job/loss-mask-stats.ts';
 import { packAnnotations } from '../labels/annotations.ts';
 import { packMetrics, unpackMetrics } from './step-metrics.ts';
 
-test("a shard's step metrics and statistics round-trip through one fixed-point vector", () => {
+test('training step metrics are unchanged after packing into an integer vector and unpacking', () => {
   const statistics = BigInt64Array.of(5n, -6n);
   const joined = packMetrics({ correct: 2.5 }, statistics);
   assert.deepEqual([...joined], [BigInt(2.5 * 2 ** 24), 5n, -6n]);
@@ -12,7 +12,7 @@ test("a shard's step metrics and statistics round-trip through one fixed-point v
   assert.deepEqual(unpackMetrics(packMetrics(null, statistics)).metrics, { correct: 0 });
 });
 
-test('the typical chat reply length comes from the training split, and the maximum length from all splits', () => {
+test('chat dataset statistics give the typical training reply length and the longest reply in any split', () => {
   const reply = (...classes: readonly number[]) => {
     const size = { width: classes.length, height: 1 };
     return packAnnotations({

@@ -54,13 +54,13 @@ it('an evaluation accumulator keeps only the eight worst samples as examples for
   assert.equal(retainedSamplesProblem([...kept, ...kept], 12), '16 samples; expected at most 8');
 });
 
-it('adding totals fails beyond the safe integer range', () => {
+it('summing evaluation losses throws an error if the total exceeds the safe integer range', () => {
   const half = { sums: { loss: 2 ** 52 }, counts: {}, kept: {} };
   assert.equal(addTotals([half]).sums.loss, 2 ** 52);
   assert.throws(() => addTotals([half, half]), /9007199254740992 of loss .*integer/);
 });
 
-it('an evaluation accumulator rounds each value to fixed point before summing', () => {
+it('each loss value is rounded to fixed point before it is added to the evaluation total', () => {
   const tally = newTally();
   for (const units of [0.75, 0.75, 2.25]) tally.add('loss', units * 2 ** -24);
   tally.count('hits', 10, 3);

@@ -42,7 +42,7 @@ test('reserving feature cache space evicts only as many files as needed, least r
   assert.deepEqual(await packs(), [0, 0, 2]);
 });
 
-test('a cache budget of zero evicts nothing', async (context) => {
+test('opening the feature cache with a size limit of zero does not delete existing files', async (context) => {
   const { folder, open } = await aFolder(context, 1e6);
   await folder.write(a, aPack(a, 1));
   assert.deepEqual([await open(0).reserve([], 1), (await folder.list(a)).length], [0, 1]);
@@ -63,7 +63,7 @@ test('a disk error fails only the current write, and later writes succeed', asyn
   assert.equal(await folder.write(a, aPack(a, 1)), null);
 });
 
-test('reserving feature cache space deletes stale temporary and old-format files, but not files being written', async (context) => {
+test('feature cache cleanup deletes stale temporary files but keeps recent ones', async (context) => {
   const { root, folder } = await aFolder(context, 1e6);
   const pack = aPack(a, 1);
   await folder.write(a, pack);
@@ -94,7 +94,7 @@ for (const [what, budget, [used, free, needed], expected] of [
   });
 }
 
-test('a feature cache whose size limit can grow evicts only features that have not been used recently', async (context) => {
+test('an automatically sized feature cache evicts long-unused features and keeps recently used ones', async (context) => {
   const { root, folder } = await aFolder(context, 1e6);
   for (const level of [a, b]) await folder.write(level, aPack(level, 1));
   utimesSync(path.join(root, b.key, 'level.json'), 0, 0);

@@ -24,12 +24,12 @@ function decode(file: Uint8Array, asLevel = level) {
   );
 }
 
-test('a feature cache file round-trips, with its size encoded in its name', () => {
+test('cached features are unchanged after encoding and decoding', () => {
   assert.deepEqual(decode(bytes), { origin, rowSeconds: 0.5, samples: [...rows.keys()], rows: [...rows.values()] });
   assert.deepEqual([isPackName(name), bytesOfPack(name)], [true, bytes.length]);
 });
 
-test('a bit flip in a feature cache file is detected, unless it is in the recorded extraction time', () => {
+test('a flipped bit in a feature cache file is detected everywhere except in the timing metadata', () => {
   const undetected = [...bytes.keys()].filter((at) =>
     decode(bytes.with(at, (bytes[at] as number) ^ 1))?.rows.every(Boolean),
   );
@@ -44,7 +44,7 @@ test("a feature cache file's name does not depend on how fast the trainer comput
   assert.equal(encodePack(level, { origin, rowSeconds: 9 }, rows).name, name);
 });
 
-test('the feature cache file name check rejects temporary files, relative paths and names from release 0.3.0', () => {
+test('temporary files and files from release 0.3.0 are not recognized as feature cache files', () => {
   const names = ['123-0123456789abcdef.pack', `${'a'.repeat(64)}.pack`, `${name}.1f.part`, `../${name}`];
   assert.deepEqual(names.filter(isPackName), []);
 });

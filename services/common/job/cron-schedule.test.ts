@@ -24,7 +24,7 @@ test('a schedule supports the step and @every syntax of a Kubernetes CronJob', (
   assert.equal(cronProblems({ schedule: '@every 0s', timeZone: 'UTC' }).length, 1);
 });
 
-test('the next scheduled time is in the future during the repeated hour at the end of daylight saving', () => {
+test('the next scheduled time is never in the past when clocks go back for daylight saving', () => {
   for (const minutes of [0, 20, 44, 59]) {
     const after = Date.UTC(2026, 9, 25, 1, minutes);
     const next = nextTime({ schedule: '*/15 * * * *', timeZone: 'Europe/Berlin' }, after) ?? 0;

@@ -231,7 +231,7 @@ for (const [what, changes, start] of refused) {
   });
 }
 
-test('a job that combines repeat with cross-validation folds is rejected at the line of the repeat key', () => {
+test('a recurring job cannot use cross-validation', () => {
   const text = 'task: regression\nmodel: a\ndata: {source: b, split: {fold: 1/3}}\nrepeat: {schedule: "@daily"}';
   assert.throws(() => parseJobFile(text, 'job.yaml'), { message: /^job\.yaml:4:1: spec\.repeat: / });
 });

@@ -97,13 +97,13 @@ test('with enough samples, the last-blocks preset unfreezes the last third of th
     assert.equal(summary(unchanged), '3,last(2),20,16,0.0001,loss,3');
 });
 
-test('a resumed last-blocks job resolves to the same settings as the original run', () => {
+test('a job with the last-blocks preset gets the same settings when resumed', () => {
   const changes = { samples: 3000, train: preset('last-blocks') };
   const job = resolved(changes);
   assert.deepEqual(resolved({ ...changes, overrides: { microBatch: job.train.microBatch } }), job);
 });
 
-test("a resumed job reuses its saved layer-wise LR decay only if that equals the preset's decay up to rounding", () => {
+test('a resumed job keeps its saved layer-wise LR decay if recomputing it differs only by rounding error', () => {
   const decayWith = (...layerDecays: number[]) =>
     resolved({ train: preset('fastai'), overrides: { layerDecays } }).stages[1]?.layerDecay as number;
   const decay = decayWith();

@@ -44,7 +44,7 @@ for (const [samples, shards, head, block] of [
   });
 }
 
-test('large-dataset defaults do not depend on the trainer settings or on resuming', () => {
+test('the default hyperparameters for a large dataset do not depend on the number of trainers or GPUs', () => {
   const job = resolved(200_000, [lastBlocks]);
   const other = resolved(200_000, [lastBlocks, 'trainers.gpus=1'], { trainers: 64, microBatch: job.train.microBatch });
   assert.deepEqual(decisiveFields(other), decisiveFields(job));
@@ -65,7 +65,7 @@ for (const setting of [
   });
 }
 
-test('large-dataset defaults do not scale the learning rate of adapters', () => {
+test('the default learning rate for adapters is not raised for a large dataset', () => {
   for (const [task, localSteps] of [
     ['videoClassification', 64],
     ['languageModeling', undefined],
@@ -75,12 +75,12 @@ test('large-dataset defaults do not scale the learning rate of adapters', () => 
   }
 });
 
-test('a high learning rate is scaled down by the square root of the shard count when local steps are used', () => {
+test('a high default learning rate for adapters is lowered as the dataset grows', () => {
   const rateOf = (samples: number) => resolved(samples, [adapters], {}, 1e-3).stages[0]?.learningRate;
   assert.deepEqual([19_999, 20_000, 320_000].map(rateOf), [1e-3, 6e-4, 3e-4]);
 });
 
-test('setting train.localSteps overrides the default local steps but keeps the default shard count', () => {
+test('setting train.localSteps does not change the default shard count of a large dataset', () => {
   const roundsOf = (...set: string[]) => {
     const { data, stages } = resolved(200_000, [lastBlocks, ...set]);
     return [data.shards, stages[1]?.localSteps, stages[1]?.normalizesRounds];

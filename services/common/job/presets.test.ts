@@ -145,7 +145,7 @@ test('a preset\'s adapter stage is named "adapters"', () => {
   assert.deepEqual([namesOf('linear-probe'), namesOf('lp-ft')], [['adapters'], ['head', 'adapters']]);
 });
 
-test("presets scale a stage's learning rate by 0.3 for language models", () => {
+test('the last-blocks and ulmfit presets lower the learning rate for language models', () => {
   const lastOf = (preset: Preset) => {
     const stage = presetStages(preset, { epochs: undefined, learningRate: 10, blocks: 2, hasHead: false }).at(-1);
     return [stage?.learningRate, stage?.epochs, stage?.advanceOn];

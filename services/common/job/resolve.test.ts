@@ -83,7 +83,7 @@ test("a stage's EMA decay overrides the job's, and 0 disables it", () => {
   }
 });
 
-test('the monitored metric sets the min/max mode and the default metric for selecting the best epoch', () => {
+test('early stopping minimizes a monitored loss and maximizes a monitored F1 score', () => {
   const stage = { name: 'head', trainable: ['head/**'], epochs: 3 };
   const watching = (advanceOn: object, output: object = {}) =>
     resolvedTinyJob({
@@ -167,7 +167,7 @@ test('augmentation defaults to eight views, unless the job or the resumed run se
   assert.deepEqual([viewsOf(flips, { views: 1 }), viewsOf({ ...flips, views: 3 }, { views: 1 })], [1, 3]);
 });
 
-test("model.dropout selects either the pretrained model's dropout rates or one rate set in the job", () => {
+test('the model.dropout option either keeps the pretrained dropout rates or overrides them with one rate', () => {
   const dropout = (choice: object, own?: object) =>
     resolvedTinyJob({ spec: { model: { dropout: choice } } }, { facts: { dropout: own } }).model.dropout;
   const own = { embedded: 0.1, attention: 0, branches: 0.3 };
@@ -218,7 +218,7 @@ test("the default micro-batch is capped at the model's maximum, and an explicit 
   }
 });
 
-test('every stage setting is mapped to its resolved field', () => {
+test("all settings of a training stage are preserved when the job's defaults are filled in", () => {
   const same = { name: 'a', curve: 'cosine', layerDecay: 0.8, batchNorm: 'adapt', optimizerState: 'reset' };
   const more = { learningRate: 0.5, onWorse: 'rollback', l2sp: 0.25, microBatch: 6 };
   const stages = [{ ...same, ...more, trainable: ['head/**'], steps: 9, warmup: 2, ema: 0.9 }];
@@ -253,7 +253,7 @@ test('a chat job defaults to ten epochs if its dataset size is not yet known', (
   assert.deepEqual(resolveStages(spec, { blocks: 6 })[0]?.length, { kind: 'epochs', epochs: 10 });
 });
 
-test("a model's default head and feature pooling are not used if the job cuts the backbone at another layer", () => {
+test("a model's default head is replaced by average pooling if the job truncates the backbone", () => {
   const facts = { usualFeatures: { grid: 2, precision: 'float16' }, usualHead: [{ flatten: {} }] } as const;
   const stored = (features: object) => ({ kind: 'storedFeatures', ...features });
   for (const [model, layers] of [
@@ -288,7 +288,7 @@ test('a recurring job assigns samples to train, validation and test by a hash th
   assert.deepEqual(job.repeat, { serve: 'ifBetter', keep: 7 });
 });
 
-test('every train setting is mapped to its resolved field', () => {
+test("all settings in the train section are preserved when the job's defaults are filled in", () => {
   const same = {
     ...{ seed: 3, microBatch: 6, gradientClip: { norm: 2 }, gradientPrecision: 'int16', l2: 0.25 },
     ...{ onNonFinite: 'skipStep', mixup: { alpha: 0.3, at: 'boundary' }, cutmix: { alpha: 0.7, at: 'pixels' } },
@@ -299,7 +299,7 @@ test('every train setting is mapped to its resolved field', () => {
   assert.deepEqual(resolvedTinyJob({ spec: { train } }).train, expected);
 });
 
-test('a resumed run keeps its micro-batch, unless the job sets one', () => {
+test('a resumed run keeps its previous micro-batch size, unless the job file specifies a size', () => {
   const sizesOf = (microBatch: number | undefined) => {
     const { train, stages } = resolvedTinyJob({ spec: { train: { microBatch } } }, { overrides: { microBatch: 5 } });
     return [train.microBatch, stages[0]?.microBatch];
@@ -322,7 +322,7 @@ test("a job's export formats and backbone output layer override the model's defa
   assert.deepEqual(chosen({ output: { formats: ['onnx'] }, model: { cut: 'mine' } }), [['onnx'], 'mine']);
 });
 
-test('configured head layers keep their kind and settings in the resolved job', () => {
+test("custom head layers are preserved when the job's defaults are filled in", () => {
   const layers = {
     convolution: { filters: 8, size: 5, activation: 'elu' },
     batchNormalization: { momentum: 0.5, epsilon: 0.25 },

@@ -6,7 +6,7 @@ import { imageModality } from '../modalities/images/images.ts';
 import { parseJobFile } from './parse.ts';
 import { inapplicableFields, taskProblems } from './task-checks.ts';
 
-test("input and augmentation fields that the task's modality lacks are rejected, naming each field", () => {
+test("input and augmentation options that do not apply to the task's data type are rejected by name", () => {
   const changes = {
     spec: { model: { input: { size: 32 } }, data: { augment: [{ flip: {} }, { rotate: { degrees: 5 } }] } },
   };
@@ -52,7 +52,7 @@ test('mixup, CutMix, class weights and calibration are rejected for tasks that d
   );
 });
 
-test('the loss and metrics must belong to the task, and loss is always a valid metric', () => {
+test('a regression job rejects classification losses and metrics', () => {
   const metric = (name: string) => problemsOf('regression', { ...plain, output: { metric: name } });
   assert.deepEqual(metric('loss'), []);
   assert.match(metric('accuracy')[0] ?? '', /^output\.metric: found accuracy; expected loss, .*because the task is/);
@@ -63,7 +63,7 @@ test('the loss and metrics must belong to the task, and loss is always a valid m
   assert.match(watched, /^train\.schedule\.stages\.0\.advanceOn\.metric: found accuracy/);
 });
 
-test('test-time augmentation allows multiple clips only for video classifiers, and crops also for image classifiers', () => {
+test('test-time augmentation is allowed only for image and video classification and tagging', () => {
   const found = (task: string, testViews: Fields) =>
     problemsOf(task, { ...plain, task: 'videoClassification', data: { testViews } });
   for (const task of ['videoClassification', 'videoTagging']) assert.deepEqual(found(task, { clips: 5, crops: 3 }), []);
@@ -74,7 +74,7 @@ test('test-time augmentation allows multiple clips only for video classifiers, a
   }
 });
 
-test('a flattening head or a label column setting is rejected for tasks that cannot use it', () => {
+test('object detection rejects a flatten layer in the head, and single-label tasks reject multi-label columns', () => {
   const changes = { ...plain, model: { input: undefined, head: [{ dropout: { rate: 0.1 } }, { flatten: {} }] } };
   const { spec } = parseJobFile(aTinyJob({ spec: changes }), 'job.yaml').job;
   const found = (task: typeof spec.task, more: object = {}) =>
@@ -89,7 +89,7 @@ test('a flattening head or a label column setting is rejected for tasks that can
   assert.deepEqual(found('regression', { data: separated }), ['data.columns.separator: found separator']);
 });
 
-test('text classification allows mixup only on cached features, and token classification never allows mixup', () => {
+test('mixup is allowed on features for text classification, but is rejected for token classification', () => {
   const ofMixing = (task: string, train: Fields) => problemsOf(task, { train }).filter((one) => /mix/.test(one));
   for (const kind of ['mixup', 'cutmix']) {
     assert.match(

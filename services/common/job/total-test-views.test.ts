@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { totalTestViews } from './total-test-views.ts';
 
-test('test-time augmentation also covers the validation set if it is used to fit calibration or thresholds', () => {
+test('test-time augmentation is also applied to the validation set when calibration is enabled', () => {
   const rows = (task: string, calibrate: string) => {
     const job = { task, data: { testViews: { clips: 2, crops: 3 } }, output: { calibrate } };
     return totalTestViews(job as never, { train: 100, validation: 10, test: 1 });

@@ -16,13 +16,13 @@ test('an unknown key without a close match gets a list of the valid keys', () =>
   assert.equal(intendedKey('lr', ['spec', 'train']), undefined);
 });
 
-test('the hint for a misplaced key lists the least deeply nested fields that match', () => {
+test('the error for a misplaced key suggests the sections where the key belongs', () => {
   const optimizers = ['sgd', 'momentum', 'adam', 'adamw', 'rmsprop'].map((name) => `optimizer.${name}`).join(', ');
   assert.equal(hintFor('lr', ['spec', 'train']), `expected "learningRate" in ${optimizers}`);
   assert.equal(hintFor('batch', []), 'expected "microBatch" in spec.train');
 });
 
-test('unknown-key hints are given inside list items, but not below a scalar field', () => {
+test('the unknown key "lr" in a training stage gets the suggestion "learningRate"', () => {
   assert.equal(intendedKey('lr', ['spec', 'train', 'schedule', 'stages', 1]), 'learningRate');
   assert.equal(hintFor('lr', ['spec', 'train', 'seed', 'deep', 'deeper']), 'expected no key here');
 });

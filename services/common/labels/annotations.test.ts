@@ -46,7 +46,7 @@ test('remapping class indices leaves unlabeled mask pixels unchanged', () => {
   assert.deepEqual(regions.kind === 'mask' && [...regions.mask.classes], [11, ignoreIndex, 12]);
 });
 
-test('remapping class indices re-sorts multi-label tags and leaves QA answers unchanged', () => {
+test('multi-label tags stay sorted after class indices are remapped', () => {
   const tags = remapped(tagSet([0, 200]), (label) => 300 - label);
   assert.deepEqual([...classesIn(packAnnotations(tags))], [100, 300]);
   const answer: Annotations = { kind: 'answer', width: 8, height: 1, first: 2, last: 3, right: ['Ada'] };

@@ -22,7 +22,7 @@ const seeded = { seed: 3, numRuns: 200 };
 const traced = (covered: readonly boolean[]): InstanceMask =>
   maskWithinBox([0, 0, width, height], height, (x, y) => covered[x * height + y] as boolean);
 
-test('a run-length mask returns its original pixels, both by point lookup and by iterating over its runs', () => {
+test('run-length encoding preserves every pixel of a mask', () => {
   const holds = (covered: boolean[]): void => {
     const instanceMask = traced(covered);
     const visited = covered.map(() => false);
@@ -117,7 +117,7 @@ test('a compressed COCO RLE string is encoded and decoded in the format of pycoc
   assert.deepEqual([encodeCocoRle(counts), decodeCocoRle(text)], [text, counts]);
 });
 
-test('RLE counts start with a background run, and have no trailing zero if the mask covers the last pixel', () => {
+test('the COCO RLE of a mask that covers the first and last pixel has a leading zero but no trailing zero', () => {
   assert.deepEqual(rleCountsOf({ height, borders: [0, 3, 30, 35] }, width), [0, 3, 27, 5]);
   assert.ok(isInMask({ height, borders: [0, 3] }, 0, 0));
 });

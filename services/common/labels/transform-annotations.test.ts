@@ -72,7 +72,7 @@ test('a box is clipped to the input, and dropped if less than a quarter remains'
   }
 });
 
-test("a keypoint on the input's edge stays labeled, and one beyond it does not", () => {
+test('a keypoint exactly on the image border stays labeled, but a keypoint outside the image does not', () => {
   const places = [[0, 0], [10, 8], [-0.5, 4], [4, -0.5], [10.5, 4], [4, 8.5]] as const; // biome-ignore format: a table
   const pose = { area: 1, points: places.map(([x, y]) => [x, y, 2] as const) };
   const points = transformBoxes([{ ...box, pose }], row).boxes[0]?.pose?.points;
@@ -102,7 +102,7 @@ test('an instance mask is rotated and scaled together with its box', () => {
   assert.deepEqual(boxToOriginal(edges, placement), box.edges);
 });
 
-test('transforming a segmentation mask gives the fill value to pixels outside the original mask', () => {
+test('shifting a segmentation mask pads the uncovered area with the fill value', () => {
   const mask = { kind: 'mask', width: 3, height: 2, classes: Uint8Array.of(1, 2, 3, 4, 5, 6) } as const;
   const { classes } = transformMask(mask, { width: 5, height: 4, map: { ...identityAffine, left: 1, top: 1 } }, 9);
   assert.deepEqual(classes.join('').match(/.{5}/g), ['99999', '91239', '94569', '99999']);

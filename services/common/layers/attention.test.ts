@@ -21,7 +21,7 @@ test('chunked attention equals unchunked attention', async () => {
   assert.ok(most < 1e-6, `${most} apart`);
 });
 
-test('chunked attention takes as many queries per chunk as the score-matrix size limit allows', async () => {
+test('chunked attention uses the largest chunks that fit the memory limit', async () => {
   await tf.setBackend('cpu');
   const x = tf.zeros([1, heads, places, 4]);
   const placesAtOnce = (most: number): number[] => {

@@ -136,7 +136,7 @@ test('attention over video patches matches a 3D RoPE reference, with and without
   );
 });
 
-test('causal attention with fewer queries than keys aligns the queries with the last positions', () => {
+test('causal attention treats the queries as the last tokens if there are fewer queries than keys', () => {
   const [queries, keys] = [tf.zeros([1, 2, 1]), tf.zeros([1, 5, 1])];
   const seen = (more: Settings) =>
     computed('Attention', { heads: 1, causal: true, ...more }, [queries, keys, counted(1, 5, 1)]).dataSync();
@@ -195,7 +195,7 @@ for (const [what, kind, config, places, isTaped, convolutions] of [
   });
 }
 
-test('a grouped convolution runs its small groups together, in equal-sized convolutions of up to 64 channels', () => {
+test('a grouped convolution merges small groups into convolutions of at most 64 channels', () => {
   for (const [groups, inputs, bundles] of [
     [8, 16, [64, 64]],
     [6, 16, [48, 48]],

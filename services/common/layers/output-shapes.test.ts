@@ -175,7 +175,7 @@ test('RandomFlip and GaussianNoise are classified as training-only layers, but R
   ]);
 });
 
-test('all Keras augmentation and noise layers that are inactive in inference are skipped', () => {
+test('Keras augmentation and noise layers are classified as training-only', () => {
   const random = `Brightness ColorDegeneration ColorJitter Contrast ElasticTransform Erasing Flip GaussianBlur Grayscale
     Height Hue Invert Perspective Posterization Rotation Saturation Sharpness Shear Translation Width Zoom`;
   const others = `RandAugment AugMix MixUp CutMix Solarization GaussianNoise GaussianDropout AlphaDropout

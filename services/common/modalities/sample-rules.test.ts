@@ -33,7 +33,7 @@ test('the ffmpeg log parser extracts the video streams, the duration and the fir
   assert.throws(() => headerOf('[info] nothing'), /no video stream/);
 });
 
-test('frame timestamps in the ffmpeg log of a batch are assigned to the right video', () => {
+test('when ffmpeg decodes several videos at once, each logged timestamp is assigned to the right video', () => {
   const said = ['1.5', '10000000.25', '-0.04', '20000003'].map((time) => `[Eval @ 0x5f] [info] ${time}`).join('\n');
   assert.deepEqual(
     [0, 1, 2, 3].map((video) => loggedTimestamps(said, video)),
@@ -131,7 +131,7 @@ async function striped(width: number, height: number, brighter = 0): Promise<Buf
     .toBuffer();
 }
 
-test('a brighter, larger copy is a near-duplicate; mirrored and blank images are not', async () => {
+test('a brightened copy of an image is a near-duplicate, but a mirrored copy is not', async () => {
   const [one, copy] = await Promise.all(
     [striped(72, 64), striped(72, 64, 20)].map(async (of) => imageFingerprints.of(await of)),
   );
@@ -162,7 +162,7 @@ test('the first 20 classes have distinct colors', () => {
   assert.equal(new Set(Array.from({ length: 20 }, (_, label) => colorOf(label))).size, 20);
 });
 
-test('the interpolation and antialias fields are removed from stored image settings when they are read', () => {
+test('loading saved image settings ignores the interpolation and antialias fields', () => {
   assert.deepEqual(withoutResampling({ width: 3, interpolation: 'bicubic', antialias: true }), { width: 3 });
   assert.equal(withoutResampling(null), null);
   assert.equal(withoutResampling('width'), 'width');

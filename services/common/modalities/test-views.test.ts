@@ -12,7 +12,7 @@ const side = 16;
 const ofImages = { height: side, width: side, resize: 'crop', ...pixelPresets.unit } as const;
 const ofClips = { ...ofImages, frames: 2, framesPerSecond: 5 };
 
-test('test-time augmentation spaces its clips and crops evenly from start to end, around the center view', () => {
+test('test-time augmentation spaces clips and crops evenly', () => {
   assert.deepEqual(framingsOf(), [undefined]);
   assert.deepEqual(framingsOf({ clips: 1, crops: 3 }), [{ crop: 0 }, undefined, { crop: 1 }]);
   assert.deepEqual(
@@ -41,12 +41,12 @@ test('test-time augmentation defaults to one view, and allows at most 32 clips t
   assert.deepEqual([{ clips: 0 }, { clips: 33 }, { clips: 1.5 }, { crops: 0 }, { crops: 4 }].filter(isTaken), []);
 });
 
-test('test-time views that vary only in time have no spatial crop', () => {
+test('test-time augmentation can use several clips without spatial cropping', () => {
   assert.deepEqual(framingsOf({ clips: 2, crops: 1 }), [{ moment: 0 }, { moment: 1 }]);
   assert.equal(testViewsText({ clips: 2, crops: 1 }), '2 clips');
 });
 
-test('test-time clips are spread over the video, or over its time range', async (context) => {
+test('test-time clips are spread evenly over the whole video or a given time range', async (context) => {
   const bytes = await smallVideo(await temporaryFolder(context), { name: 'a.mp4' });
   const reader = await clipModality.open({ settings: ofClips, augment: [] });
   const firstFrames = (timeRange?: { readonly start: number; readonly end: number }) =>

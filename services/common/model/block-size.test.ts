@@ -7,7 +7,7 @@ const layer = (kind: string, outputShape: readonly number[]): Layer => {
   return { path: kind, kind, config: {}, inputs: [], weights: [], outputShape };
 };
 
-test('the inference batch size shrinks for long sequences, in sizes that suit the SIMD width', () => {
+test('the inference batch size is smaller for long sequences', () => {
   const sizes = [16, 32, 64, 100, 128, 197, 512].map((tokens) =>
     blockSizeOf({ layers: [layer('InputLayer', [tokens]), layer('Embedding', [tokens, 768])] }),
   );
@@ -18,7 +18,7 @@ test('image models, including vision transformers, have a fixed inference batch 
   assert.equal(blockSizeOf({ layers: [layer('Conv2D', [16, 16, 384]), layer('Reshape', [256, 384])] }), 32);
 });
 
-test('an inference batch of video clips has about a thousand patches, and at least two clips', () => {
+test('the inference batch size for video shrinks to a minimum of two as the patches per clip increase', () => {
   const sizeFor = (path: string, patches: number): number => {
     const input = { ...layer('InputLayer', [8, 112, 112, 3]), path };
     return blockSizeOf({ layers: [input, layer('Attention', [patches, 1024])] });
@@ -30,7 +30,7 @@ test('an inference batch of video clips has about a thousand patches, and at lea
   assert.equal(sizeFor('backbone/picture', 196), 32, 'a network for pictures keeps its blocks where it sees clips');
 });
 
-test('the micro-batch size is capped at the inference batch size for video models, but not for text models', () => {
+test('the micro-batch size has an upper limit for video models, but not for text models', () => {
   const clip = { ...layer('InputLayer', [8, 112, 112, 3]), path: 'backbone/clip' };
   assert.equal(microBatchMaxOf({ layers: [clip, layer('Attention', [196, 1024])] }), 8);
   assert.equal(

@@ -40,7 +40,7 @@ it('L2 normalization scales an embedding to unit length, and leaves a zero vecto
   assert.deepEqual(l2Normalize(new Float32Array(2)), new Float32Array(2));
 });
 
-it("the embedding is the classifier's input before dropout, and later layers are pruned", () => {
+it("a model's embedding is taken before the final dropout and classifier layers", () => {
   const graph = layerChain(
     [5, 3],
     ['hidden', 'Dense', { units: 4 }],

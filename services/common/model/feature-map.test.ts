@@ -54,7 +54,7 @@ test('a text model has no spatial feature map', () => {
   );
 });
 
-test('the backbone is cut only at a feature map whose height and width both match the requested stride', () => {
+test('a feature map is selected only if it has the requested stride in both height and width', () => {
   for (const [kind, config, cut] of [
     ['LayerNormalization', {}, 'last'],
     ['MaxPooling2D', { pool_size: [2, 1] }, 'fine'],
@@ -67,7 +67,7 @@ test('the backbone is cut only at a feature map whose height and width both matc
   }
 });
 
-test('patch tokens are taken from the last normalization layer that still has all patches', () => {
+test("a vision transformer's feature map comes from the last normalization layer that outputs all patches", () => {
   const graph = layerChain(
     [4, 6, 3],
     ['patches', 'Conv2D', { filters: 5, kernel_size: 2, strides: 2 }],

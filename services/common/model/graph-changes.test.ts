@@ -72,7 +72,7 @@ test('the context length is the minimum over all position embeddings', () => {
   assert.equal(contextLengthOf(aGraph(aLayer('a'))), Number.POSITIVE_INFINITY);
 });
 
-test('enabling sequence packing adds the token IDs as an input of each attention layer, reversibly', () => {
+test('enabling sequence packing passes the token IDs to each attention layer', () => {
   const attention = aLayer('look', { kind: 'Attention', config: { heads: 2 }, inputs: ['q', 'k', 'v'] });
   const graph = aGraph(aLayer('tokens'), attention, aLayer('end', { inputs: ['look'] }));
   const apart = withPackedAttention(graph);
@@ -100,7 +100,7 @@ test("the source model's original loss is inferred from its classifier's final a
   );
 });
 
-test("evaluation on the pretraining task needs only the fine-tuned weights and the original classifier's weights", () => {
+test('evaluation on the pretraining task combines the fine-tuned weights with the original classifier', () => {
   const shared = [
     aLayer('a', { weights: weightsOf('a/kernel') }),
     aLayer('b', { weights: weightsOf('b/kernel', 'b/bias') }),
@@ -115,7 +115,7 @@ test('Keras layer names contain no slashes', () => {
   assert.deepEqual(['backbone/block/conv', 'head/output'].map(kerasName), ['block_conv', 'head_output']);
 });
 
-test("evaluation on the pretraining task requires a multi-class classifier that accepts the job's input size", () => {
+test('evaluation on the pretraining task is rejected if the original classifier is incompatible', () => {
   const source = (middle: string, units: number) =>
     layerChain([4, 4, 3], ['middle', middle], ['end', 'Dense', { units, activation: 'sigmoid' }]);
   assert.deepEqual(previousTaskGraph(source('GlobalMaxPooling2D', 2), [8, 8, 3]).layers[0]?.outputShape, [8, 8, 3]);

@@ -13,7 +13,7 @@ test('an image input is described as a single height x width x channels grid', (
   assert.deepEqual(inputGrids(images), [{ offset: 0, height: 6, width: 5, channels: 3 }]);
 });
 
-test('a video clip input is described as one height x width grid per frame, at consecutive offsets', () => {
+test('each frame of a video input is treated as a separate height x width grid', () => {
   const { graph } = inflate(images, new Map(), 2);
   const image = { height: 6, width: 5 };
   assert.deepEqual(inputGrids(graph), [
@@ -29,7 +29,7 @@ test('a video clip input is described as one height x width grid per frame, at c
   ]);
 });
 
-test('cached features are not treated as a spatial grid if their tensors are flat or differ in height or width', () => {
+test('cached feature maps of different sizes are not treated as one spatial grid', () => {
   for (const [kind, config] of [
     ['MaxPooling2D', { pool_size: [2, 1] }],
     ['MaxPooling2D', { pool_size: [1, 2] }],

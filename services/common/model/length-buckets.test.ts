@@ -32,7 +32,7 @@ test('length bucketing pads a sequence by less than 4 tokens or 25 %', () => {
   assert.deepEqual([bucketLength(0, 20), bucketLength(17, 20)], [8, 20]);
 });
 
-test("every length bucket's batch has a token count that is a multiple of the SIMD width", () => {
+test('sequence length times batch size is a multiple of 16 for every length bucket', () => {
   const graph = encoder();
   for (let tokens = 1; tokens <= 512; tokens += 7) {
     const { length, blockSize, graph: short } = bucketOf(graph, bucketLength(tokens, 512));

@@ -35,6 +35,6 @@ test("export merges the feature mean and variance into the head's kernel and bia
   );
 });
 
-test('features are cached before they are standardized, so that datasets and splits share them', () => {
+test('features are cached before standardization', () => {
   assert.deepEqual(partitionFor(graph, ['head/output/kernel']).boundary, [path]);
 });

@@ -44,7 +44,7 @@ for (const [features, places, bytes] of [
   });
 }
 
-test('features cached inside the backbone stay float32 even if model.features sets float16', () => {
+test('the float16 setting for cached features does not apply to intermediate backbone layers', () => {
   const graph = networkOf({ grid: 2, precision: 'float16' });
   assert.equal(sampleBytesAt(graph, partitionFor(graph, ['backbone/patches/kernel'])), 4 * 49 * 3 * 4);
   const finer = beforeStoredFeatures(graph);
@@ -58,7 +58,7 @@ test('model.features is rejected for image models', () => {
   });
 });
 
-test('model.features.grid pools height and width with separate pool sizes', () => {
+test('the model.features.grid option pools a non-square feature map to a square grid', () => {
   const { layers } = networkOf({ grid: 3, precision: 'float32' }, [2, 6, 11, 3]);
   const { config, outputShape } = layers.find(({ path }) => path === 'head/features') ?? {};
   assert.deepEqual(
@@ -70,6 +70,6 @@ test('model.features.grid pools height and width with separate pool sizes', () =
   );
 });
 
-test('a model that does not pool its cached features has no separate cache boundary for unpooled features', () => {
+test('a model without feature pooling needs no separate cache of unpooled features', () => {
   assert.equal(beforeStoredFeatures(layerChain([4, 7, 7, 3])), null);
 });

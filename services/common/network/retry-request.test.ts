@@ -85,7 +85,7 @@ test('retries use jittered, capped backoff until the retry time limit is reached
   assert.deepEqual((await withPatience(() => Promise.reject(busy({ 'retry-after': '20' })))).pauses, [20_000, 10_000]);
 });
 
-test('a request that makes progress resets its retry time limit', async () => {
+test('a request is retried without limit as long as each attempt makes progress', async () => {
   let breaks = 1000;
   const { outcome, changes } = await withPatience(async (progressed) => {
     progressed();
@@ -94,7 +94,7 @@ test('a request that makes progress resets its retry time limit', async () => {
   assert.deepEqual([outcome, changes], ['done', []]);
 });
 
-test('an untrusted certificate error fails without waiting for the retry time limit', async () => {
+test('a request to a server with an untrusted certificate fails without a long wait for retries', async () => {
   const cause = Object.assign(new Error('self-signed'), { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
   const { outcome } = await withPatience(() => Promise.reject(withRemedy(new Error('fetch failed', { cause }), [])));
   assert.ok(outcome instanceof RetriesExhausted);

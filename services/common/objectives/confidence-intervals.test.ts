@@ -70,7 +70,7 @@ test('a perfect score on few samples still has a wide confidence interval', () =
   );
 });
 
-test('the chunks of a single video give no confidence interval', () => {
+test('no confidence interval is reported if all samples come from the same video', () => {
   const { units, intervals } = estimate(multiLabel, tagged(1, 4), 2, [{ rows: [0, 1, 2, 3] }]);
   assert.deepEqual([units, intervals], [1, {}]);
 });

@@ -39,7 +39,7 @@ for (const [task, outputs, cells] of cases) {
   });
 }
 
-test('reported detection totals may have at most 100 boxes per class and image', () => {
+test("a trainer's evaluation report is rejected if it has more than 100 boxes per class and image", () => {
   const problem = (found: number) => {
     const { counts } = counted('boxes 1 0 0', one, found);
     return problemOf('objectDetection', 7, { counts: { ...counts, ...counted('objects', 0, 9).counts } });
@@ -48,7 +48,7 @@ test('reported detection totals may have at most 100 boxes per class and image',
   assert.match(problem(601) ?? '', /part 1, .* 601 boxes .* 2 samples.* 600$/);
 });
 
-test('reported multi-label totals must have one score per sample and label', () => {
+test("a trainer's multi-label evaluation report must have one score per sample and label", () => {
   const problem = (counts: object, changes: object = {}) => {
     const part = { part: 4, count: 2, badSamples: 0, sums: { loss: 1 }, counts: {}, kept: {}, ...changes };
     const reported = { parts: [part], counts: { ...counted('with 0', 5, 2).counts, ...counts } };

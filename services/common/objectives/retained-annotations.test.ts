@@ -10,7 +10,7 @@ const found = (count: number): Annotations => ({
   boxes: Array.from({ length: count }, (_, i) => ({ label: i, edges: [i, 2, i + 0.5, 300], isIgnored: false })),
 });
 
-test('annotations saved for the report round-trip through JSON as safe integers', () => {
+test('annotations saved for the report survive a JSON round trip', () => {
   for (const count of [0, 1, 2, 3, 50]) {
     const about = encodeRetainedAnnotations(found(count));
     assert.ok(Object.values(about).every(Number.isSafeInteger));
@@ -18,7 +18,7 @@ test('annotations saved for the report round-trip through JSON as safe integers'
   }
 });
 
-test('annotations saved for the report decode to null if oversized or missing', () => {
+test('oversized annotations are not saved for the report', () => {
   assert.deepEqual(encodeRetainedAnnotations(found(500)), {});
   assert.equal(decodeRetainedAnnotations({}), null);
   assert.equal(decodeRetainedAnnotations({ bytes: 1e12 }), null);

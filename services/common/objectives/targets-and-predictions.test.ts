@@ -67,7 +67,7 @@ test("a multi-label prediction contains each label whose probability reaches tha
   });
 });
 
-test("a mask target has four times the output grid's resolution per side", () => {
+test("a segmentation target has four times the height and width of the model's output", () => {
   const lossPositions = { outputs: 2, grid: { height: 1, width: 1 }, scale } as EvaluationRequest;
   assert.equal(semanticSegmentation.learning.targetSize?.(lossPositions as never), 32);
   const classes = new Uint8Array(32);
@@ -126,14 +126,14 @@ test("each task's output layer has the expected size and activation for a three-
   }
 });
 
-test("a keypoint model's last layer stores the skeleton, and requires one", () => {
+test("a keypoint model's output layer requires a skeleton definition", () => {
   const ending = (more: object) => keypoints.output({ names: ['a'], values: [], ...more }, { kind: '' })[0];
   assert.deepEqual(ending({ skeleton }), { ...ending({ skeleton }), skeleton });
   assert.throws(() => ending({}), { code: 'ModelInvalid', message: /no keypoints/ });
   assert.throws(() => keypoints.learning.targetSize?.({ outputs: 15, scale, skeleton }), { code: 'HeadMismatch' });
 });
 
-test("keypoint regression targets cover the object's grid cells, and offset targets cover cells near each keypoint", () => {
+test('a labeled keypoint produces heatmap, offset and regression targets in nearby grid cells', () => {
   // The object covers 2 x 2 cells, with its nose at the center of the first. The tail is unlabeled.
   const pose = { area: 64, points: [[2, 2, 1], [6, 6, 0]] }; // biome-ignore format: a table
   const label = { width: 16, height: 16, boxes: [{ label: 0, isIgnored: false, edges: [0, 0, 8, 8], pose }] };
@@ -146,7 +146,7 @@ test("keypoint regression targets cover the object's grid cells, and offset targ
   assertNear(at(2, 0), [0, 0, 0, 0, 1 / 3, 0, 0, 0]);
 });
 
-test("an instance mask target holds each grid cell's foreground fraction and the object's box", () => {
+test("the instance segmentation target of a grid cell contains the mask coverage and the object's box", () => {
   const edges = [0, 0, 3, 2] as const;
   const object = { label: 0, isIgnored: false, edges, instanceMask: maskWithinBox(edges, 8, () => true) };
   const label = { width: 8, height: 8, boxes: [object] };

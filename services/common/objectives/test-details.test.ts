@@ -161,7 +161,7 @@ test('confidence bins are 0.1 wide, and a probability of 1 falls into the last b
   );
 });
 
-test('chat logits are computed only for reply tokens, each at the preceding position', () => {
+test('the chat loss is computed only at positions that predict a reply token', () => {
   const mask = { kind: 'mask', width: 6, height: 1, classes: Uint8Array.of(0, 0, 1, 1, 0, 1) } as const;
   assert.deepEqual(chat.learning.lossPositions?.(mask), [1, 2, 4]);
   assert.equal(chat.learning.weightOf?.(mask), 3);

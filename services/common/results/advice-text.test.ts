@@ -12,7 +12,7 @@ it('the scaling advice states the time that more trainers would save, and the bo
   assert.equal(said(1, 0), '1 trainer would be as fast; bottleneck: decoding');
 });
 
-it('no scaling advice is shown if the gain is small or unknown, or if the extra trainers are already requested', () => {
+it('adding trainers is not advised if it would save little time or the job already requests enough', () => {
   assert.equal(said(10, 5), null);
   assert.equal(said(10, 1140, 10), null);
   assert.equal(adviceText({ trainersAsked: 2, advice: null }), null);

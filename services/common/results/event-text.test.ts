@@ -154,7 +154,7 @@ test('after a reconnect, watching a job skips the events that were already recei
   assert.throws(() => newEvents(['x'.repeat(999)], 0), { message: /^found the job event x{200}; expected/ });
 });
 
-test('the event for a stage reused from an earlier run provides the validation metrics of its best epoch', () => {
+test('a stage reused from an earlier run reports the validation metrics of its best epoch', () => {
   assert.equal(validatedEpoch(anEvent({ kind: 'epochTrained', epoch: 1 })), null);
   const reused = { kind: 'stageReused', stage: 1, bestEpoch: 4, lastEpoch: 9, validation };
   assert.deepEqual(validatedEpoch(anEvent(reused)), { epoch: 4, stage: 1, validation });
@@ -180,7 +180,7 @@ test('the main metric is the selection metric, or else the first metric other th
   assert.deepEqual(['loss', 'accuracy', 'unknown'].map(isLowerBetter), [true, false, false]);
 });
 
-test("a split's metrics are selected by their prefix", () => {
+test("validation metrics are extracted from a job's metrics by their name prefix", () => {
   const metrics = {
     loss: 9,
     validationLoss: 1,

@@ -25,7 +25,7 @@ test('reading a JSON output file gives distinct errors for a missing, truncated,
   }
 });
 
-test('a JSON validation error lists at most three invalid fields, and no field path if the root value is invalid', async (context) => {
+test('a JSON validation error lists at most three invalid fields', async (context) => {
   const folder = await folderWith(context, { list: '[1, 2, 3, 4]' });
   const file = path.join(folder, 'list');
   await assert.rejects(readJsonFile(file, z.array(z.string())), { message: /found 1; .*found 3; expected a string$/ });

@@ -43,7 +43,7 @@ for (const { curve, first, rise, end, slope } of laws) {
       holds((values) => assert.ok(values.every((value) => value > 0 && value <= 1)));
     });
 
-    it(`starts at ${first} times the peak learning rate and ends within one step of ${end}`, () => {
+    it(`goes from ${first} to about ${end} times the peak learning rate`, () => {
       holds((values, total) => {
         // A single step is begin and end at once.
         assert.ok(Math.abs((values[0] as number) - first) < rounding, `${values[0]}`);

@@ -57,7 +57,7 @@ describe('the loss recorded in a learning-rate range test', () => {
     );
   });
 
-  it('ends the test as soon as its smoothed value exceeds 4 times the minimum', () => {
+  it('stops the range test once the smoothed loss exceeds 4 times the minimum', () => {
     fc.assert(
       fc.property(losses, (given) => {
         const record = rangeRecord();
@@ -95,7 +95,7 @@ describe('the suggested learning rate', () => {
     });
   }
 
-  it('is null if no points remain after trimming both ends of the curve', () => {
+  it('is null if the range test stopped after too few steps', () => {
     assert.equal(
       suggestedRate(
         curve((step) => 50 - step, 16),
@@ -105,7 +105,7 @@ describe('the suggested learning rate', () => {
     );
   });
 
-  it('ignores at most the first tenth of the steps', () => {
+  it("ignores the first tenth of the range test's steps", () => {
     const points = curve((step) => 500 - step, 25);
     assert.equal(suggestedRate(points, 25), points[2]?.learningRate);
   });

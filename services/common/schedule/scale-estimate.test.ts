@@ -29,7 +29,7 @@ it('estimated feature extraction and epoch times decrease as trainers are added'
   );
 });
 
-it('the feature extraction time estimate counts only the read time that prefetching cannot hide', () => {
+it('the feature extraction time estimate assumes that data loading runs in parallel with computation', () => {
   const pass = (readSeconds: number, computingShare: number): string =>
     passSeconds({ ...times, readSeconds, computingShare }).toFixed(3);
   // On a GPU, on one of two CPU cores, and on a single core.
@@ -51,7 +51,7 @@ it('scaling estimates compare trainer counts that are powers of two, plus the ma
   assert.deepEqual([1, 2, 6, 8].map(trainersToCompare), [[1], [1, 2], [1, 2, 4, 6], [1, 2, 4, 8]]);
 });
 
-it('the estimated gradient exchange sends less than twice the gradient size per link', () => {
+it('the estimated all-reduce traffic per trainer is less than twice the gradient size', () => {
   assertNear(
     [1, 2, 4, 16].map((trainers) => exchangeSeconds(trainers, 125e6)),
     [0, 1.002, 1.502, 1.877],
@@ -83,7 +83,7 @@ it('the exchange estimate assumes shared memory between local processes, and NAT
   );
 });
 
-it("the step time estimate amortizes each round's exchange over its steps, including a short last round", () => {
+it('the step time estimate for local SGD spreads the communication time over the local steps', () => {
   const step = { shards: 4, stepsPerEpoch: 10, localSteps: 4, wireBytes: 125e6, shardSeconds: 1, fixedSeconds: 0.5 };
   const { stepSeconds, exchangeSeconds: exchange } = stepTime(step, 2, defaultTopology);
   assertNear([exchange, stepSeconds], [0.3 * 1.002, 2.5 + 0.3 * 1.002], 1e-9);

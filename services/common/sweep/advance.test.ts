@@ -50,7 +50,7 @@ function play(
 }
 
 describe('a sweep', () => {
-  it('that uses successive halving trains nine trials for one epoch, the top three for three epochs and the winner fully', () => {
+  it('with successive halving narrows nine trials to three, and then to one winner', () => {
     const { done, winner } = play(aPlan(), (number) => (number * 5) % 9);
     assert.deepEqual(done.slice(0, 9), ['1@1', '2@1', '3@1', '4@1', '5@1', '6@1', '7@1', '8@1', '9@1']);
     assert.deepEqual(done.slice(9), ['7@3', '5@3', '3@3', '7@9']);
@@ -97,12 +97,12 @@ describe('a sweep', () => {
     assert.deepEqual(begun, [2, 1]);
   });
 
-  it('fails if every trial fails, even when the failures do not exceed failuresMax', () => {
+  it('fails if every trial fails, even within the allowed number of failures', () => {
     const { failure } = play(aPlan({ trials: 2 }), () => null);
     assert.match(failure ?? '', /^2 trials .*\ntrial 1: out of memory$/);
   });
 
-  it('pauses a trial for comparison only after the training stages that are identical in all trials', () => {
+  it('compares trials only after the training stages that all trials share', () => {
     const plan = aPlan();
     const sharing = { ...plan, shape: { ...plan.shape, sharedStages: 2 } };
     const { trials } = advance(sharing, [], { atOnce: 2, seconds: 0 });
@@ -112,7 +112,7 @@ describe('a sweep', () => {
     assert.equal(afterRun(trials[0] as Trial, { standing: null, isTrained: true }).state, 'failed');
   });
 
-  it('trains and tests every trial with testAll', () => {
+  it('evaluates every trial on the test set if the testAll option is set', () => {
     const plan = aPlan({ halving: undefined, testAll: true });
     const begun = advance(plan, [], { atOnce: 9, seconds: 0 });
     assert.deepEqual(new Set(wantedRuns(plan, begun).map(({ pause }) => pause)), new Set([null]));

@@ -4,7 +4,7 @@ import { parseSweep } from './parse-sweep.ts';
 import { countOf, valueAt } from './search-space.ts';
 import { searchOf, trialCount } from './suggest.ts';
 
-test("the interval [0, 1] maps onto each parameter's full range of values", () => {
+test('hyperparameter sampling covers the whole range of list, integer, uniform and log-uniform parameters', () => {
   const last = 1 - Number.EPSILON;
   for (const [parameter, places, values] of [
     [{ values: ['a', 'b', 'c'] }, [0, 0.34, last, 1], ['a', 'b', 'c', 'c']],

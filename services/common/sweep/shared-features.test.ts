@@ -25,7 +25,7 @@ function cacheOf(parameters: object, settings: Readonly<Record<string, unknown>>
   return given.spec.trainers?.cache;
 }
 
-it('a sweep trial also caches the frozen-layer features that trials with other trainable blocks will need', () => {
+it('a sweep trial also caches the features that other trials will need', () => {
   const blocks = { [stage]: { values: [['last(1)'], ['last(2)'], ['ranked(2)']] } };
   assert.deepEqual(cacheOf(blocks, { [stage]: ['last(1)'] }), { alsoFor: [['last(2)']] });
   assert.deepEqual(cacheOf(blocks, { [stage]: ['last(2)'] }, { cache: { disk: '1Gi' } }), {
@@ -44,7 +44,7 @@ it('a trial caches no extra features if the other trials train the same layers o
   assert.equal(cacheOf(models, { 'model.source': 'file:b', [stage]: ['last(1)'] }), undefined);
 });
 
-it("a sweep trial caches features for another trial's preset only up to two unfrozen blocks", () => {
+it('a sweep trial caches features for a gradual unfreezing trial only for the last two blocks', () => {
   const presets = { 'train.schedule': { values: [{ preset: 'linear-probe' }, { preset: 'ulmfit' }] } };
   assert.deepEqual(cacheOf(presets, { 'train.schedule': { preset: 'linear-probe' } }), {
     alsoFor: [

@@ -64,13 +64,13 @@ describe('suggested trial settings', () => {
 });
 
 describe('a hyperparameter search', () => {
-  it('defaults to Bayesian if any parameter is a range, while an explicit grid search tries every combination', () => {
+  it('is Bayesian by default if any parameter is a continuous range', () => {
     assert.equal(searchOf({ parameters: { ...parameters, rate } }), 'bayesian');
     const large = { seed: { integers: { min: 1, max: 25 } } };
     assert.equal(trialCount({ parameters: large, search: { grid: {} } }), 25);
   });
 
-  it('repeats settings once all combinations have been tried', () => {
+  it('reuses a parameter combination once all combinations have been tried', () => {
     const spec = { parameters: { seed: { values: [1] } }, seed: 1, search: { random: {} } };
     assert.deepEqual(suggest(spec, { ...trial(1), seen: [{ seed: 1 }] }, []).settings, { seed: 1 });
   });
@@ -87,7 +87,7 @@ describe('a hyperparameter search', () => {
     assert.equal(nextAfter('aabaaaaaa'), nextAfter('', { random: {} }));
   });
 
-  it('prefers values that are common among the best quarter of trials, once ten trials are known', () => {
+  it('prefers the parameter values of the best trials after ten trials have finished', () => {
     assert.equal(nextAfter('aabaaaaaaa'), 'b'.repeat(10));
     assert.equal(nextAfter('aacbaaaaaa'), 'c'.repeat(10));
   });

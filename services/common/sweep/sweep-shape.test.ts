@@ -23,7 +23,7 @@ const trying = (parameters: object, more: object = {}): string =>
   JSON.stringify({ kind: 'FineTuneSweep', spec: { job, parameters, ...more } });
 
 describe('a sweep plan derived from job files alone', () => {
-  it('trains the first stage of the digits example once for all trials with the same augmentation', async () => {
+  it('lets trials with the same augmentation share the first training stage', async () => {
     const shape = await shapeOf(text);
     assert.deepEqual([shape.sharedStages, shape.sharedEpochs, shape.epochs], [1, 8, 9]);
     assert.deepEqual([shape.order[0], shape.early], ['data.augment', ['data.augment']]);
@@ -38,7 +38,7 @@ describe('a sweep plan derived from job files alone', () => {
     assert.equal((await shapeOf(range)).sharedStages, 0);
   });
 
-  it('has an unbounded epoch count for a stage measured in steps', async () => {
+  it("sets no epoch limit if a stage's length is given in steps", async () => {
     assert.equal((await shapeOf(text.replace('epochs: 9', 'steps: 900'))).epochs, Number.POSITIVE_INFINITY);
   });
 });
@@ -46,7 +46,7 @@ describe('a sweep plan derived from job files alone', () => {
 describe('a sweep plan', () => {
   const [replicas, seed] = [{ values: [1, 2] }, { values: [1, 2, 3] }];
 
-  it('orders the swept fields by the earliest stage that they affect', async () => {
+  it('orders hyperparameters by the first training stage that each one affects', async () => {
     const epochs = 'train.schedule.stages[1].epochs';
     const parameters = {
       'trainers.replicas': replicas,
@@ -59,7 +59,7 @@ describe('a sweep plan', () => {
     });
   });
 
-  it("never counts a trial's last stage as shared", async () => {
+  it('never shares the last training stage between trials', async () => {
     const { stages } = job.train.schedule;
     const sharedBy = async (parameters: object) => (await shapeOf(trying(parameters))).sharedStages;
     assert.equal(await sharedBy({ 'trainers.replicas': replicas }), 1);
@@ -71,7 +71,7 @@ describe('a sweep plan', () => {
     assert.equal((await shapeOf(trying({ 'model.input.size': { values: [64, 96] } }))).sharedStages, 0);
   });
 
-  it('requests the resources of the largest trial, and counts feature extraction once per trial', async () => {
+  it('requests enough trainers, CPUs and memory for the most demanding trial', async () => {
     const reckoned = (trial: JobFile): JobStages => {
       const { seed: own } = trial.spec.train;
       const stage = { trainSeconds: 17, features: `${own}`, passSeconds: 20, isStoredBefore: false };

@@ -18,7 +18,7 @@ test('float32, float16 and bfloat16 values are stored little-endian, and can be 
   }
 });
 
-test('the two most recently read lazy tensors stay in memory until the next event loop turn', async () => {
+test('the two most recently used lazy tensors are cached until the next event loop iteration', async () => {
   await nextTurn();
   let made = '';
   const tensors = Array.from('abc', (name) =>

@@ -55,7 +55,7 @@ test('tensors are written in an order that keeps them aligned to 64 bytes', asyn
   ]);
 });
 
-test('transposing a loaded tensor keeps its stored dtype, but replacing its values does not', async (context) => {
+test('a bfloat16 tensor loaded from a file is still bfloat16 after transposing', async (context) => {
   const file = await fileOf(context, 'BF16');
   const large = openSafetensors(file, file).get('large') as Tensor;
   const moved = transposed(large);

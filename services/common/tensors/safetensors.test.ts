@@ -199,7 +199,7 @@ test('the safetensors reader accepts an unsupported dtype in a tensor that the c
   assert.deepEqual([...readFloatTensors(file, 'file', (name) => name === 'mask').keys()], ['a']);
 });
 
-test('given ownership of the buffer, the safetensors reader copies only the tensors that are unaligned', () => {
+test('the safetensors reader in zero-copy mode copies only unaligned tensors', () => {
   const tensor = { shape: [2], data: BigInt64Array.of(-1n, 2n ** 40n) };
   const written = writeSafetensors(new Map([['a', tensor]]));
   for (const before of [8, 4]) {
@@ -217,7 +217,7 @@ test('a large 16-bit tensor is written as float32, in a file of the predicted le
   assert.equal(safetensorsLength(named, { step: '7' }), file.length);
 });
 
-test('a tensor marked as blank keeps its position in the file, and is written as zeros', () => {
+test('the safetensors writer can write zeros in place of selected tensors', () => {
   const blank = Float32Array.of(3, 4);
   const around = (middle: Float32Array) =>
     new Map([Float32Array.of(1, 2), middle, Float32Array.of(5, 6)].map((data, i) => [`t${i}`, { shape: [2], data }]));

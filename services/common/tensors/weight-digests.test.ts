@@ -24,7 +24,7 @@ async function changeUnseen(file: string, bytes: Uint8Array): Promise<void> {
   await utimes(file, atime, mtime);
 }
 
-test('a cached result computed from model weights is recomputed only if the weights or the cache key change', async (context) => {
+test('a value derived from model weights is cached until the weights change', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const file = path.join(cacheDirectory, 'model.safetensors');
   await writeFile(file, bytesOf(1));
@@ -65,7 +65,7 @@ test("a large file's digest is recomputed only after the file changes", async (c
   assert.equal(await digest(), digestOf(bytesOf(2)));
 });
 
-test("a tensor's hash is cached only if the tensor has a known source file", async (context) => {
+test("a tensor's hash is cached only if the tensor was loaded from a file", async (context) => {
   const findings = weightDigestCache({ cacheDirectory: await temporaryFolder(context), keepsDigests: false });
   const found = (value: number, origin?: string): string =>
     `sha256:${tensorDigest(
@@ -78,13 +78,13 @@ test("a tensor's hash is cached only if the tensor has a known source file", asy
   );
 });
 
-test("a weights cache key is built from the tensors' source files without reading their values", () => {
+test('the cache key for model weights is computed without reading the tensor values', () => {
   const unread = largeTensor([2, 3], { type: 'F32', origin: 'a file' }, () => assert.fail('it was read'));
   assert.deepEqual(weightsCacheKey(new Map([['kernel', unread]])), [['kernel', [2, 3], 'a file']]);
   assert.equal(weightsCacheKey(new Map([['bias', { shape: [1], data: Float32Array.of(1) }]])), null);
 });
 
-test('without a cache, tensor hashes and memoized values are computed directly', () => {
+test('tensor hashing works without a cache folder', () => {
   const data = Float32Array.of(1);
   const tensor = largeTensor([1], { type: 'F32', origin: 'a file' }, () => data);
   assert.equal(`sha256:${tensorDigest(tensor)}`, digestOf(viewBytes(data)));

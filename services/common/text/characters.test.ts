@@ -4,7 +4,7 @@ import { charactersIn, hasAmbiguousOffsets, offsetConventions, offsetConverter }
 
 const [family, windows] = ['👩‍👩‍👧', 'a\r\n'];
 
-test('offsets in code points, UTF-16 units or graphemes convert to string indices in text with emoji and CRLF', () => {
+test('code point, UTF-16 and grapheme offsets are converted to string indices', () => {
   const text = `${windows}🙂 ${family} e\u0301 Ann`;
   const places = { characters: 14, units: 18, letters: 8, plainCharacters: 13, plainUnits: 17 };
   assert.equal(charactersIn(text), 14 + 3);
@@ -29,6 +29,6 @@ test('a letter and its combining mark count as one character only if offsets are
   }
 });
 
-test('an offset convention that counts CRLF as one character also counts a lone LF as one', () => {
+test('an LF line ending still counts as one character when offsets count CRLF as one', () => {
   assert.equal(offsetConverter(`b\n${windows}Ann`, 'plainCharacters')(4), 5);
 });

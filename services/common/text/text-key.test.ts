@@ -9,7 +9,7 @@ test('duplicate strings are detected at any position', () => {
   assert.ok(Number.isSafeInteger(textKey('ä'.repeat(1000))));
 });
 
-test("a string's hash key has the FNV-1a hash in its high 32 bits", () => {
+test("the numeric key of a string starts with the string's 32-bit FNV-1a hash", () => {
   const keys = ['a', 'foobar'].map(textKey);
   assert.deepEqual(
     keys.map((key) => Math.floor(key / 2 ** 21)),

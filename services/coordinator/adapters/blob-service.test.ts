@@ -68,7 +68,7 @@ it('an uploaded blob can be downloaded by its digest, starting at an offset', as
   }
 });
 
-it('the coordinator stores a blob pulled from a trainer only if the pull succeeds', async (context) => {
+it('the coordinator stores nothing if downloading a blob from a trainer fails', async (context) => {
   const [trainer, { folder, store, traffic, ask }] = [await aService(context), await aService(context)];
   const request = { name: digest, holder: peer('a', await trainer.listen()) };
   await assert.rejects(ask('Pull', request), { code: status.FAILED_PRECONDITION });
@@ -79,7 +79,7 @@ it('the coordinator stores a blob pulled from a trainer only if the pull succeed
   assert.deepEqual([await store.has(digest), traffic], [true, ['stored 10']]);
 });
 
-it('a storage failure is reported, whether a blob is uploaded or pulled', async (context) => {
+it('a failure to write a blob to disk is reported as RESOURCE_EXHAUSTED', async (context) => {
   const { folder, traffic, ask, listen } = await aService(context);
   await writeFiles(folder, { blobs: 'a file in place of the folder' });
   const address = await listen();
@@ -119,7 +119,7 @@ it('a peer that advertises more than 64 blobs in one request is rejected', async
   assert.deepEqual(await locate(), { totalBytes: 10, pieceDigests, source: null });
 });
 
-it('a pulled blob is discarded if its chunks leave a gap, exceed its size, or end early', async (context) => {
+it('a blob downloaded from a trainer is discarded if it has missing or extra bytes', async (context) => {
   const { folder, ask } = await aService(context);
   const chunks = { gap: [1, 4], long: [0, 2], short: [0, 4] } as const;
   const blobs: BlobsHandlers = {

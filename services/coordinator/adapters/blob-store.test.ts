@@ -35,7 +35,7 @@ it('the blob writer hashes chunks as they arrive and leaves no temporary file', 
   assert.deepEqual(await readdir(path.join(folder, 'blobs')), [digestOf('hello blob').replace(':', '-')]);
 });
 
-it('the blob store detects a truncated blob by its digest, and deletes it', async () => {
+it('the blob store deletes a truncated blob and reports BlobCorrupt', async () => {
   const digest = await store.put('hello blob');
   await writeFile(path.join(folder, 'blobs', digest.replace(':', '-')), 'hello');
   const again = diskBlobStore(path.join(folder, 'blobs'));
@@ -52,7 +52,7 @@ it('removeOthers deletes every blob except the listed ones', async () => {
   await assert.rejects(store.verify(other), { code: 'BlobNotFound' });
 });
 
-it('a scheduled blob deletion is skipped if the blob is stored or needed again in the meantime', async () => {
+it('a pending blob deletion is cancelled if the same blob is stored again', async () => {
   const digest = await store.put('equal states');
   const [first, second] = [store.remover(digest), store.remover(digest)];
   await first();
@@ -84,7 +84,7 @@ it('a failed blob write reports the path', async () => {
   await assert.rejects(misplaced.put('x'), { message: /storing a blob.*file.*blobs: .*is a file/ });
 });
 
-it('a lazy blob is written on first read, and only once for concurrent readers', async () => {
+it('a blob that is generated on demand is generated only once for concurrent readers', async () => {
   const digest = digestOf('hello blob');
   let made = 0;
   store.offer(digest, () => {
@@ -97,7 +97,7 @@ it('a lazy blob is written on first read, and only once for concurrent readers',
   assert.equal(made, 1);
 });
 
-it('a lazy blob is rejected if its generator fails or its content does not match its digest', async () => {
+it('reading an on-demand blob fails if the generator throws or produces the wrong content', async () => {
   const [digest, broken] = [digestOf('hello blob'), digestOf('half')];
   store.offer(broken, function* () {
     yield Buffer.from('ha');
@@ -109,7 +109,7 @@ it('a lazy blob is rejected if its generator fails or its content does not match
   await assert.rejects(store.verify(digest), { code: 'BlobCorrupt' });
 });
 
-it('the error for an invalid digest truncates it and describes the expected format', async () => {
+it('the error for a malformed digest quotes the first 100 characters and the expected format', async () => {
   await assert.rejects(store.verify('x'.repeat(999)), {
     message: /^found "x{100}"; expected sha256: and 64 hex digits$/,
   });
@@ -147,7 +147,7 @@ it('storing an existing blob rewrites its file only if the file is corrupt', asy
   assert.deepEqual(await store.read(digest), bytes);
 });
 
-it('writing a lazy blob is retried after a failure', async () => {
+it('generating an on-demand blob is retried after a failure', async () => {
   const digest = digestOf('hello');
   const outcomes = [() => assert.fail('the disk is busy'), () => [Buffer.from('hello')]];
   store.offer(digest, function* () {

@@ -37,7 +37,7 @@ describe("the coordinator's storage in the NATS broker", () => {
     for (const ending of endings) await ending();
   });
 
-  it('a retried job state write succeeds only if the broker already holds the identical state', async () => {
+  it('a job state write that conflicts with the stored state succeeds only if both are identical', async () => {
     const options = { uid: 'TWICE', monotonic: () => 0, isAlone: true, isFull: async () => true };
     const [key, twin] = [await openJobKey(broker, options), await openJobKey(broker, options)];
     await key.take(stateOf('TWICE', 'a'));
@@ -66,7 +66,7 @@ describe("the coordinator's storage in the NATS broker", () => {
     await assert.rejects(openEventStream(closing, 'GONE', path.join(folder, 'none')), { code: 'BrokerLost' });
   });
 
-  it('reopening an event log whose last line a crash truncated neither loses nor duplicates events', async () => {
+  it('no event is lost or duplicated after a crash leaves an incomplete line in the event log', async () => {
     const file = path.join(folder, 'events.jsonl');
     const first = await openEventStream(broker, 'CUT', file);
     await first.append(event(1));

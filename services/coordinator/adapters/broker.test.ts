@@ -86,7 +86,7 @@ it('a broker connection is reported as lost only if it closes with an error', as
   assert.deepEqual(await closed(), []);
 });
 
-it('connecting to a broker that hangs up is retried until the timeout, and the error hides the password', async (context) => {
+it('a failed broker connection is reported without the password from the broker URL', async (context) => {
   const address = await hangingUpServer(context);
   const failures: Error[] = [];
   context.mock.method(performance, 'now', () => 5000 + 600 * failures.length);

@@ -18,7 +18,7 @@ function ask(
   });
 }
 
-test('a control request is forwarded to the job, with a default reason if the user gave none', async () => {
+test('cancel, suspend and scale requests are forwarded to the job', async () => {
   for (const [method, called, request, given] of [
     ['Cancel', 'cancel', { reason: 'too slow' }, 'too slow'],
     ['Cancel', 'cancel', { reason: '' }, /cancelled.*user/],
@@ -49,7 +49,7 @@ test('a scale, suspend or resume request returns either the job status or the re
   }
 });
 
-test('a watcher receives only changes, until the job ends or the watcher disconnects', (context) => {
+test('a client that watches a job receives each change once, until the job ends', (context) => {
   context.mock.timers.enable({ apis: ['setInterval'] });
   const lines = ['started'];
   let state = 'Training';

@@ -164,7 +164,7 @@ describe('serving samples from a bucket', () => {
     );
   });
 
-  it('samples of the retention set (the forgetting check) are still read from local files', async (context) => {
+  it('samples for measuring catastrophic forgetting are still read from local files', async (context) => {
     const { fetch } = await aService(context, {}, bucket);
     assert.equal(String((await fetch({ set: 'retention' })).bytes), 'abc');
   });

@@ -37,7 +37,7 @@ it('a trainer stream without a valid handshake is rejected before any handler ru
   }
 });
 
-it("a reconnecting trainer's new stream replaces the old stream without a reported disconnect", () => {
+it('a trainer that reconnects is not reported as disconnected when the old stream closes', () => {
   const { sessions, heard, open } = someSessions();
   const [older, other, newer] = [open(hello(1)), open(hello(2)), open(hello(1), { body: 'ready' })];
   older.emit('close');
@@ -59,7 +59,7 @@ it('a closed trainer stream is reported exactly once, whatever closed it', () =>
   }
 });
 
-it('the coordinator sends a reason when it refuses a trainer, but not when it only disconnects one', () => {
+it('a refused trainer receives the reason before the stream closes', () => {
   const { sessions, open } = someSessions();
   const [refused, disconnected, nameless] = [open(hello(1)), open(hello(2)), open()];
   sessions.refuse(incarnationOf(1), 'JobInvalid', 'another job');

@@ -92,14 +92,14 @@ describe('a job that waits for trainers', () => {
     assert.equal(play.kind(), 'train');
   });
 
-  it('has its coordinator step down if a trainer has seen a higher leader term', () => {
+  it('makes the coordinator step down if a trainer has seen a newer coordinator', () => {
     const effects = new JobDriver(aPlan()).dispatch({ kind: 'hello', hello: aHello(0, { highestTerm: 2 }) });
     assert.deepEqual(effects, [{ kind: 'superseded', term: 2 }]);
   });
 });
 
 describe('an epoch', () => {
-  it('is evaluated after training, and the next epoch starts while the best weights are stored', () => {
+  it('is followed by validation and then by the next epoch', () => {
     const play = new JobDriver(aPlan()).gather(2);
     assert.deepEqual(play.work('train').train, {
       stage: 0,
@@ -163,7 +163,7 @@ describe('training stages', () => {
     aStage({ name: 'block', steps: 4, onEnter: 'restoreBest' }),
   ];
 
-  it('advance on a plateau, restoring the best weights and resetting the optimizer', () => {
+  it('switch when accuracy plateaus, and the new stage starts from the best weights', () => {
     const play = new JobDriver(aPlan({ stages: twoStages })).gather(2);
     while (play.state.cursor.stage === 0) play.reportAll([5, 8, 7, 7, 9]);
     const train = play.work('train').train;
@@ -175,7 +175,7 @@ describe('training stages', () => {
     assert.match(play.state.stages[0]?.ended ?? '', /accuracy has not improved/);
   });
 
-  it("reload no weights for restoreBest if the previous stage's last epoch was its best", () => {
+  it('start without reloading weights if the previous stage ended on its best epoch', () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 8 }), aStage({ onEnter: 'restoreBest' })] })).gather(2);
     while (play.state.cursor.stage === 0) play.reportAll([5, 8]);
     assert.equal(play.work('train').train.restoreDigest, '');
@@ -241,7 +241,7 @@ describe('training stages', () => {
 });
 
 describe('a job fails', () => {
-  it("if a trainer's state diverges, and names that trainer", () => {
+  it("if one trainer's weights differ from the others, and the error names that trainer", () => {
     const play = new JobDriver(aPlan({ replicas: 3 })).gather(3);
     for (const [i, [from, report]] of [...play.reports()].entries()) {
       const trained = i === 1 ? aTrained(4, { stateDigest: 'wrong' }) : report.trained;
@@ -252,14 +252,14 @@ describe('a job fails', () => {
     assert.ok(!play.kinds().includes('stateStored'));
   });
 
-  it('when an epoch report has no metric sums', () => {
+  it('if a trainer finishes an epoch without reporting training metrics', () => {
     const play = new JobDriver(aPlan()).gather(2);
     const [[from, report] = assert.fail('no report')] = play.reports();
     play.dispatch({ kind: 'report', from, report: { ...report, trained: aTrained(4, { sums: null }) } });
     assert.match(play.state.failure?.message ?? '', /^trainer-0 .*without its sums$/);
   });
 
-  it('when a trainer reports an evaluation chunk twice, or a chunk assigned to another trainer', () => {
+  it('if a trainer reports results for duplicate or unassigned evaluation samples', () => {
     for (const parts of [someParts([0, 0, 0], 0, 5), [...someParts([0], 0, 5), ...someParts([0], 0, 5)]]) {
       const play = new JobDriver(aPlan()).gather(2).reportAll();
       const [[from, report] = ['', undefined]] = play.reports();
@@ -269,7 +269,7 @@ describe('a job fails', () => {
     }
   });
 
-  it('when a trainer reports an error, whose code, stage, step and tensor are recorded', () => {
+  it('if a trainer reports an error, and records the error code, stage, step and tensor', () => {
     const play = new JobDriver(aPlan()).gather(2);
     const failure = { code: 'NonFinite', message: 'NaN', stage: 0, step: 3, tensor: 'head/output/kernel' };
     play.dispatch({ kind: 'failure', from: incarnationOf(0), failure });
@@ -290,7 +290,7 @@ describe('a job fails', () => {
     assert.match(play.state.failure?.message ?? '', /3 of 100 train samples.*2 %:\n {2}a\.png: truncated\n/);
   });
 
-  it('only while running, so errors after a cancellation are ignored', () => {
+  it('on an error only if the job has not already been cancelled', () => {
     const play = new JobDriver(aPlan()).gather(2);
     play.dispatch({ kind: 'cancel', reason: 'Ctrl-C' });
     const { state } = play;

@@ -79,7 +79,7 @@ it('a job logs the results of its epochs and stages', () => {
   assert.deepEqual(logged(play, 'jobSucceeded'), [{ kind: 'jobSucceeded', weightsDigest: 'sha256:w', steps: 12 }]);
 });
 
-it('each membership change is logged with its first step and the trainers that left or joined', () => {
+it('the event log records which trainers left or joined, and at which step', () => {
   const play = setSteps(lose(training(3), 1), { 0: 2, 2: 2 }).reportAll();
   lose(play.reportAll(), 2).reportAll();
   play.dispatch({ kind: 'scale', replicas: 2 });
@@ -111,7 +111,7 @@ it('a paused job logs the reason and the step', () => {
   );
 });
 
-it('only published events are removed from the queue of outgoing events', () => {
+it('an event stays in the outgoing queue until it has been published', () => {
   const play = training(1);
   play.dispatch({ kind: 'published', sequence: 3 });
   assert.deepEqual(

@@ -73,7 +73,7 @@ it('an epoch has an accuracy in classification, but not in regression', () => {
   ]);
 });
 
-it('trainers reload no weights for the test evaluation if their current weights are the best', () => {
+it('the test evaluation skips reloading weights if the last epoch was the best', () => {
   const play = at('train', { calibrate: 'temperature' });
   while (!play.state.calibration) play.reportAll([5, 8]);
   assert.equal(play.work('evaluate').restoreDigest, '');
@@ -97,7 +97,7 @@ it("an epoch's loss is the mean sample loss plus the mean regularization penalty
   assert.deepEqual(seconds, { data: 6, features: 7, compute: 8, exchange: 9, apply: 10 });
 });
 
-it("a language model's test evaluation generates completions both before and after training", () => {
+it('a language model generates sample completions both before and after training', () => {
   const play = at('evaluate', { prompts: [[1], [2, 3], [4]], stages: [aStage({ steps: 4 })] });
   const prompts = () => directiveMessage(play.state)?.evaluate?.prompts?.map(({ tokens }) => tokens);
   const wrote = (prompt: number, ...tokens: number[]) => ({ completions: [{ prompt, tokens }] });
@@ -120,7 +120,7 @@ it('thresholds are chosen on the validation set with the best weights, before th
   assert.deepEqual([play.state.thresholds, play.state.stages[0]?.epochsDone], [[], 2]);
 });
 
-it('a multi-label task gets a threshold per label, 0.5 if no sample has the label', () => {
+it('in multi-label classification, a label without samples gets the decision threshold 0.5', () => {
   const play = at('train', { calibrate: 'thresholds' });
   while (!directiveMessage(play.state)?.evaluate?.isForThresholds) play.reportAll();
   play.state = { ...play.state, plan: { ...play.state.plan, task: 'imageTagging', classes: 3 } };
@@ -157,7 +157,7 @@ it('the test result includes the number of unreadable samples', () => {
   assert.deepEqual(test, { ...logged(play, 'tested')[0]?.test, badSamples: 2, stage: 0, epoch: 0 });
 });
 
-it('a job fails with StateDiverged if trainers report equal states but different metric sums', () => {
+it('a job fails with StateDiverged if trainers agree on the weights but not on the training metrics', () => {
   const { failure } = answer(at('train'), {}, { trained: aTrained(4, { sums: sumsAfter(4) }) }).state;
   assert.equal(failure?.code, 'StateDiverged');
 });

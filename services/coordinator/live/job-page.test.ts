@@ -43,7 +43,7 @@ it('the live page escapes HTML in names and messages in every phase of a run', a
   for (const { sections } of [training, ended]) assert.doesNotMatch(sections.join(), /<img/);
 });
 
-it('the live page shows the full history from the event file, and stays under 100 kB for 10,000 epochs', async () => {
+it('the live page stays under 100 kB with a history of 10,000 epochs', async () => {
   const eventsFile = path.join(folder, 'long.jsonl');
   const epochs = 10_000;
   const common = { stage: 0, learningRate: 0.01, seconds: 1, reducedBytes: 1 };
@@ -87,7 +87,7 @@ it('the live page names a straggling trainer only after observing it for long en
   assert.match(textOf(await page.make()), /wait for trainer-1 50 %/);
 });
 
-it('the live page ignores waits during evaluation when it detects stragglers', async () => {
+it('the live page does not call a trainer a straggler for delays during evaluation', async () => {
   const { page, play, beats } = showRun(path.join(folder, 'evaluating.jsonl'));
   play.gather(2).reportAll();
   beats.set(incarnationOf(0), beat('trainer-1'));

@@ -68,7 +68,7 @@ it('a HEAD request to /updates returns the event-stream headers without subscrib
   assert.equal((await ask('/', { method: 'DELETE' })).resume().headers.allow, 'GET, HEAD');
 });
 
-it('/updates streams server-sent events, and returns 503 with the reason for a rejected watcher', async () => {
+it('/updates streams server-sent events, and returns 503 if too many clients are connected', async () => {
   const stream = await ask('/updates');
   assert.equal(stream.headers['content-type'], 'text/event-stream');
   assert.equal(String((await once(stream, 'data'))[0]), 'data: 1\n\n');

@@ -65,7 +65,7 @@ it('a slow client skips page updates, and a stalled client is disconnected', () 
   assert.deepEqual([slow.isDestroyed, gone.isDestroyed], [false, true]);
 });
 
-it('every client that has caught up sees the current page, in any order of reads and changes', () => {
+it('a slow client shows the current page once it has read all pending updates', () => {
   const second = fc.record({
     texts: fc.tuple(fc.nat(2), fc.nat(2)),
     title: fc.constantFrom('digits', 'digits failed'),
@@ -103,7 +103,7 @@ it('live page clients receive a keep-alive at least every five seconds', () => {
   assert.deepEqual([sentAt, reader.sections], [[0, 5, 10], [['a']]]);
 });
 
-it('a stalled client is disconnected thirty seconds after it was last up to date', () => {
+it('a client that stops reading page updates is disconnected after thirty seconds', () => {
   const watchers = createWatchers();
   const reader = new Reader();
   watchers.show(page('a', 'b'), 100_000);

@@ -23,7 +23,7 @@ it('while indexing its dataset, a coordinator serves metrics and is healthy but 
   assert.deepEqual([(await get('/healthz')).status, (await get('/ready')).status], [200, 503]);
 });
 
-it('a restarted coordinator exports no progress until it has its state', async (context) => {
+it('a restarted coordinator exports no progress metrics until the job state is loaded', async (context) => {
   const { endpoint, series } = await anEndpoint(context);
   endpoint.indexing('clips', () => ({ isRemote: true, isWaitingForBucket: true, listed: null }));
   assert.deepEqual(await series(), [

@@ -97,7 +97,7 @@ test('Prometheus metrics show no ready trainer and no learning rate while the tr
   assert.ok(!Object.keys(found).some((name) => name.startsWith('failure')));
 });
 
-test('Prometheus metrics of a fully trained job include its resume count but no current stage', async () => {
+test('Prometheus metrics show no current stage once training has finished', async () => {
   const play = new JobDriver(aPlan()).gather(2).runToEnd();
   const restorePoints = [8, 4].map((step) => ({ digest: 'sha256:a' as const, stage: 0, epoch: 0, step, states: [] }));
   play.state = { ...play.state, restorePoints, resumed: { times: 2, stepsRedone: 5, at: null } };
@@ -158,7 +158,7 @@ test('blob traffic, sample traffic and refused calls increment their counters', 
   });
 });
 
-test('slow_exchange_ratio is exported with its remedy only while the gradient exchange is slow', async () => {
+test('the slow_exchange_ratio metric is exported only while the gradient exchange is slow', async () => {
   const series = async (slowExchange: object | null) => {
     const found = await metricsOf(new JobDriver(aPlan()), { status: () => ({ slowExchange }) });
     return Object.entries(found).filter(([name]) => name.startsWith('slow_exchange_ratio'));
@@ -168,7 +168,7 @@ test('slow_exchange_ratio is exported with its remedy only while the gradient ex
   assert.deepEqual(await series(null), []);
 });
 
-test('activity_seconds is exported once the job state has the wall time by activity', async () => {
+test('the activity_seconds metric reports the wall time spent on each activity', async () => {
   const play = new JobDriver(aPlan()).gather(2);
   const [steps, startup] = ['activity_seconds{activity="steps"}', 'activity_seconds{activity="startup"}'];
   assertServed(await metricsOf(play), { [steps]: undefined });

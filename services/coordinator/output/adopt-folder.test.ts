@@ -7,7 +7,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { adoptFolder } from './adopt-folder.ts';
 import { writeJobMarker } from './output-folder.ts';
 
-test('an existing output folder is reused if it belongs to the same job, and renamed otherwise', async (context) => {
+test('an existing output folder is reused by the same job, but renamed if it belongs to another job', async (context) => {
   const folder = await temporaryFolder(context);
   const out = path.join(folder, 'digits');
   assert.equal(await adoptFolder(out, 'uid-1'), false);

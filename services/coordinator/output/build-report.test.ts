@@ -45,7 +45,7 @@ test("the report has each stage's time and metrics, and the selected epoch's tes
   assert.ok(!('stage' in report.test) && !('testIds' in report));
 });
 
-test('steps of a cached stage are counted separately, and its time is not training time', () => {
+test("the report's training time excludes stages that were reused from the cache", () => {
   const plan = aPlan({ stages: [aStage(), aStage({ name: 'all' })] });
   const before = new JobDriver(plan).gather(2).runToEnd([6, 8, 5, 7]);
   const again = new JobDriver(plan, before.cachedStages().slice(0, 1)).gather(2).runToEnd([6, 8, 5, 7]);
@@ -57,7 +57,7 @@ test('steps of a cached stage are counted separately, and its time is not traini
   assert.equal(report.seconds.training, own?.seconds);
 });
 
-test('retention is reported for the exported epoch', () => {
+test("the report gives the exported epoch's accuracy on the pretrained model's original task", () => {
   const plan = aPlan({
     retention: { classes: 2, maxDrop: null, onExceed: 'stop' },
     samples: { train: 100, validation: 20, test: 20, retention: 10 },
@@ -127,7 +127,7 @@ test('the report of a job with default settings omits the fields of unused featu
   assert.deepEqual(tested.perClass?.[1]?.samples, { train: 2, validation: 4, test: 6 });
 });
 
-test('the report has the block ranking, the rollbacks and the feature cache statistics', () => {
+test('the report includes the layer unfreezing order, rolled-back stages and feature cache statistics', () => {
   const { state, now } = new JobDriver(aPlan({ stages: [aStage(), aStage({ name: 'one', ranked: 1 })] }))
     .gather(2)
     .runToEnd();

@@ -53,7 +53,7 @@ it('the export of a job with default settings omits the files and report fields 
   );
 });
 
-it('the export does not load a whole state into memory', async (context) => {
+it('the export does not read a whole checkpoint into memory at once', async (context) => {
   const blobs = { ...(await storeOf(context)), read: () => assert.fail('it is read whole') };
   await exported(context, new JobDriver(aPlan()).gather(2).runToEnd().state, plain, { blobs });
 });
@@ -139,7 +139,7 @@ it('a model that outputs probabilities is exported with the fitted temperature',
   assert.ok((await readFile(files.savedModel)).includes(Buffer.from(Float32Array.of(1.2345).buffer)));
 });
 
-it("the report has the job's time by activity, including the export so far", async (context) => {
+it("the report's time breakdown includes the time spent exporting", async (context) => {
   const activitySeconds = activitySecondsOf(() => 1);
   const { state } = new JobDriver(aPlan()).gather(2).runToEnd();
   const times = [2_000_000];

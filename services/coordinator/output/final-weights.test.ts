@@ -15,7 +15,7 @@ function exportedBias(stored: Readonly<Record<string, number>>): number | undefi
   return finalWeights(graph, weights, tensors, 'the state').get(bias)?.data[0];
 }
 
-test('the final weights are the trained tensors or their EMA, without optimizer slots', () => {
+test('the exported weights use the EMA of a trained tensor if there is one', () => {
   assert.equal(exportedBias({}), 0.5);
   assert.equal(exportedBias({ [bias]: 7, [`slot/m/${bias}`]: 9 }), 7);
   assert.equal(exportedBias({ [bias]: 7, [`average/${bias}`]: 8 }), 8);
@@ -26,7 +26,7 @@ test('finalWeights rejects a tensor that the model lacks, and names it', () => {
   assert.throws(() => exportedBias({ 'average/head/other': 1 }), /the state: found average\/head\/other \[2\]/);
 });
 
-test('finalWeights rejects a wrong shape or dtype, and pretrained weights that lack a tensor', () => {
+test('exporting weights fails if a tensor is missing or has the wrong shape or dtype', () => {
   const exported =
     (stored: Parameters<typeof writeSafetensors>[0], source = weights) =>
     () =>

@@ -24,7 +24,7 @@ test("a run's model and data files are found after its project folder was moved"
   assert.equal(jobFolder(given, path.join(folder, 'out')), old);
 });
 
-test('the hint on resuming a moved project is appended only to SourceNotFound errors', () => {
+test('only a SourceNotFound error gets the hint on how to resume a moved project', () => {
   const { code, message } = withMovedHint(new ThawError('SourceNotFound', 'no photos'), '/out/a b') as ThawError;
   assert.equal(code, 'SourceNotFound');
   assert.match(message, /^no photos; .*`thaw run JOB --resume '\/out\/a b'`/);

@@ -26,7 +26,7 @@ it('an explicitly given job token replaces the stored token', async (context) =>
   await assert.rejects(readToken(other), { code: 'StorageFailed' });
 });
 
-it('readToken returns null for a blank file, or if the folder is a file', async (context) => {
+it('reading the job token returns null if the token file is blank or the folder path is invalid', async (context) => {
   const folder = await temporaryFolder(context);
   const { token: file } = resultFiles(folder);
   await openToken(folder);

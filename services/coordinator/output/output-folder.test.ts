@@ -92,7 +92,7 @@ it('claimOutput accepts a folder whose failed run logged no events', async () =>
   assert.equal((await readJobMarker(resultFiles(out).jobMark))?.uid, '01B');
 });
 
-it('reclaimOutput keeps all files of a stopped run except temporary ones', async () => {
+it('resuming a stopped run deletes only the temporary files in the output folder', async () => {
   await claimOutput(out, claim);
   const { events, blobs, jobMark } = resultFiles(out);
   await writeJobMarker(out, { ...claim, pid: null, state: 'Cancelled' });
@@ -104,7 +104,7 @@ it('reclaimOutput keeps all files of a stopped run except temporary ones', async
   assert.deepEqual(await readJobMarker(jobMark).then((mark) => [mark?.pid, mark?.state]), [process.pid, 'Running']);
 });
 
-it('reclaimOutput accepts a run whose PID now belongs to another process', async () => {
+it('a run can be resumed even if an unrelated process has reused its PID', async () => {
   await claimOutput(out, claim);
   await writeJobMarker(out, { ...claim, pid: process.ppid, process: 'an earlier boot 17', state: 'Running' });
   assert.equal((await reclaimOutput(out)).uid, claim.uid);
@@ -166,7 +166,7 @@ it('a run counts as stopped if its process exited without an outcome', async () 
   assert.equal(stateOf({ ...mark, pid: null, state: 'Failed' }), 'Failed');
 });
 
-it("removeStates deletes only a run's blobs, and is idempotent", async () => {
+it("deleting a run's checkpoint data keeps the job marker file, and can be repeated safely", async () => {
   await claimOutput(out, claim);
   await writeFile(path.join(resultFiles(out).blobs, 'sha256-a'), 'x');
   await removeStates(out);

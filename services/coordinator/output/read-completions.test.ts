@@ -8,7 +8,7 @@ import { writeModel, writeTinyChat } from '../../../test/support/fixtures/tiny-t
 import type { JobState } from '../core/state/state.ts';
 import { readCompletions } from './read-completions.ts';
 
-it('chat samples are decoded without the chat template, and unfinished replies are marked as truncated', async (context) => {
+it("chat prompts and replies are decoded to text without the chat template's markup", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   const [file, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) => path.join(folder, 'llama', name));
@@ -50,7 +50,7 @@ it('readCompletions returns nothing if the completions before or after training 
   }
 });
 
-it('a plain-text completion is decoded up to the end-of-text token, and never marked as truncated', async (context) => {
+it('a plain-text completion is decoded only up to the end-of-text token', async (context) => {
   const folder = await temporaryFolder(context);
   await writeModel(folder, {}, new Map());
   const tokenizer = {

@@ -6,7 +6,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readSavedDataset } from './saved-dataset.ts';
 
-test('a missing dataset summary is null, and an unreadable one is an error', async (context) => {
+test('reading the saved dataset returns null if the file is missing, and fails if the file is unreadable', async (context) => {
   const out = await temporaryFolder(context);
   assert.equal(await readSavedDataset(out), null);
   await mkdir(path.join(resultFiles(out).dataset, 'dataset.json'), { recursive: true });

@@ -47,14 +47,14 @@ test('all environment variables are read, and relative paths resolve against the
   });
 });
 
-test('the coordinator ignores empty environment variables, and boolean ones that are not "1"', () => {
+test('the coordinator treats empty environment variables, and flags other than "1", as unset', () => {
   const empty = Object.fromEntries(Object.keys(all).map((name) => [name, '']));
   const switches = { THAW_LAUNCHED: 'true', THAW_REPLACED: '0', THAW_INSECURE_PLAINTEXT: 'yes' };
   const env = { ...empty, ...least, ...switches, THAW_LOG_FILE: undefined, THAW_TOKEN: ' \n' };
   assert.deepEqual(readEnvironment(env), { ...read({}), s3: s3Environment(env) });
 });
 
-test('with THAW_LAUNCHED, the broker URL is not read from the environment', () => {
+test('the coordinator ignores THAW_NATS_URL if THAW_LAUNCHED is set', () => {
   for (const THAW_NATS_URL of [undefined, 'nats://a']) {
     const { launched, natsUrls } = read({ THAW_LAUNCHED: '1', THAW_NATS_URL });
     assert.deepEqual({ launched, natsUrls }, { launched: true, natsUrls: null });
@@ -68,7 +68,7 @@ test('the job file is optional for a run that is resumed or taken over', () => {
   }
 });
 
-test("THAW_JOB_UID and THAW_TRAINER_PLACES set the job's id and its number of trainer slots", () => {
+test('the job ID and the number of available trainer slots are read from environment variables', () => {
   const { uid, trainerSlots } = read({ THAW_JOB_UID: 'uid', THAW_TRAINER_PLACES: '1' });
   assert.deepEqual({ uid, trainerSlots }, { uid: 'uid', trainerSlots: 1 });
 });

@@ -36,7 +36,7 @@ const noChoices = {
   ...{ pause: undefined, finish: undefined, allowEngineChange: undefined, brokerMilliseconds: undefined },
 };
 
-test('serveOptions passes on the environment settings and the job file, with no overrides by default', async (context) => {
+test("the coordinator's options come from the environment variables and the job file", async (context) => {
   const { at, least, optionsWith } = await aCoordinator(context);
   const { jobFile, logFile, logLevel, certificates, ...passed } = readEnvironment(least);
   const { runToken, coordinatorId, ...options } = await optionsWith();
@@ -48,7 +48,7 @@ test('serveOptions passes on the environment settings and the job file, with no 
   assert.match(options.newUid(), /^[\dA-Z]{26}$/);
 });
 
-test('each THAW_JOB_OVERRIDES field sets only its own option', async (context) => {
+test('each field in the THAW_JOB_OVERRIDES variable changes exactly one coordinator option', async (context) => {
   const { optionsWith } = await aCoordinator(context);
   const pause = { stage: 1, epochs: 2 };
   const flags = ['overwrite', 'resume', 'takeOver', 'finish', 'allowEngineChange'].map((name) => ({ [name]: true }));
@@ -138,7 +138,7 @@ test('on a cluster, SIGTERM to the coordinator does not stop the job', async (co
   assert.deepEqual(await happened(), []);
 });
 
-test('a job that has already started in the output folder is taken over only on a cluster', async (context) => {
+test('a new coordinator automatically takes over an already started job only on a cluster', async (context) => {
   const { at, root, optionsWith } = await aCoordinator(context);
   await writeFiles(root, { [path.relative(root, resultFiles(at('out')).givenJob)]: '{}' });
   await writeJobMarker(at('out'), { uid: 'uid' } as never);

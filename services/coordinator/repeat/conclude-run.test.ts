@@ -10,7 +10,7 @@ import { nightly, once, runOf, writeRun } from './testing/some-runs.ts';
 
 const log = { warn: () => assert.fail('nothing is to be warned of') };
 
-it('a run is served only if it succeeded and won the comparison with the currently served run', async (context) => {
+it('a new run replaces the served model only if the run succeeded and scored better', async (context) => {
   const folder = await temporaryFolder(context);
   const link = path.join(folder, 'films');
   await writeRun(path.join(folder, runOf(1)));

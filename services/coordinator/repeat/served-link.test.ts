@@ -25,7 +25,7 @@ it('the serving symlink resolves only to an existing run of the same job', async
   assert.deepEqual((await readdir(folder)).sort(), ['films', runOf(1), 'songs-300101-020000']);
 });
 
-it("an old run's folder that occupies the serving symlink's path is moved aside only when a new run is served", async (context) => {
+it('an old output folder is renamed when the serving symlink needs its path', async (context) => {
   const folder = await temporaryFolder(context);
   const link = await writeRun(path.join(folder, 'films'), once);
   await requireLinkPath(link);
@@ -36,13 +36,13 @@ it("an old run's folder that occupies the serving symlink's path is moved aside 
   assert.equal(await servedRun(link), runOf(1));
 });
 
-it("the serving symlink's path is rejected if it is an unrelated folder or cannot be created", async (context) => {
+it('the serving symlink may not replace an unrelated folder or be placed under a file', async (context) => {
   const folder = await folderWith(context, { 'films/holiday.mp4': '', file: '' });
   await assert.rejects(requireLinkPath(path.join(folder, 'films')), { code: 'OutputConflict' });
   await assert.rejects(requireLinkPath(path.join(folder, 'file', 'films')), { code: 'StorageFailed' });
 });
 
-it('requireLinkPath creates the empty parent folder for a first run', async (context) => {
+it('the parent folder of the serving symlink is created before the first run', async (context) => {
   const out = path.join(await temporaryFolder(context), 'out');
   await requireLinkPath(path.join(out, 'films'));
   assert.deepEqual(await readdir(out), []);

@@ -125,7 +125,7 @@ it('a served model is tested with its own thresholds, and with 0.5 for labels th
   assert.deepEqual(plan.repeat?.served, { run: runOf(1), thresholds: [0.5, 0.25] });
 });
 
-it('the weights saved for later comparison with new runs drop training metadata such as the step', async (context) => {
+it("the saved copy of a served model's weights omits the training step from the metadata", async (context) => {
   const out = await temporaryFolder(context);
   await saveTrainedTensors(out, writeSafetensors(new Map(), { kind: 'thaw-state', version: '3', step: '8' }));
   const { metadata } = readSafetensors(await readFile(resultFiles(out).trained), 'what was kept');

@@ -12,7 +12,7 @@ const [first, second, stranger] = [incarnationOf(0), incarnationOf(1), incarnati
 const only = (seconds: Partial<ActivitySeconds>) => activitySecondsOf((activity) => seconds[activity] ?? 0);
 const aLedger = () => activityLedger({ members: [] }, 1000);
 
-it('time per activity is averaged over the trainers, and unattributed wall time counts as startup', () => {
+it("the job's time breakdown averages the time per activity over the trainers", () => {
   const ledger = aLedger();
   ledger.observe(state, first, { steps: 2 });
   ledger.observe(state, first, { steps: 6, exchange: 1, startup: 50 });
@@ -34,7 +34,7 @@ it("the job's time breakdown includes a trainer's time only while that trainer i
   assert.equal(ledger.advance(state, 11_000).features, 1);
 });
 
-it("the job's time breakdown includes the export, but not time while suspended or after the job ends", () => {
+it("the job's time breakdown excludes time while the job is suspended or finished", () => {
   const ledger = aLedger();
   ledger.advance({ phase: 'Gathering' }, 2000);
   ledger.advance({ phase: 'Suspended' }, 60_000);

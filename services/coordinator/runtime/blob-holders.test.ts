@@ -32,7 +32,7 @@ it('trainers that request a blob at the same time each download it from the prev
   assert.deepEqual(later, ['trainer-1', 'trainer-2', 'trainer-3']);
 });
 
-it('locate never returns a peer that failed, expired or is unreachable', () => {
+it('a failed, silent or unreachable peer is never offered as a download source', () => {
   const cases: readonly [why: string, ask: Ask, isLoopback: boolean, expected: string][] = [
     ['nothing against it', {}, false, 'trainer-1'],
     ['tried in vain', { failed: ['i1'] }, false, 'coordinator'],
@@ -49,7 +49,7 @@ it('locate never returns a peer that failed, expired or is unreachable', () => {
   }
 });
 
-it('after a coordinator restart, a peer with an untracked download in progress is not offered as a source', () => {
+it('a peer whose download began before a coordinator restart is not offered as a download source', () => {
   const holders = createBlobHolders();
   holders.hold(trainer(1), { stored: [], fetching: [digest], now: 0 });
   assert.equal(locate(holders, trainer(2)), 'coordinator');
@@ -109,7 +109,7 @@ it('a trainer serves a blob to at most two peers at once', () => {
   assert.equal(childrenMax, 2);
 });
 
-it('locate prefers a peer with the complete blob to a downloading one, and ignores other blobs', () => {
+it('a peer with the complete blob is preferred as a download source over a peer that is still downloading', () => {
   const holders = createBlobHolders();
   holders.hold(trainer(9), { stored: ['sha256:2'], fetching: [], now: 0 });
   assert.equal(locate(holders, trainer(1)), 'coordinator');
@@ -117,14 +117,14 @@ it('locate prefers a peer with the complete blob to a downloading one, and ignor
   assert.equal(locate(holders, trainer(3)), 'trainer-2');
 });
 
-it('a trainer that repeats its locate request is assigned the same source peer', () => {
+it('a trainer that asks twice where to download a blob gets the same peer', () => {
   const holders = createBlobHolders();
   holds(holders, trainer(1));
   const all = [2, 3, 3].map((index) => locate(holders, trainer(index), { failed: ['i2', 'i3'] }));
   assert.deepEqual(all, ['trainer-1', 'trainer-1', 'trainer-1']);
 });
 
-it('a downloading peer stops being offered as a source once its download entry expires', () => {
+it('a peer whose own download has timed out is no longer offered as a download source', () => {
   const [stopped, anew] = [createBlobHolders(), createBlobHolders()];
   locate(stopped, trainer(1));
   stopped.hold(trainer(1), { stored: [], fetching: [digest], now: 0 });

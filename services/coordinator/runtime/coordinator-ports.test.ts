@@ -58,14 +58,14 @@ it('a checkpoint is stored with the unreadable samples', async () => {
   assert.deepEqual(kept, [[2, [bad('a')]]]);
 });
 
-it('a job that has lost all trainers keeps its requested trainer count and its bad samples', async () => {
+it('a job remembers the requested number of trainers and the unreadable samples after losing all trainers', async () => {
   const { coordinator } = aWorld({ ...training(1).state, wanted: 3 });
   const said = [{ badSamples: { samples: [bad('a')] } }, { goodbye: { reason: 'killed' } }];
   const { resumed, wanted, badSamples } = await afterMessages(coordinator, ...said);
   assert.deepEqual([resumed.times, wanted, badSamples.listed], [1, 3, [bad('a')]]);
 });
 
-it('the command that releases a trainer carries the leader term, a new revision and the reason', async () => {
+it('a trainer that asks to leave is sent a release command with the reason', async () => {
   const state = { ...training(2).state, term: 3 };
   const sent: unknown[] = [];
   const quiet = { disconnect: () => undefined, refuse: () => undefined, open: () => 0, closeAll: () => undefined };
@@ -75,7 +75,7 @@ it('the command that releases a trainer carries the leader term, a new revision 
   assert.deepEqual(sent, [{ directive: { term: 3, revision: state.directivesIssued + 1, finish } }]);
 });
 
-it('the coordinator counts and times its state writes, and skips the write if a message changes nothing', async () => {
+it('the coordinator records the number and total duration of job state writes', async () => {
   let now = 100_000;
   const save = async (): Promise<void> => {
     now += 250;

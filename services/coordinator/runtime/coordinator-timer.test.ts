@@ -55,7 +55,7 @@ it('a command is resent to a trainer every second until the trainer acknowledges
   assert.equal(coordinator.directivesResent, 2);
 });
 
-it('the checkpoint age metric counts from the first unsaved training step, not from feature extraction', async (context) => {
+it('the checkpoint age metric stays at 0 until the first training step', async (context) => {
   const { coordinator, pass, says } = await takenOver(context);
   const ageAfter = async (seconds: number, heartbeat: object): Promise<number> => {
     for (let ticks = 0; ticks < seconds; ticks++) {
@@ -141,7 +141,7 @@ it('a trainer is recorded as lost one second after its connection closes', async
   assertMatches(coordinator.departures, [{ trainer: 'trainer-1', how: 'lost', reason, count: 1 }]);
 });
 
-it('the checkpoint interval restarts after any checkpoint, even an unrequested one', async (context) => {
+it('an unscheduled checkpoint postpones the next periodic checkpoint', async (context) => {
   const { coordinator, pass, says } = await takenOver(context, aPlan({ snapshotSeconds: 1 }));
   await pass(500);
   for (const member of [0, 1])

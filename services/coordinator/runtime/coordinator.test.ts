@@ -45,7 +45,7 @@ const freshState = (): JobState => new JobDriver(aPlan()).state;
 const diskFull = { kind: 'broken', code: 'StorageFailed', message: 'disk full' } as const;
 
 describe("the coordinator's event loop", () => {
-  it('stores the state before it runs effects or publishes events', async () => {
+  it('saves the job state before sending messages or publishing events', async () => {
     const { coordinator, journal } = aWorld(freshState());
     const run = coordinator.run();
     coordinator.post({ kind: 'hello', hello: aHello(0) });
@@ -75,7 +75,7 @@ describe("the coordinator's event loop", () => {
     assert.equal((await run).write, 2);
   });
 
-  it('runs no effect if the state cannot be stored, fails the job and logs to the file', async () => {
+  it('fails the job without messaging any trainer if the job state cannot be saved', async () => {
     const { coordinator, journal } = aWorld(freshState(), {
       store: { save: () => Promise.reject(new ThawError('StorageFailed', 'disk full')) },
     });
@@ -102,7 +102,7 @@ describe("the coordinator's event loop", () => {
     assert.deepEqual(journal, []);
   });
 
-  it("processes a job's resume before a signal that arrives during startup", async () => {
+  it('logs the resume before the cancellation if SIGINT arrives while a job is resuming', async () => {
     const { state } = new JobDriver(aPlan()).gather(2);
     const nothing = { checkpoint: null, restorePoints: [], badSamples: [], damaged: [] };
     const firstEvent: FirstEvent = {
@@ -121,7 +121,7 @@ describe("the coordinator's event loop", () => {
     );
   });
 
-  it('fails the job with a reason if the inbox overflows, and posting never throws', async () => {
+  it('fails the job if more than 10,000 events are queued', async () => {
     const { coordinator } = aWorld(freshState());
     for (let i = 0; i < inboxEventsMax + 10; i++) coordinator.post({ kind: 'lost', from: 'x', reason: 'flood' });
     const final = await coordinator.run();
@@ -131,7 +131,7 @@ describe("the coordinator's event loop", () => {
 });
 
 describe('a coordinator that loses its broker', () => {
-  it('reports the failure to the trainers and the event file, without writing to the broker', async () => {
+  it('reports the failure to the trainers and in the event log file', async () => {
     const { coordinator, journal } = aWorld(freshState());
     const run = coordinator.run();
     coordinator.post({ kind: 'hello', hello: aHello(0) });
@@ -215,7 +215,7 @@ describe('the export', () => {
     assert.equal(journal.filter((line) => line === 'export').length, 1);
   });
 
-  it('does not start if the same event batch has failed the job', async () => {
+  it('does not start if the job fails just as training ends', async () => {
     const { state, last } = aJobNearItsEnd();
     const { coordinator, journal } = aWorld(state);
     const run = coordinator.run();
@@ -329,7 +329,7 @@ describe('checkpoints', () => {
 });
 
 describe('training progress', () => {
-  it('is cached at the end of a stage, along with the list of unreadable samples', async () => {
+  it('is cached at the end of each stage, together with the list of unreadable samples', async () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2);
     let [before, reports] = [play.state, play.reports()];
     for (; play.cachedStages().length === 0; play.reportAll()) [before, reports] = [play.state, play.reports()];
@@ -347,7 +347,7 @@ describe('training progress', () => {
     assert.deepEqual(kept, [['head', samples]]);
   });
 
-  it('is restored only after an in-progress checkpoint write has finished', async () => {
+  it('is restored from a checkpoint only after a pending checkpoint write has finished', async () => {
     const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
     const taken = aCheckpointReport(play.state, { step: 10, member: 0 });
     const [keep] = play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });
@@ -425,7 +425,7 @@ describe('trainer membership', () => {
 });
 
 describe('a waiting job', () => {
-  it('logs a suspend and a resume event once each, ignoring invalid requests', async () => {
+  it('logs one event when suspended and one when resumed', async () => {
     const { coordinator, journal } = aWorld(freshState());
     const run = coordinator.run();
     assert.match(coordinator.resume() ?? '', /not suspended/);
@@ -441,7 +441,7 @@ describe('a waiting job', () => {
     );
   });
 
-  it('ends its coordinator with TermSuperseded if a trainer has seen a higher leader term', async () => {
+  it('makes the coordinator exit with TermSuperseded if a trainer has seen a newer coordinator', async () => {
     const { coordinator, journal } = aWorld(freshState());
     coordinator.post({ kind: 'hello', hello: aHello(0, { jobDigest: 'sha256:other' }) });
     coordinator.post({ kind: 'hello', hello: aHello(1, { highestTerm: 3 }) });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { createDepartures } from './departures.ts';
 
-it('trainer exits are counted by name and reason, with an "others" bucket beyond 100 entries', () => {
+it('trainer exits are counted per trainer and reason, and grouped as "others" beyond 100 entries', () => {
   const reason = 'killed by SIGKILL';
   const lost = (trainer: string, why = reason) => ({ kind: 'trainerLost', trainer, pid: 1, reason: why }) as const;
   const departures = createDepartures([lost('trainer-0')]);
@@ -22,7 +22,7 @@ it('trainer exits are counted by name and reason, with an "others" bucket beyond
   assert.equal(departures.all()[0]?.count, 3, 'a kind that is known is counted on');
 });
 
-it('a refused trainer is counted by error code, and a long reason is truncated to 200 characters', () => {
+it("the recorded reason for a trainer's exit is an error code or at most 200 characters of text", () => {
   const refused = { kind: 'trainerRefused', trainer: 'a', pid: 1, code: 'AccessDenied', message: 'no token' } as const;
   assert.deepEqual(
     createDepartures([refused, { kind: 'trainerLeft', trainer: 'b', pid: 2, reason: 'x'.repeat(201) }]).all(),

@@ -15,7 +15,7 @@ it('the inbox delivers each event once, oldest first', async () => {
   assert.deepEqual(inbox.drain(), []);
 });
 
-it('a full inbox posts an event that fails the job, and never throws', () => {
+it('an overflowing event queue reports an Internal error event instead of throwing', () => {
   const inbox = createInbox();
   for (let i = 0; i < inboxEventsMax + 50; i++) inbox.post(anEvent(i));
   assert.equal(inbox.depth, inboxEventsMax + 1);

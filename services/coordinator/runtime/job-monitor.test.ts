@@ -118,7 +118,7 @@ it('the progress ratio does not jump when a slow stage follows a fast one', () =
   assertAbout(monitor.measured(play.state, play.state).progress?.ratio, ratio, 0.05);
 });
 
-it("during a long step, the remaining time decreases by at most that step's expected duration", () => {
+it('the remaining time stops counting down while a step takes longer than expected', () => {
   const play = new JobDriver(aPlan({ replicas: 1 })).gather(1);
   const monitor = jobMonitor(play.state, { clock: { wall: () => play.now, monotonic: () => 0 } } as never);
   const leftAt = (compute: number) => {
@@ -157,19 +157,19 @@ it('doubling the trainers is estimated to save about half of the remaining featu
   assertAbout(aPass(1).run(200).doublingSavedSeconds, 400);
 });
 
-it('doubling the trainers is estimated to save nothing if earlier scaling did not raise throughput', () => {
+it('no speedup is predicted from more trainers if the last scale-up did not raise throughput', () => {
   const { run, scale } = aPass(1);
   run(100, { spentOn: 'bucket' });
   scale(1, 2);
   assert.equal(run(100, { spentOn: 'bucket', rowsPerSecond: 1 }).doublingSavedSeconds, 0);
 });
 
-it('doubling the trainers is estimated to save nothing at trainers.max or if shared CPUs limit decoding', () => {
+it('no speedup is predicted from more trainers if the job is at trainers.max or the CPUs are saturated', () => {
   assert.equal(aPass(2, { trainersMax: 2 }).run(100).doublingSavedSeconds, 0);
   assert.equal(aPass(1, {}, 8).run(100, { spentOn: 'decoding' }).doublingSavedSeconds, 0);
 });
 
-it('the remaining time of the test evaluation ignores heartbeats from the preceding validation', () => {
+it("the test evaluation's progress ignores late progress reports from the preceding validation", () => {
   const { play, run, progress } = aPass(1, { usualTimes: { ...usualTimes, testSeconds: 270, cachedTestSeconds: 270 } });
   run(1001);
   while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll();

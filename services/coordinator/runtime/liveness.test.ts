@@ -92,12 +92,12 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.deepEqual(losses, [`${100 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('a stall that precedes a wait for a peer does not lengthen the timeout', () => {
+  it('a short stall before waiting for a peer does not increase the hang timeout', () => {
     const losses = watched(3 * limit, (second) => ({ waitingFor: second === 50 ? 'trainer-1' : '' }));
     assert.deepEqual(losses, [`${51 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('a coordinator delay during the determinism check does not lengthen the timeout', () => {
+  it('a coordinator stall during trainer startup does not increase the hang timeout', () => {
     const liveness = createLiveness();
     const says = (second: number, phase: string, ticks: number) =>
       liveness.observe('a', 1000 * second, { phase, ticks, waitingFor: '' });
@@ -108,7 +108,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.equal(liveness.check(1000 * (103 + limit), 0).length, 1);
   });
 
-  it('idle or waiting time between two progress updates does not lengthen the timeout', () => {
+  it('time spent idle or waiting for a peer does not increase the hang timeout', () => {
     const phaseAt = (second: number): string => (second < 2 ? 'loading' : second <= 100 ? 'idle' : 'compute');
     const ticksAt = (second: number): number => (second < 100 ? Math.min(second, 1) : 2);
     const idle = watched(300, (second) => ({ phase: phaseAt(second), ticks: ticksAt(second) }));
@@ -120,7 +120,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.deepEqual([idle, waiting], [[`${101 + limit} s: ${hung}`], [`${100 + limit} s: ${hung}`]]);
   });
 
-  it('a bucket outage between two progress updates does not lengthen the timeout', () => {
+  it('time spent waiting out a bucket outage does not increase the hang timeout', () => {
     const losses = watched(500, (second) => ({
       ticks: second < 300 ? Math.min(second, 1) : 2,
       waitingFor: second > 6 && second < 300 ? 'the bucket' : '',
@@ -142,7 +142,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     );
   });
 
-  it('the initial timeout is ten times the longest progress interval of the startup determinism check', () => {
+  it('a trainer that is slow during startup gets a proportionally longer hang timeout', () => {
     const probing = (second: number) => ({ phase: 'loading', ticks: Math.min(2, Math.floor(second / 20)) });
     const work = (second: number) => (second < 50 ? probing(second) : { phase: 'features', ticks: 2 });
     assert.deepEqual(watched(300, work), ['250 s: hung in features: no progress for 200 s']);

@@ -20,7 +20,7 @@ test('the coordinator counts an unreadable sample once per split, even across a 
   assert.equal(seen.all().length, 2);
 });
 
-test('a trainer message reaches the state machine only if it can affect a decision', () => {
+test('all trainer messages except heartbeats and repeated bad-sample reports become coordinator events', () => {
   const event = (message: object) => coreEvent('x', message as never, (samples) => samples.slice(1));
   const hello = aHello(1);
   assert.deepEqual(event({ hello }), { kind: 'hello', hello });
@@ -41,7 +41,7 @@ test('a trainer message reaches the state machine only if it can affect a decisi
   assert.equal(event({ badSamples: { samples: samples.slice(1) } }), null);
 });
 
-test('once training has started, only the heartbeats of trainers in the training group are used', () => {
+test('heartbeats from a trainer that has not joined training yet are left out of the training progress', () => {
   const play = new JobDriver(aPlan({ replicas: 2 }), null);
   play.gather(2);
   const beats = createHeartbeats();
@@ -74,7 +74,7 @@ test('a command is resent only to trainers that have not acknowledged it', () =>
   assert.equal(directives.resent, 1);
 });
 
-test('the coordinator resends a pending checkpoint request even to trainers that acknowledged their last command', () => {
+test('the coordinator keeps resending a checkpoint request while the request is pending', () => {
   const play = new JobDriver(aPlan({ replicas: 1 })).gather(1);
   play.dispatch({ kind: 'checkpointDue' });
   const sent: string[] = [];

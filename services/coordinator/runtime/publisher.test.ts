@@ -20,7 +20,7 @@ function recorded(append: (event: OutboxEvent) => Promise<void> = async () => un
   return { publisher, published, projected, failed };
 }
 
-it('the publisher publishes each event once and in order, however often it is offered', async () => {
+it('events are published once and in order, even if they are submitted repeatedly', async () => {
   const { publisher, published } = recorded();
   publisher.offer([anEvent(1), anEvent(2)]);
   publisher.offer([anEvent(1), anEvent(2), anEvent(3)]);
@@ -30,7 +30,7 @@ it('the publisher publishes each event once and in order, however often it is of
   assert.deepEqual(published, [1, 2, 3, 4]);
 });
 
-it('the publisher reports a write failure once, and sends the remaining events to the file', async () => {
+it('after a publishing error, the remaining events are written to the event log file', async () => {
   const { publisher, published, projected, failed } = recorded(async ({ sequence }) => {
     if (sequence === 2) throw new ThawError('StorageFailed', 'disk full');
   });
@@ -44,7 +44,7 @@ it('the publisher reports a write failure once, and sends the remaining events t
   );
 });
 
-it('after the stream is lost, the publisher writes in-flight and remaining events only to the file', async () => {
+it('after the broker connection is lost, unpublished events are written only to the event log file', async () => {
   const { publisher, published, projected, failed } = recorded(async ({ sequence }) => {
     if (sequence === 1) return;
     publisher.streamGone();
@@ -83,7 +83,7 @@ it('the publisher keeps the newest event lines for watchers', async () => {
   assert.equal(publisher.lines(next - 2).lines.length, 2);
 });
 
-it('the publisher starts with the newest event lines of the previous process', () => {
+it('after a coordinator restart, clients can still read the most recent events', () => {
   const nothing = async () => undefined;
   const before = Array.from({ length: linesMax + 2 }, (_, i) => String(i));
   const publisher = createPublisher(

@@ -25,7 +25,7 @@ function adviceOn({ state }: Pick<JobDriver, 'state'>, observe: readonly Heartbe
   return advisor.advice;
 }
 
-it('the advised number of trainers is capped by the shards or the available trainer slots', () => {
+it('the advised number of trainers never exceeds the number of data shards or available trainer slots', () => {
   assert.deepEqual(adviceOn(aJob(), beats()), { trainers: 8, savedSeconds: 900 * (4 - 1) - 4, limit: 'computing' });
   assert.deepEqual(adviceOn(aJob(), beats(), 4), { trainers: 4, savedSeconds: 900 * (4 - 2) - 4, limit: 'computing' });
 });
@@ -35,7 +35,7 @@ it('without trainers.max, the advised number of trainers is capped by the autosc
   assert.equal(adviceOn(aJob({ autoscaleMax: 1 }), beats()), null);
 });
 
-it('no scaling is advised until all requested trainers have timed a step since the last membership change', () => {
+it('no scaling is advised until every requested trainer has reported a current step time', () => {
   const play = aJob();
   for (const observe of [beats().slice(1), beats({ generation: 0 }), beats({ ownSeconds: 0, exchangeSeconds: 1 })]) {
     assert.equal(adviceOn(play, observe), null);
@@ -43,7 +43,7 @@ it('no scaling is advised until all requested trainers have timed a step since t
   assert.equal(adviceOn({ state: { ...play.state, wanted: 3 } }, beats()), null);
 });
 
-it('fewer trainers are advised only if they share their feature cache', () => {
+it('scaling down is advised only if the trainers share one feature cache', () => {
   const slow = beats({ ownSeconds: 0.004, exchangeSeconds: 10 });
   assert.equal(adviceOn({ state: { ...aJob().state, firstUnsharedStage: 0 } }, slow), null);
   assert.equal(adviceOn(aJob(), slow)?.trainers, 1);
@@ -75,7 +75,7 @@ it('scaling advice persists through an evaluation, but not through a suspension'
 /** Heartbeats of which only the second one has these changes. */
 const unlike = (changes: Partial<Heartbeat__Output>) => [...beats().slice(1), ...beats(changes).slice(1)];
 
-it('scaling advice requires a step time from every trainer, but tolerates a trainer that lags behind', () => {
+it('scaling advice is unchanged if one trainer lags a few steps behind', () => {
   const play = aJob();
   for (const changes of [{ generation: 0 }, { ownSeconds: 0 }]) assert.equal(adviceOn(play, unlike(changes)), null);
   for (const changes of [{ step: 90 }, { total: 50 }, { phase: 'features' }]) {
@@ -118,7 +118,7 @@ it("scaling advice is recomputed for each new stage from that stage's remaining 
   assert.deepEqual([after([]), after(beats({ step: 1100 }))], [undefined, 900 * (4 - 1) - 4]);
 });
 
-it('a slow exchange is reported after ten seconds, until it recovers or the trainers change', () => {
+it('a gradient exchange is reported as slow only after it has been slow for ten seconds', () => {
   const { state } = aJob();
   const advisor = scaleAdvisor();
   const shareAt = (seconds: number, exchangeSeconds: number, step = 100 + seconds) => {
@@ -134,7 +134,7 @@ it('a slow exchange is reported after ten seconds, until it recovers or the trai
   assert.equal(advisor.slowExchange, null);
 });
 
-it("the advised number of local steps scales with the stage's current setting", () => {
+it('the advised value for the localSteps option is proportional to the current value', () => {
   const advised = (localSteps: number) => {
     const { state } = aJob({ stages: [aStage({ stepsPerEpoch: 512, steps: 5120, localSteps })] });
     const advisor = scaleAdvisor();
@@ -168,7 +168,7 @@ it('one unusually fast step does not shrink the trainer group', () => {
   assert.deepEqual([train(1, 20, {}), train(21, 21, { ownSeconds: 1 })], [null, null]);
 });
 
-it('a training group with a slow gradient exchange shrinks, and releasing the idle trainer is advised', () => {
+it('a job with a slow gradient exchange idles one trainer, and then advises scaling down', () => {
   const { play, advisor, train } = observing(aJob());
   const slow = { ownSeconds: 0.4, exchangeSeconds: 10 };
   const [early, size] = [train(1, 12, slow), train(13, 13, slow)];

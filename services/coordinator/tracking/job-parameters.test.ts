@@ -15,7 +15,7 @@ test('tracked job parameters are named by their paths, with credentials stripped
   assert.ok(Object.values(found).every((value) => typeof value !== 'object'));
 });
 
-test('tracked job parameters encode unnamed arrays as JSON, and omit empty values', () => {
+test('an array in the job settings is logged as a JSON parameter, and empty settings are omitted', () => {
   const { job } = aPreparedJob({ stages: [aStage()] });
   const found = jobParameters(job);
   assert.equal(found['stages.head.select'], '["head/**"]');

@@ -7,7 +7,7 @@ import { pointsOf } from './run-points.ts';
 const validation = { loss: 0.5, accuracy: 0.75, count: 8 };
 const trained = { epoch: 3, loss: 0.25, accuracy: 0.5, learningRate: 0.01, step: 9 };
 
-test('an epoch adds one tracked data point for each evaluated split', () => {
+test('the metrics of an epoch are tracked separately for each split', () => {
   const points = (event: object, stages: object[] = []) => pointsOf(event as JobEvent, stages as never);
   const ofTraining = { set: 'train', epoch: 3, metrics: { loss: 0.25, accuracy: 0.5, learning_rate: 0.01 } };
   assert.deepEqual(points({ kind: 'epochTrained', ...trained }), [ofTraining]);
@@ -55,7 +55,7 @@ test("MLflow updates use conventional metric names, and include the run's outcom
   assert.deepEqual(statusOf({ kind: 'jobResumed' }), { name: 'RUNNING', endTime: null });
 });
 
-test('when an MLflow update is split into requests, only the last one marks its events as sent', () => {
+test('a large MLflow update is sent in several requests, with the run status in the last request', () => {
   const losses = Array.from({ length: entitiesMax + 1 }, (_, step) => ({ loss: 1, at: 0, step }));
   const events = [news(4, { kind: 'jobCancelled', reason: 'a' })];
   const requests = mlflowUpdates({ events, losses } as never, 0);
@@ -78,7 +78,7 @@ test('when an MLflow update is split into requests, only the last one marks its 
   assert.equal(mergeUpdates(last, small), null);
 });
 
-test('the MLflow run status follows the newest event, so a resumed run is RUNNING again', () => {
+test('a failed run that is resumed has the MLflow status RUNNING', () => {
   const points = ['test', 'retention'].map((set) => ({ set, epoch: 0, metrics: { loss: 1 } }));
   const events = [
     news(1, { kind: 'jobFailed', code: 'A', message: 'b' }),

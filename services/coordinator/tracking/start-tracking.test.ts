@@ -44,7 +44,7 @@ async function tracked(
   return { out, warnings };
 }
 
-test('a run is logged to an MLflow folder, under its experiment and its name', async (context) => {
+test('a run is logged to a local MLflow folder with the configured experiment and run name', async (context) => {
   for (const uriOf of [(runs: string) => runs, (runs: string) => pathToFileURL(runs).href]) {
     const { out, warnings } = await tracked(context, (folder) => uriOf(path.join(folder, 'my runs')));
     const runs = path.join(out, 'my runs');
@@ -67,7 +67,7 @@ test('opening an HTTP tracking URI does not contact the MLflow server', async ()
     await assert.doesNotReject(openStore({ trackingUri, credentialsFile: '' }, systemClock));
 });
 
-test('an unwritable MLflow folder causes one warning at the start and another for the unrecorded outcome', async (context) => {
+test("an unwritable MLflow folder causes a warning that the run's outcome was not recorded", async (context) => {
   const { out, warnings } = await tracked(context, (folder) => resultFiles(folder).events);
   const missed = new RegExp(`outcome .* ${resultFiles(out).events};`);
   assertMatches([warnings.length, warnings.at(-1)], [2, missed]);

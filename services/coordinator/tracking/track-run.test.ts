@@ -38,7 +38,7 @@ function listener(): Tracker & { readonly heard: RunUpdate[] } {
 }
 
 for (const kind of ['stageReused', 'stageContinued']) {
-  test(`trackers receive each cached epoch exactly once after a ${kind} event`, async () => {
+  test(`epochs reused from an earlier run are sent to experiment trackers only once (${kind})`, async () => {
     const tool = listener();
     const { run, write } = aRun({ [kind]: tool });
     await write({ kind, stage: 0 });
@@ -105,7 +105,7 @@ test('an unreadable event log causes one warning', async () => {
   assertMatches(warnings, [/event log/]);
 });
 
-test('retention metrics are tracked as a separate split', async () => {
+test('metrics on the retention dataset are tracked separately from validation metrics', async () => {
   const tool = listener();
   const { run, write } = aRun({ retention: tool });
   await write({ kind: 'epochEvaluated', epoch: 2, validation: { loss: 2 }, retention: { accuracy: 0.5 } });
@@ -116,7 +116,7 @@ test('retention metrics are tracked as a separate split', async () => {
   ]);
 });
 
-test('events that are logged during a flush reach the tracker before the tracker is closed', async () => {
+test('an experiment tracker receives all pending events before being closed', async () => {
   const heard: unknown[] = [];
   const { run, write } = aRun({
     closing: {

@@ -169,7 +169,7 @@ test('a split that yields no token sequences is rejected with the reason', async
   await assert.rejects(cutting, { message: /^spec\.data\.source: .*train set.*: no answer$/ });
 });
 
-test('every token sequence built from a text inherits the label of that text', async (context) => {
+test('each token sequence gets the label of its source text', async (context) => {
   const twice = (id: string, bytes: Uint8Array) => [1, 2].map((part) => ({ id: `${id}${part}`, bytes }));
   const { data, samples, ...others } = await chunkRemote(await temporaryFolder(context), '1', {
     begin: (set) => Object.assign(twice, { rest: () => [{ id: `end of ${set}`, bytes: Buffer.from('.') }] }),
@@ -191,7 +191,7 @@ test('the cache key of tokenized data depends on the texts and on the tokenizati
   }
 });
 
-test('the tokenization step receives only the readable training texts when it is initialized', async (context) => {
+test('tokenizer setup sees only the readable texts of the training set', async (context) => {
   const seen: unknown[] = [];
   const openChunker = async ({ some, labels, input, dataRules }: ChunkerOptions) => {
     for await (const bytes of some()) seen.push(String(bytes));

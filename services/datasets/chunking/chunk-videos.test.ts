@@ -50,7 +50,7 @@ function partsOf(columns: SampleColumns) {
 
 const videos = videosOf({ seconds: 15, moments: [[1, 3], [7, 9]] }, { seconds: 5, moments: [] }); // biome-ignore format: one video after the other
 
-test('training chunks of a video overlap, so that each action fits entirely in some chunk', () => {
+test('training videos are cut into chunks that overlap by half', () => {
   assert.deepEqual(partsOf(chunksIn(videos, 'train', windowing)), [
     ['0.mp4 from 00:00:00', { start: 0, end: 8 }, [[0.5, 1.5], [3.5, 4.5]]],
     ['0.mp4 from 00:00:04', { start: 4, end: 12 }, [[1.5, 2.5]]],
@@ -59,7 +59,7 @@ test('training chunks of a video overlap, so that each action fits entirely in s
   ]); // biome-ignore format: a part in a line
 });
 
-test('evaluation chunks of a video do not overlap, and actions that cross a chunk boundary are ignored', () => {
+test('evaluation videos are cut into chunks that do not overlap', () => {
   assert.deepEqual(partsOf(chunksIn(videos, 'test', windowing)), [
     ['0.mp4 from 00:00:00', { start: 0, end: 8 }, [[0.5, 1.5], [3.5, 4.5, 'ignored']]],
     ['0.mp4 from 00:00:08', { start: 8, end: 16 }, [[-0.5, 0.5, 'ignored']]],
@@ -67,7 +67,7 @@ test('evaluation chunks of a video do not overlap, and actions that cross a chun
   ]); // biome-ignore format: a part in a line
 });
 
-test('the number of time windows in a split counts a window only once if two video chunks share it', () => {
+test('overlapping video chunks do not inflate the reported size of a split', () => {
   const sets = { train: videos, validation: videosOf({ seconds: 15, moments: [] }), test: videosOf() };
   const counts = windowCounts(chunkVideos({ classes: [], sets, digest: '' }, windowing), windowing);
   assert.deepEqual(counts, { train: 8 + 3, validation: 8, test: 0, ofSample: 4, seconds: 2 });
@@ -98,7 +98,7 @@ test('an action that ends exactly at a chunk boundary does not appear in the nex
   ]); // biome-ignore format: a part in a line
 });
 
-test('training chunks with an odd number of windows overlap by less than half', () => {
+test('a 10-second training video is cut into 6-second chunks that start at 0 s and 4 s', () => {
   const two = videosOf({ seconds: 10, moments: [] }, { seconds: 0.5, moments: [] });
   const { ids, byteLengths } = chunksIn(two, 'train', { ...windowing, count: 3 });
   assert.deepEqual(
@@ -107,7 +107,7 @@ test('training chunks with an odd number of windows overlap by less than half', 
   );
 });
 
-test('the digest of a chunked video dataset changes with the videos, the window length or the window count', () => {
+test('the dataset digest changes if the videos or the video chunking settings change', () => {
   const sets = { train: videosOf({ seconds: 2, moments: [] }), validation: videosOf(), test: videosOf() };
   const cut = (digest: string, changes = {}) =>
     chunkVideos({ classes: [], sets, digest }, { ...windowing, ...changes });

@@ -70,7 +70,7 @@ test('byte ranges of one file are hashed and cached separately', async (context)
   assert.deepEqual(await digested(), [factsOf('six'), factsOf('net'), { bytes: 3, sha256: forged }]);
 });
 
-test('the digest of a just-modified file is not cached, since another change could keep its timestamp', async (context) => {
+test('the digest of a file that was just modified is not cached', async (context) => {
   const { digested, cacheDirectory } = await begun(context);
   assert.deepEqual(await digested(Date.now()), contents.map(factsOf));
   assert.deepEqual(await readdir(cacheDirectory).catch(() => []), []);

@@ -13,7 +13,7 @@ test('the clips of the camera example are read from a CSV file with their labels
   ]);
 });
 
-test('a generated video has fourteen camera moves, separated by one to four still clips', () => {
+test('a generated example video alternates still shots with 14 camera moves', () => {
   const clips = ['still', 'pan', 'zoom'].map(clip);
   const filmOf = (draw: (from: number, to: number) => number) =>
     shotsOf(clips, draw)

@@ -49,7 +49,7 @@ function windowIn(move: MoveName, frame: number) {
   return { x: (left + farX) / 2, y: (top + farY) / 2, angle: Math.atan2(topRight - top, right - left) };
 }
 
-test('a tilt moves the crop window up or down, and a roll rotates it in place', () => {
+test('a simulated camera tilt shifts the view vertically, and a simulated roll rotates the view', () => {
   for (const [move, ...expected] of [
     ['tilt-up', 0, -1, 0],
     ['tilt-down', 0, 1, 0],

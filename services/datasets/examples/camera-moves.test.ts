@@ -18,7 +18,7 @@ function optionOf(name: string, changes: Partial<typeof scene>, number = 0): str
   return options[options.indexOf(name) + 1] ?? '';
 }
 
-test('a 16-frame example clip can start at any frame that has enough frames after it', () => {
+test('the random start frame of an example clip leaves room for all 16 frames', () => {
   const firstFrames = (length: number) =>
     new Set(Array.from({ length: 30 }, (_, number) => Math.round(15 * Number(optionOf('-ss', { length }, number)))));
   assert.deepEqual(

@@ -37,7 +37,7 @@ test('the synthetic person of the keypoint example stands upright and faces the 
   }
 });
 
-test('the synthetic person is drawn at all its keypoints and along its limbs', () => {
+test('the image of a synthetic person is opaque at every keypoint and along the limbs', () => {
   for (const { points, at, pixelAt } of dolls) {
     assert.deepEqual(
       points.map(([x, y, confidence]) => [pixelAt(x, y)[3], confidence]),
@@ -51,7 +51,7 @@ test('the synthetic person is drawn at all its keypoints and along its limbs', (
   }
 });
 
-test('the generated dolls match the pinned digests of dolls-v1', () => {
+test('the synthetic person images and keypoints match pinned checksums', () => {
   const coordinates = dolls.flatMap(({ points }) => points.flat()).map((value) => value.toFixed(3));
   assert.deepEqual(
     [digestOf(Buffer.concat(dolls.map(({ pixels }) => pixels))), digestOf(coordinates.join())],

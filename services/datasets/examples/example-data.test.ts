@@ -9,7 +9,7 @@ const forbidDownloads = (what: string): never => {
   throw new Error(what);
 };
 
-test('each example dataset announces the packages that it downloads, including indirect downloads', async (context) => {
+test('with downloads disabled, an example dataset fails with the name of the package it needs', async (context) => {
   const place = { cacheDirectory: await temporaryFolder(context), fetching: forbidDownloads };
   for (const [name, from, madeOf = name] of [
     ['mnist-digits', 'mnist'],

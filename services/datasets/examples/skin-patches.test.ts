@@ -7,7 +7,7 @@ import { bitmapFile } from '../../../test/support/fixtures/bitmap-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { pairsIn, sideBySide, writePairs } from './skin-patches.ts';
 
-test('the skin-patches example selects two pairs of patches per photograph, skipping incomplete pairs', () => {
+test('the skin-patches example dataset uses up to two pairs of patches from each photograph', () => {
   const similar = [0, 1, 2, 3, 4, 10, 11, 12, 13, 14];
   const files = similar.flatMap((pair) => [`patch${pair}a.bmp`, `patch${pair}b.bmp`]);
   assert.deepEqual(pairsIn(files), [0, 1, 10, 11]);
@@ -27,7 +27,7 @@ test('the skin-patches example joins the two patches of a pair side by side into
   assert.deepEqual(sideBySide(row, row), { width: 4, height: 1, pixels: Uint8Array.of(...row.pixels, ...row.pixels) });
 });
 
-test('each image pair of the skin example is listed with its label and its lesion', async (context) => {
+test('the skin-patches example writes a CSV with the path, label and lesion ID of each image pair', async (context) => {
   const folder = await temporaryFolder(context);
   const gray = (level: number) => bitmapFile({ bits: 24, rows: [[level, level, level]] });
   for (const pair of ['Similar/patch1', 'Similar/patch10', 'nonSimilar/patch16'])

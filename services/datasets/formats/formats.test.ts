@@ -78,7 +78,7 @@ test('a folder without texts is rejected with a summary of its files', async (co
   await assert.rejects(listed(context, 'languageModeling', { 'a.doc': '' }), /: found no text \(1 \.doc\); expected/);
 });
 
-test('the error for an empty folder lists the formats that support the label type', async (context) => {
+test('the error for an empty dataset folder lists the formats that the task supports', async (context) => {
   const dataPath = await DataPath.at(await temporaryFolder(context), 'data');
   const of = modalityOf('objectDetection');
   await assert.rejects(
@@ -108,14 +108,14 @@ test('each label type declares which formats it can be read from and exported to
   );
 });
 
-test('language modeling rejects a source that contains train/ and test/ folders, to avoid test leakage', async (context) => {
+test('language modeling rejects a text folder that has train/ and test/ subfolders', async (context) => {
   await assert.rejects(listed(context, 'languageModeling', { 'train/a.txt': '', 'test/b.txt': '', 'c.txt': '' }), {
     code: 'DataInvalid',
     message: /folders test, train are splits/,
   });
 });
 
-test('the dataset formats of each label type are tried in a fixed priority order', () => {
+test('dataset formats are tried in a fixed order during format detection', () => {
   const [inTars, tables, list] = ['tar shards', tableFolder.title, sampleTable.title];
   for (const [kind, ...titles] of [
     ['classes', inTars, splitFlags.title, tables, 'one folder per class', list],
@@ -134,7 +134,7 @@ test('the dataset formats of each label type are tried in a fixed priority order
   assert.match(formats.moments.map(({ title }) => title).join(), /ActivityNet.*Label Studio.*BORIS.*table/);
 });
 
-test('each export format declares its file extension and whether it is only for texts', () => {
+test('the export formats for classes and entities have the expected names and file extensions', () => {
   const reported = (kind: keyof typeof formats) =>
     writersOf(kind).map(
       ({ name, extension = '', isForTexts }) => `${name}${extension}${isForTexts ? ' of texts' : ''}`,
@@ -164,7 +164,7 @@ test('NER and question answering files are found in a folder by their common ext
   }
 });
 
-test('NER texts keep the splits that their files are named after', async (context) => {
+test('NER texts in train.conll and test.conll go to the training and test sets', async (context) => {
   const samples = await listed(context, 'tokenClassification', {
     'test.conll': 'Ada B-PER',
     'train.conll': 'Bob B-PER',

@@ -16,7 +16,7 @@ async function proposedJob(guess: Promise<unknown>) {
   return parseJobFile(error.message.slice(error.message.indexOf('\n')), 'job.yaml').job.spec;
 }
 
-test('a folder of videos with tables of titles is inferred as video, not text, classification', async (context) => {
+test('video classification is inferred for a folder of videos, even if it also has CSV files of text', async (context) => {
   const tableOf = (split: string) =>
     csv(
       'title,label',
@@ -51,7 +51,7 @@ const labeled = {
   ),
 };
 
-test('if most images are unused, the proposed job lists them in data.ignore', async (context) => {
+test('the inferred job excludes a large folder of unlabeled images with the data.ignore option', async (context) => {
   const { data } = await proposedJob(
     guessFiles(context, { ...labeled, ...mediaFiles(ids.map((i) => `more/b${i}.jpg`)) }),
   );
@@ -71,7 +71,7 @@ for (const [what, others] of [
     },
   ],
 ] as const) {
-  test(`an unlabeled test ${what} that holds most of the images does not prevent task inference`, async (context) => {
+  test(`task inference succeeds even if most images are in an unlabeled test ${what}`, async (context) => {
     assert.match((await guessFiles(context, { ...labeled, ...others })).found, /^12 images/);
   });
 }
@@ -121,7 +121,7 @@ test('the inferred job names the split column of a headerless table', async (con
   });
 });
 
-test('the task inference error for unlabeled videos mentions a nearby table that does not list them', async (context) => {
+test('the task inference error for unlabeled videos names a JSON file that might hold the labels', async (context) => {
   const files = { ...mediaFiles(ids.map((i) => `videos/x${i}.mp4`)), 'all.json': '[{"a": 1, "b": 2}]' };
   await assert.rejects(guessFiles(context, files), { code: 'DataInvalid', message: /"videos".*all\.json/ });
 });

@@ -249,7 +249,7 @@ test('a dataset with images/ and masks/ folders is inferred as semantic segmenta
   assert.equal(found, 'semanticSegmentation: 1 image with masks');
 });
 
-test('an inferred semantic segmentation job uses 2 shards for fewer than 200 images', async (context) => {
+test('the job inferred for a segmentation dataset of under 200 images has 2 shards', async (context) => {
   const folder = await temporaryFolder(context);
   const pair = (i: number) => ({ [`images/${i}.jpg`]: image, [`masks/${i}.png`]: image });
   await writeFiles(folder, Object.assign({}, ...Array.from({ length: 199 }, (_, i) => pair(i))));
@@ -279,7 +279,7 @@ test('the inferred job uses a default pretrained model that matches its task', a
   }
 });
 
-test('an inferred chat job uses fewer shards for fewer than 600 packed sequences', async (context) => {
+test('the job inferred for a small chat dataset has 4 shards', async (context) => {
   const folder = await temporaryFolder(context);
   // A sequence has 512 characters, of which the template takes 120.
   const shardsOf = async (count: number, characters: number) => {
@@ -319,7 +319,7 @@ test('keypoint detection and instance segmentation are suggested as alternatives
 const lines = (header: string, row: (i: number) => string) =>
   [header, ...Array.from({ length: 20 }, (_, i) => row(i))].join('\n').trim();
 
-test('the task is inferred for split files, and for tables of boxes, scores or instructions', async (context) => {
+test('the task is inferred from a variety of CSV and text file layouts', async (context) => {
   const [tagged, labeled] = [
     lines('', (i) => `Ada B-PER\n${i} O\n`),
     lines('', (i) => `It is day ${i};${'ab'[i % 2]}`),
@@ -364,7 +364,7 @@ test('task inference on a table with ambiguous label columns reports the alterna
   assert.match((await guess('unnamed.csv')).doubt ?? '', /"kind"/);
 });
 
-test('merging a box table with its backup copy causes a warning', async (context) => {
+test('task inference warns when two CSV files of bounding boxes are merged', async (context) => {
   const folder = await temporaryFolder(context);
   const table = (edge: number) => `filename,class,xmin,ymin,xmax,ymax\n1.png,cat,0,0,${edge},3`;
   await writeFiles(folder, { '1.png': image, 'boxes.csv': table(3), 'boxes_backup.csv': table(2) });

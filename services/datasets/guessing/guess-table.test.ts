@@ -42,7 +42,7 @@ test('the file extensions in a table determine whether the task is image or vide
   });
 });
 
-test('a multi-label task is inferred only from unambiguous evidence', async (context) => {
+test('a multi-label task is inferred from labels such as run|jump, but not from "Lyon, France"', async (context) => {
   const rows = (...labels: readonly string[]) => [...labels, ...labels].map((label, i) => `${i}.png,${label}`);
   const tagged = { task: 'imageTagging' };
   const several = await guessed(context, 'path,label', ...rows('run|jump', 'run', 'jump', ''));
@@ -85,7 +85,7 @@ test('unlabeled texts are not included in the reported number of samples', async
   assert.equal(found, '40 texts in 2 classes');
 });
 
-test('two 0/1 columns, or two columns of delimited values, do not imply a multi-label task', async (context) => {
+test('a table with two possible label columns is inferred as single-label classification', async (context) => {
   const rows = (...cells: readonly string[]) => [...cells, ...cells].map((cell, i) => `${i}.png,${cell}`);
   const flags = await guessed(context, 'path,ill,seen', ...rows('1,1', '0,1', '1,0'));
   const cells = await guessed(context, 'path,does,wears', ...rows('a|b,x|y', 'a,x', 'b,y'));
@@ -118,7 +118,7 @@ for (const [what, header, cells, task, columns] of tables) {
   });
 }
 
-test('two indicator columns do not imply a multi-label task, and are listed as label candidates', async (context) => {
+test('two 0/1 columns are reported as candidate label columns, not inferred as a multi-label task', async (context) => {
   const rows = ['0.png,1,0,x|y', '1.png,0,1,x', '2.png,1,1,x|y', '3.png,0,1,x'];
   assert.deepEqual(await guessed(context, 'path,a,b,seen', ...rows), {
     task: 'imageClassification',

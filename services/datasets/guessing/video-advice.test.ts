@@ -58,7 +58,7 @@ const times = ['1,5;4,25', '0:01.5;0:04.25', '00:00:01,500;00:00:04,250', '1.5s;
 
 for (const [i, [kind, nameOf]] of Object.entries(names).entries()) {
   const first = times[i % times.length];
-  it(`tables for video classification and action detection both accept ${kind}, and times such as ${first}`, async (context) => {
+  it(`a video table may contain ${kind} and time ranges such as ${first}`, async (context) => {
     const list = table('video;label;start_time;end_time', (i) => [
       `${nameOf(i)};wave;${first}`,
       `${nameOf(i)};clap;6;9`,
@@ -122,7 +122,7 @@ it('ActivityNet annotations without the key "database" are detected and read', a
   }
 });
 
-it('video regression is reported as unsupported, and the suggested binning into classes works', async (context) => {
+it('regression on videos is rejected as unsupported', async (context) => {
   const list = table('FileName,EF', (i) => [`take${i},${20 + i}.5`]);
   const folder = await dataset(context, { ...takes(), 'list.csv': list });
   const unsupported = /Thaw does not support regression on videos/;
@@ -138,7 +138,7 @@ it('video regression is reported as unsupported, and the suggested binning into 
 const inFolders = (folders: string[]) =>
   videos(folders.flatMap((folder, f) => range(4).map((i) => `${folder}/v${f}${i}.mp4`)));
 
-it('numbered folders such as P01 and P02 are read as classes only with --task', async (context) => {
+it('numbered folders such as P01 and P02 are read as classes only if the --task option is given', async (context) => {
   const parts = ['Anomaly-Videos-Part-1/Abuse', 'Anomaly-Videos-Part-2/Arson', 'Testing_Normal_Videos'];
   for (const folders of [parts, ['nturgbd_rgb_s001', 'nturgbd_rgb_s002'], ['P01', 'P02'], ['00000', '00001']]) {
     const files = inFolders(folders);

@@ -89,7 +89,7 @@ test('caching a near-duplicate result does not fail if the cache folder is unwri
   assert.equal(await readSplitCheck(folder, manifest), null);
 });
 
-test('the near-duplicate search compares clips of the same video file separately, by time range', async (context) => {
+test('the near-duplicate search treats each time range of a video as a separate sample', async (context) => {
   const dataRoot = await folderWith(context, { 'a.mp4': '' });
   const from = (set: 'train' | 'test', start: number) => ({
     set,

@@ -107,7 +107,7 @@ it('the near-duplicate search compares a bounded number of evenly spaced images'
   assert.deepEqual(fewer.compared, { train: 1, validation: 1, test: 0 });
 });
 
-it('an interrupted near-duplicate search has covered the same fraction of every split', async () => {
+it('a near-duplicate search that stops early has checked the same fraction of every split', async () => {
   const names = await Promise.all(
     Array.from({ length: 8 }, (_, i) => written(`${i}.png`, syntheticImage(`${i}`).png())),
   );

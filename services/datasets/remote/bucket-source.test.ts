@@ -79,7 +79,7 @@ test('split folders in a bucket are rejected if the training split is missing or
   });
 });
 
-test("a split folder next to a bucket's class folders is a split, except in runs of older releases", async (context) => {
+test('a test/ folder next to the class folders in a bucket is read as the test set', async (context) => {
   const objects = { '0.png': '', 'cat/1.png': 'a', 'dog/2.png': 'bb', 'test/cat/3.png': 'ccc' };
   const { lines, looked } = await listed(context, objects);
   assert.deepEqual(lines, ['cat/1.png cat train', 'dog/2.png dog train', 'test/cat/3.png cat test']);
@@ -91,7 +91,7 @@ test("a split folder next to a bucket's class folders is a split, except in runs
 
 const tar = tarFile({ 'a.jpg': 'picture', 'a.cls': '1' });
 
-test('tars in a bucket are read from split folders, or from the single tar given as the source', async (context) => {
+test('tars in the train/ and val/ folders of a bucket are assigned to those splits', async (context) => {
   const objects = {
     'train/0.tar': tar,
     'val/0.tar': tar,
@@ -132,7 +132,7 @@ test('a remote file without an extension is read as a table if data.format is cs
   }
 });
 
-test('class folders in a bucket accept grouping by path', async (context) => {
+test('class folders in a bucket are read when the data.split.group option is set to path', async (context) => {
   const { lines } = await listed(context, { 'cat/1.png': '' }, { split: { ...split, group: 'path' } });
   assert.deepEqual(lines, ['cat/1.png cat']);
 });
@@ -149,7 +149,7 @@ test('a tar that changes while it is listed is rejected', async (context) => {
   });
 });
 
-test('a table in a bucket keeps its groups and line numbers when a listed file is missing', async (context) => {
+test('a missing file in a bucket does not shift the groups or line numbers of other table rows', async (context) => {
   const objects = {
     'a.csv': 'path,label,farm\ngone.png,cat,x\n1.png,cat,y\nin/2.png,dog,z',
     '1.png': 'a',

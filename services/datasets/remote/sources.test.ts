@@ -99,7 +99,7 @@ describe('a bucket', () => {
     });
   }
 
-  it('can hold a CSV dataset, whose sample files are rejected if they change after indexing', async (test) => {
+  it('can hold a CSV dataset with its sample files', async (test) => {
     if (!server) return test.skip(why);
     const found = await indexed('s3://data/sets/one/set.csv', server.reader);
     assert.deepEqual([found.format, found.manifest.classes], ['csv', ['cat', 'odd, one']]);
@@ -113,7 +113,7 @@ describe('a bucket', () => {
     });
   });
 
-  it('may lack listed files up to the bad sample limit, like a local folder', async (test) => {
+  it('may be missing some of the files in its CSV table, up to the maxBadSamples limit', async (test) => {
     if (!server) return test.skip(why);
     const address = 's3://data/sets/one/gaps.csv';
     const { manifest, missing } = await indexed(address, server.reader, 0.25);
@@ -207,7 +207,7 @@ describe('a table on a web server', () => {
   }
 });
 
-it('a table in a bucket keeps its label names and label format when a file is missing', async (context) => {
+it('a missing sample file in a bucket does not change the classes of a multi-label dataset', async (context) => {
   const files = Array.from({ length: 10 }, (_, i) => `${i}.png`);
   const listOf = (names: readonly string[]) =>
     names.map((path) => JSON.stringify({ path, label: ['run', 'jump'] })).join('\n');

@@ -51,7 +51,7 @@ test('clips whose UCF101-style names show the same source video stay in one spli
   assert.deepEqual([byItself.warnings, tornOf(byItself, film) > 0], [[], true]);
 });
 
-test('time ranges of one file stay in one split, even if the group column separates them', () => {
+test('clips cut from the same video file stay in one split, even if they are in different groups', () => {
   const list = samples(64, (i) => ({
     file: `/data/${film(i)}`,
     group: film(i),
@@ -75,7 +75,7 @@ test('a leakage warning is given if an inferred group ends up in several splits'
   assert.match(assignSplits(listed, { split, of: anySample }).warnings.join(), torn);
 });
 
-test('inferred groups are broken up if keeping them whole would leave a class out of training', () => {
+test('an auto-detected group column is ignored if grouping would leave a class out of training', () => {
   const list = samples(64, (i) => ({ likelyGroup: film(i), label: i % 4 === 0 ? `${i}` : '-1' }));
   list.groupColumn = 'film';
   const wholeBy = (labels: 'classes' | 'numbers') => assignSplits(list, { split, of: anySample, labels }).groupColumn;
@@ -114,7 +114,7 @@ for (const [other, counts, warning] of [
   });
 }
 
-test('a test set created from predefined splits never divides an auto-detected group', () => {
+test('a test set taken from the validation set keeps related samples together', () => {
   const list = samples(120, (i) => ({ set: i < 40 ? 'validation' : 'train', likelyGroup: film(i) }));
   list.groupColumn = 'group';
   const divided = assignSplits(list, { split, of: anySample });
@@ -131,7 +131,7 @@ test('a dataset with only a training set is divided into train, validation and t
   assert.deepEqual([countsOf(sets), warnings], [[12, 4, 4], []]);
 });
 
-test('with a stable split, an automatically created test set keeps its samples when the dataset grows', () => {
+test('with stable splitting, adding samples does not move existing ones between validation and test', () => {
   const setsOf = (count: number) => {
     const list = samples(count, (i) => ({ set: i === 0 ? 'train' : 'validation' }));
     return assignSplits(list, { split: { ...split, isStable: true }, of: anySample }).sets;

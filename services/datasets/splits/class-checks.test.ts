@@ -58,7 +58,7 @@ test('each class needs a training sample, and the error lists up to five classes
   );
 });
 
-test('the error for an empty split names its folder, or explains hash-based splitting in a recurring job', () => {
+test('the error for an empty split explains the cause for folder-based and hash-based splits', () => {
   const [samples, sets] = [listed(['1', 'a'], ['2', 'b']), ['train', 'test'] as const];
   const folders = { kind: 'explicit', train: 'learn', validation: 'check', test: 'exam' } as const;
   assert.throws(() => requireSamples(samples, { sets, split: folders, dividedBy: 'folders' }), {

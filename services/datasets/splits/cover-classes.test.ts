@@ -69,7 +69,7 @@ for (const [what, before, after] of [
   ['gives only its own groups in return', 'test:a train:a train:a validation:b', 'test validation train train'],
   ['takes no group if it already has every class', 'train:ab train:a test:b', 'train train test'],
 ] as const) {
-  test(`the training set ${what}`, () => {
+  test(`when groups of samples are moved to get every class into training, the training set ${what}`, () => {
     const { sets, ...groups } = groupsOf(before);
     coverTrainingClasses(sets, groups);
     assert.equal(sets.join(' '), after);

@@ -95,7 +95,7 @@ test('the cross-validation error names the alphabetically first class that occur
   }
 });
 
-test('groups are assigned to folds largest first, keeping the classes balanced', () => {
+test('groups of different sizes are distributed over the folds so that the classes stay balanced', () => {
   for (const name of 'pqrstu') {
     const foldsOf = (...groups: readonly string[]): string => {
       const samples = groups.flatMap((labels, i) => lettered(labels).map((one) => ({ ...one, group: `${name}${i}` })));

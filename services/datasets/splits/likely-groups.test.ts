@@ -41,7 +41,7 @@ test('clips in a tar are grouped by the source video in their member names', () 
   );
 });
 
-test('sample groups that share a file are merged transitively before splitting', () => {
+test('groups with clips from the same video file are merged into one group', () => {
   const timeRange = { start: 0, end: 1 };
   const samples = inColumn(
     { file: '/1', likelyGroup: 'd', timeRange },
@@ -70,7 +70,7 @@ test('clips are grouped by the source video in their file names', () => {
   assert.equal(likelyGroups(files('a.mp4', 'b.mp4'), { sourceOf }), null);
 });
 
-test("applying inferred groups replaces the samples' existing groups", () => {
+test('automatic grouping overwrites the group that a sample had before', () => {
   const list = inColumn({ file: '/1', group: 'old' }, { file: '/2', group: 'old' });
   const other = regrouped(list, { what: '', of: ({ file }) => (file === '/1' ? 'new' : undefined) });
   assert.deepEqual(

@@ -43,7 +43,7 @@ it('model selection folds exclude a test set that the table defines', () => {
   assert.deepEqual([ids.length, Math.min(...ids)], [150, 50]);
 });
 
-it('model selection folds keep both explicit and inferred groups whole', () => {
+it('model selection never divides a group of related samples between folds', () => {
   const groupOf = (index: number): string => `patient ${Math.floor(index / 4)}`;
   const suggested = listOf((index) => ({ likelyGroup: groupOf(index) }));
   suggested.groupColumn = 'patient';
@@ -74,7 +74,7 @@ it('model selection folds do not stratify regression targets', () => {
   assert.equal(selectionFolds(list, { ...spec, labels: 'numbers' }, { folds: 2, samplesMax: 10 }).foldOf.size, 10);
 });
 
-it('the subsample for model selection consists of the samples with the lowest id hashes', () => {
+it('model selection subsamples a dataset deterministically, by the hash of each sample ID', () => {
   const [list, numbers] = [listOf(), { ...spec, labels: 'numbers' } as const];
   const taken = (samplesMax: number) => [...selectionFolds(list, numbers, { folds: 2, samplesMax }).foldOf.keys()];
   const hashed = taken(200).map((id) => `${createHash('sha256').update(`taken ${id}`).digest('hex')} ${id}`);

@@ -65,7 +65,7 @@ test("a class's sample count in each split is within one sample of the configure
   );
 });
 
-test('classes too small to stratify are pooled to fill the splits', () => {
+test('the splits approximate their configured sizes even if every class has only a few samples', () => {
   for (const [classes, perClass, expected] of [
     [100, 7, [560, 70, 70]],
     [100, 5, [400, 50, 50]],
@@ -145,7 +145,7 @@ test('a stable split assigns each sample by the hash of its id or its group', ()
   );
 });
 
-test('a split receives extra samples only if stratification leaves it below half of its target size', () => {
+test('a test set that stratification leaves under half of its configured size gets extra samples', () => {
   const tested = (singles: number): number => {
     const samples = Array.from({ length: 8 + singles }, (_, i) => ({ id: `${i}`, label: i < 8 ? 'usual' : `${i}` }));
     return splitSamples(samples, { train: 6, validation: 1, test: 1 }).filter((set) => set === 'test').length;
@@ -162,7 +162,7 @@ function countsIn(set: string, sizes: readonly number[], shares: Fractions): num
   return sizes.map((_, label) => samples.filter((one, i) => one.label === `${label}` && sets[i] === set).length);
 }
 
-test('a train/validation split is stratified, and gives validation one sample of a rare class', () => {
+test('a stratified train/validation split puts a sample of a rare class into the validation set', () => {
   const shares = { train: 0.8, validation: 0.2, test: 0 };
   assert.deepEqual(countsIn('validation', [90, 10], shares), [18, 2]);
   assert.equal(countsIn('validation', [90, 2], shares)[1], 1);
@@ -172,7 +172,7 @@ test('a test set too small for all classes is not enlarged to include them', () 
   assert.deepEqual(countsIn('test', [31, 3, 3, 3], { train: 0.65, validation: 0.3, test: 0.05 }), [2, 0, 0, 0]);
 });
 
-test('a rounding tie in split sizes (5.5 training, 2.5 test) gives the extra sample to the test set', () => {
+test('split sizes of 5.5 training and 2.5 test samples are rounded to 5 and 3', () => {
   const counts = ['train', 'validation', 'test'].flatMap((set) =>
     countsIn(set, [10], { train: 11, validation: 4, test: 5 }),
   );

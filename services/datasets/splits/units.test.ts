@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { unitsOf } from './units.ts';
 
-test('stratification labels a group of samples with its majority class, breaking ties by name', () => {
+test('a group of samples with mixed classes is stratified by its most frequent class', () => {
   const samples = ['b x', 'a x', 'c', 'b x', 'b y', 'a y'].map((line, i) => {
     const [label = '', group] = line.split(' ');
     return { id: `${i}`, label, ...(group && { group }) };

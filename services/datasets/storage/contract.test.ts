@@ -64,7 +64,7 @@ const withoutRoots = <T>(value: T): T =>
   JSON.parse(JSON.stringify(value).replaceAll(`${folder}/data/sets`, '').replaceAll(address, ''));
 
 for (const [name, { source = '', task = 'videoClassification', samples, hasTimeRanges }] of Object.entries(layouts)) {
-  it(`${name}: a folder and a bucket give the same samples, labels, time ranges, splits and job`, async (context) => {
+  it(`${name}: a dataset is read identically from a local folder and from a bucket`, async (context) => {
     if (typeof server === 'string') return context.skip(server);
     const s3 = server.reader;
     const [onDisk, inBucket] = [path.join(folder, 'data/sets', name, source), `${address}/${path.join(name, source)}`];
@@ -80,7 +80,7 @@ for (const [name, { source = '', task = 'videoClassification', samples, hasTimeR
   });
 }
 
-it('the folders of data.split.folders may be inside a source in a bucket', async (context) => {
+it('the data.split.folders option accepts subfolders of a dataset in a bucket', async (context) => {
   if (typeof server === 'string') return context.skip(server);
   const source = `${address}/split-folders`;
   const folders = { train: `${source}/test`, validation: `${source}/val`, test: `${source}/train` };

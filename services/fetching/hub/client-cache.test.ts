@@ -69,7 +69,7 @@ test('HF_HUB_OFFLINE makes no requests and uses local files', async (context) =>
   assert.deepEqual(hub.asked, []);
 });
 
-test('a model with weights is found in the huggingface_hub cache by branch or commit', async (context) => {
+test('a model is found in the huggingface_hub cache by branch or commit, unless its weights are missing', async (context) => {
   const commit = 'c'.repeat(40);
   const cache = await clientCache(context, commit);
   const snapshot = path.join(cache, 'models--owner--net', 'snapshots', commit);

@@ -35,7 +35,7 @@ test("a model card's license is read if it is a string, and is otherwise null", 
   }
 });
 
-test('after a bare 404 from a mirror, the error distinguishes a missing model from a missing revision', async (context) => {
+test('a missing model and a missing revision give different errors, even if a mirror returns only 404', async (context) => {
   await assert.rejects(commitOf(await hubWith(context, { '': {} }), name), /owner\/net has no revision "v1"/);
   await assert.rejects(commitOf(await hubWith(context, {}), name), /owner\/net does not exist/);
   const forbidden = await hubWith(context, { '': {}, '/revision/v1': 403 });
@@ -62,13 +62,13 @@ test('a Hub file listing covers the repository root and the folder of the reques
   assert.deepEqual(await filesOf(hub, { ...name, file: 'other/a.onnx' }, commit), [top]);
 });
 
-test('a Hub file listing that fails with 403 for a commit is not retried by branch name', async (context) => {
+test('listing the files of a Hub model fails with an access error if the server returns 403', async (context) => {
   const forbidden = await hubWith(context, { [`/tree/${commit}`]: 403, '/tree/v1': [file('config.json')] });
   await assert.rejects(filesOf(forbidden, name, commit), /denied .* owner\/net/);
   await assert.rejects(filesOf(await hubWith(context, {}), name, commit), /owner\/net does not exist/);
 });
 
-test('a Hub subfolder that is not found by commit is listed by branch name', async (context) => {
+test('listing a Hub subfolder falls back to the branch name if the commit hash gives a 404', async (context) => {
   const namesWith = async (folder: object | number) => {
     const hub = await hubWith(context, { [`/tree/${commit}`]: [], '/tree/v1/onnx': folder });
     return (await filesOf(hub, { ...name, file: 'onnx/a.onnx' }, commit)).map((listed) => listed.name);
@@ -89,7 +89,7 @@ test('a busy or endlessly redirecting Hub is reported as unreachable', async (co
   }
 });
 
-test('a Hub model is reported as gated if its file listing masks the LFS hashes', async (context) => {
+test('a Hub model is reported as gated if the Hub hides the checksums of its files', async (context) => {
   const hub = await hubWith(context, { [`/tree/${commit}`]: [{ ...file('a'), lfs: { oid: '*'.repeat(64) } }] });
   await assert.rejects(filesOf(hub, name, commit), {
     code: 'SourceNotFound',

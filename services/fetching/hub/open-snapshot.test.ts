@@ -73,7 +73,7 @@ describe('a Hub model', () => {
     assert.deepEqual(left.filter((name) => /\.(part|etag|begun)$/.test(name)), []); // biome-ignore format: one list
   });
 
-  it('is downloaded again if the cache is corrupt, and rejected if the download has the wrong digest', async () => {
+  it('is downloaded again and verified if its cached copy is corrupt', async () => {
     const { file = '' } = (await (await open()).fetch('model.safetensors')) ?? {};
     await writeFile(file, Buffer.from(weights).fill(0, 0, 9));
     const again = await open();
@@ -86,7 +86,7 @@ describe('a Hub model', () => {
     });
   });
 
-  it('stays at the commit that a run started with', async () => {
+  it('can be reopened at an earlier commit after its branch has moved', async () => {
     const { commit } = await open();
     hub.commit = 'b'.repeat(40);
     assert.equal((await open()).commit, hub.commit);
@@ -102,7 +102,7 @@ describe('a Hub model', () => {
     assert.match(snapshot.warning ?? '', /cached/);
   });
 
-  it('loads from a mirror that lists files only by branch', async () => {
+  it('loads from a mirror that does not accept commit hashes in file listing requests', async () => {
     hub.listsBranches = true;
     assert.deepEqual(await bytesOf(await open()), weights);
   });
@@ -168,7 +168,7 @@ for (const [what, source, message, token] of refused) {
   });
 }
 
-it('a bare 403 from a mirror is reported as denied access', async () => {
+it('a 403 without details from a Hub mirror is reported as denied access', async () => {
   hub.refusal = 403;
   await assert.rejects(open(), {
     code: 'SourceNotFound',
@@ -199,7 +199,7 @@ it('a small file with the listed size but the wrong Git blob digest is rejected'
   });
 });
 
-it('reports a download to the user only for files of 1 MiB or more', async () => {
+it('a Hub download is announced to the user only for files of 1 MiB or more', async () => {
   hub.files = { small: Buffer.alloc(2 ** 20 - 1), large: Buffer.alloc(2 ** 20) };
   const said: string[] = [];
   const snapshot = await open('hf:owner/net', { fetching: (what) => void said.push(what) });
@@ -207,7 +207,7 @@ it('reports a download to the user only for files of 1 MiB or more', async () =>
   assert.deepEqual(said, ['hf:owner/net (large)']);
 });
 
-it('a rate-limited Hub is not retried if the model has a cached commit', async () => {
+it('a Hub model loads from the cache without retries if the Hub is rate-limiting', async () => {
   await open();
   hub.busy.push(1);
   assert.match((await open()).warning ?? '', /cached .* in 1 s$/);
@@ -215,7 +215,7 @@ it('a rate-limited Hub is not retried if the model has a cached commit', async (
   assert.match((await open('hf:owner/net', { requestOptions: { triesMax: 4 } })).warning ?? '', /cached/);
 });
 
-it('does not reuse the cached file listing of another model or folder', async () => {
+it('Hub file listings are cached separately for each model and folder', async () => {
   hub.files = { 'config.json': config, 'onnx/a.onnx': config };
   const namesOf = async (...asked: Parameters<typeof open>) => (await open(...asked)).files.map(({ name }) => name);
   assert.deepEqual(await namesOf(`hf:owner/net@${hub.commit}`), ['config.json']);

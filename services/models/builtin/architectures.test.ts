@@ -33,7 +33,7 @@ const cases: readonly (readonly [name: string, withoutTop: number, withTop: numb
   ['efficientnetB0', 4_049_571, 5_330_571, 18],
 ];
 
-test('every built-in architecture has reference parameter counts in this test file', () => {
+test('the parameter count tests cover every built-in architecture', () => {
   assert.deepEqual(
     cases.map(([name]) => name),
     builtinNames,
@@ -128,7 +128,7 @@ for (const [name, [sums, shapes]] of Object.entries(summaries)) {
   });
 }
 
-test('normalizations and activations have the settings of the published weights', () => {
+test('built-in architectures use the same BatchNorm epsilon and activations as Keras', () => {
   for (const [name, kind, key, expected] of [
     ['vgg16', 'Conv2D', 'activation', ['relu']],
     ['resnet50', 'BatchNormalization', 'epsilon', [1.001e-5]],
@@ -181,7 +181,7 @@ test('the official EfficientNet weights are recognized by their input normalizat
   assert.equal(architectures.efficientnetB0.arePublished(new Map()), false);
 });
 
-test("a convolution's filter count is rounded to a multiple of 8, upward if it would shrink too much", () => {
+test('scaled channel counts of convolutions are rounded to a multiple of 8', () => {
   assert.deepEqual(
     [2, 11, 12, 35, 36].map((wanted) => roundedFilters(wanted)),
     [8, 16, 16, 32, 40],
@@ -189,7 +189,7 @@ test("a convolution's filter count is rounded to a multiple of 8, upward if it w
   assert.equal(roundedFilters(10, 0.8), 8);
 });
 
-test('a model is built at the image or frame size of the samples, or else at its default size', () => {
+test('a built-in model takes its input size from the dataset, with the standard size as fallback', () => {
   const sizeFor = (...inputShape: number[]) => builtinTopology('vgg16', inputShape).graph.layers[0]?.outputShape.join();
   assert.deepEqual([sizeFor(32, 64, 3), sizeFor(8, 32, 64, 3), sizeFor()], ['32,64,3', '32,64,3', '224,224,3']);
 });
@@ -227,6 +227,6 @@ test('MobileNetV2 has the widths and depths of timm', () => {
   ]);
 });
 
-test('an Object.prototype key is not an architecture name', () => {
+test('looking up an architecture named "constructor" finds nothing', () => {
   assert.equal(architectureOf('constructor'), undefined);
 });

@@ -60,7 +60,7 @@ test("a built-in model loads weights by name and skips the file's classifier", a
   assert.deepEqual(opened.warnings, undefined);
 });
 
-test('a built-in model loads weights exported by Thaw and skips their head', async () => {
+test('a built-in model loads only the backbone weights from a file exported by Thaw', async () => {
   const weights = new Map(countedWeights(graphOf('mobilenetV2')));
   weights.set('head/output/bias', { shape: [1], data: new Float32Array(1) });
   const opened = await open('mobilenetV2', { source: await writeWeights('thaw.safetensors', weights) });
@@ -87,7 +87,7 @@ test('InceptionV3 weights load even if their auto-generated layer names start at
   for (const [name, { data }] of weights) assert.deepEqual(opened.weights.get(name)?.data, data, name);
 });
 
-test('EfficientNet gets an extra Rescaling layer if its weights have the ImageNet input statistics', async () => {
+test('loading the official ImageNet weights adds a second Rescaling layer to EfficientNet', async () => {
   const weights = new Map(countedWeights(graphOf('efficientnetB0')));
   const rescalings = async (file: string): Promise<number> => {
     const { graph } = await open('efficientnetB0', { source: await writeWeights(file, weights) });

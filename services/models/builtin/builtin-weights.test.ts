@@ -45,7 +45,7 @@ test('weights downloaded from a URL without a checksum cause a warning', async (
   assert.deepEqual((await read(`#sha256=${createHash('sha256').update(file).digest('hex')}`)).warnings, []);
 });
 
-test('safetensors weights are grouped into layers by name prefix, skipping the top-level head', async (context) => {
+test('the tensors of a safetensors file are grouped by layer, omitting the classifier head', async (context) => {
   const baseDirectory = await folderWith(context, {
     'a.safetensors': fileOf(
       'backbone/a/conv/bias',

@@ -44,7 +44,7 @@ async function written(context: TestContext, made: SyntheticDecoder) {
   };
 }
 
-it("a Llama's GGUF export has its hyperparameters and its tensors under GGUF names", async (context) => {
+it('GGUF export writes the hyperparameters and tensors of a Llama model under their llama.cpp names', async (context) => {
   const { settings, tensors, ofSource, modelfile } = await written(context, syntheticDecoders['Llama for texts']);
   assert.deepEqual(Object.fromEntries(Object.entries(settings).filter(([key]) => !key.startsWith('tokenizer.'))), {
     'general.architecture': 'llama',

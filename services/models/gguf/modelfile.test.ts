@@ -36,6 +36,6 @@ it('a system message that cannot be quoted is written to the Modelfile as a comm
   assert.doesNotMatch(written(turns), /^SYSTEM/m);
 });
 
-it('a Modelfile keeps the whole prefix of a chat template that does not start with BOS', () => {
+it('an Ollama Modelfile keeps a BOS token that is not at the start of the chat template', () => {
   assert.match(written(`Hello<s>${turns}`), /eq \$before "" }}{{ "Hello<s><user>" }}/);
 });

@@ -18,7 +18,7 @@ const groups: readonly (readonly [place: string, name: string | null, arrays: nu
   ),
 ];
 
-test('layer names in a Keras 3 weights file come from the HDF5 group, or else from the model config', async () => {
+test('layers that are unnamed in a Keras 3 weights file get their names from the model config', async () => {
   const bytes = await hdf5Bytes((file) => {
     file.create_group('layers');
     putArray(file, 'steps', floats([1]));

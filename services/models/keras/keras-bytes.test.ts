@@ -9,7 +9,7 @@ function readFrom(bytes: Bytes): string {
   return `${bytes.length} ${into.subarray(0, bytes.read(into, 1))}`;
 }
 
-test('the byte reader stops at the end of its file, file range or buffer', async (context) => {
+test('reading past the end of a file, byte range or buffer returns only the available bytes', async (context) => {
   const folder = await folderWith(context, { letters: 'abcdefgh' });
   const file = openBytes(`${folder}/letters`, 'letters');
   context.after(file.close);

@@ -194,7 +194,7 @@ test('an operation with invalid operands is rejected', () => {
   }
 });
 
-test('operations that resemble a channel permutation, such as Roll and Vstack, are rejected', () => {
+test('Keras import rejects the Roll and Vstack operations', () => {
   assert.throws(() => read(operation('Roll', 'o', tensor('input'), [ellipsis, backwards])), { code: 'ModelInvalid' });
   const layers = stacked([2, 1, 0]).map((layer) =>
     layer.name === 'stack' ? { ...layer, class_name: 'Vstack' } : layer,

@@ -109,7 +109,7 @@ test('missing, unexpected and mismatched layers are reported together', () => {
   });
 });
 
-test('weight matching fails if unnamed layers in different nested models have the same index', () => {
+test('loading weights fails if unnamed layers of nested models cannot be told apart', () => {
   const inner = stored(null, 1, { kind: 'conv2d', location: 'layers/functional/layers/conv2d', ...first });
   const outer = stored(null, 2, { kind: 'conv2d', location: 'layers/conv2d' });
   assert.throws(
@@ -118,12 +118,12 @@ test('weight matching fails if unnamed layers in different nested models have th
   );
 });
 
-test('weights are not matched by order if the file has more auto-named layers than the model', () => {
+test('loading weights fails if the file has more auto-named layers (conv2d_N) than the model', () => {
   const layers = [1, 2, 3].map((n) => stored(`conv2d_${n}`, n, n === 1 ? first : {}));
   assert.throws(() => matchLayers(chainOf('conv2d', 'conv2d_1'), layers, 'm.h5'), /conv2d is missing/);
 });
 
-test('stored weights are not assigned to a layer if the match is ambiguous or the layer class differs', () => {
+test('loading weights fails if a layer has several matches in the file, or only one of another type', () => {
   for (const [names, layers] of [
     [['a'], [stored('m/a', 1, first), stored('n/a', 2, first)]],
     [
@@ -137,7 +137,7 @@ test('stored weights are not assigned to a layer if the match is ambiguous or th
   }
 });
 
-test('weights in the file for a layer that has none, such as ReLU, are rejected', () => {
+test('a weights file is rejected if it has weights for a parameterless layer such as ReLU', () => {
   const layers = [kerasInput(), convolution('a', ['input']), kerasLayer('ReLU', 'relu', ['a'])];
   const { graph } = readLayersModel(functional(layers), { prefix: 'backbone' });
   const file = [

@@ -12,7 +12,7 @@ test('an ONNX attribute stores its type in protobuf field 20', () => {
   assert.deepEqual(ends, ['a00101', 'a00102', 'a00107']);
 });
 
-test('IR version, dynamic axis name and external data location have the right field numbers', () => {
+test('ONNX messages are encoded with the protobuf field numbers of the ONNX specification', () => {
   assert.equal(hexOf('Model', { irVersion: 8 }), '0808');
   assert.equal(hexOf('Tensor', { dataLocation: 1 }), '7001');
   const input = [{ type: { tensorType: { shape: { dim: [{ dimParam: 'n' }] } } } }];

@@ -24,7 +24,7 @@ for (const [type, block] of [
   });
 }
 
-test('LoRA adapters on attention and MLP output layers can be exported to PEFT for ViT but not for DINOv2', () => {
+test('PEFT export supports LoRA on the output projections of ViT, but not of DINOv2', () => {
   const modulesOf = (type: string) => {
     const { moduleOf } = transformersOrigin(
       transformerFacts({ model_type: type, ...sizes }, type) ?? assert.fail(type),

@@ -189,7 +189,7 @@ test('multi-label and regression text tasks get no PEFT files, because no transf
   }
 });
 
-test('rank_pattern and alpha_pattern keys are matched as regular expressions against module name suffixes', async (context) => {
+test('PEFT import treats the keys of rank_pattern and alpha_pattern as regular expressions', async (context) => {
   const { read } = await aResult(context);
   const scales = async (alpha_pattern: Fields): Promise<(number | undefined)[]> =>
     (await read({ alpha_pattern })).adapters.map(({ scale }) => scale);
@@ -210,7 +210,7 @@ test('PEFT import rejects adapters whose initialization changed the base model, 
   for (const init of [true, false, 'gaussian', 'eva', 'orthogonal']) await read({ init_lora_weights: init });
 });
 
-test('each LoRA adapter keeps its scale in PEFT files, even if one module name is a suffix of another', async (context) => {
+test('LoRA scales round-trip through PEFT even for similar module names (conv1 and layer1.conv1)', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const network = await prepared(folder, { model: { head: [{ globalAveragePooling: {} }] } });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readPeftConfig } from './peft-config.ts';
 
-test('PEFT adapters take the rank and scaling of the first pattern that matches a suffix of their name', () => {
+test('rank_pattern and alpha_pattern in a PEFT config override the LoRA settings of matching modules', () => {
   const base = { peft_type: 'LORA', r: 8, lora_alpha: 16 };
   const patterns = { rank_pattern: { query: 4, 'layer\\.1\\.value': 2 }, alpha_pattern: { query: 2 } };
   const { rankOf, scaleOf } = readPeftConfig({ ...base, ...patterns }, 'x');

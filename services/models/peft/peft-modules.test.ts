@@ -47,7 +47,7 @@ test('query and value LoRA adapters round-trip through PEFT as one adapter on th
   assert.deepEqual(read, { adapters, weights });
 });
 
-test('an untrained LoRA adapter on a fused QKV module is copied to the query, key and value layers', () => {
+test('an untrained LoRA adapter on a fused QKV module is imported as query, key and value adapters', () => {
   const untrained = { name: 'attention', rank: 3, scale: 1, down: drawn('a', 3, 4) };
   const up = { shape: [15, 3], data: new Float32Array(45) };
   const { adapters, weights } = fromPeftModules(new Map([['attention', { ...untrained, up }]]), layers, moduleOf);
@@ -58,7 +58,7 @@ test('an untrained LoRA adapter on a fused QKV module is copied to the query, ke
   assert.deepEqual(weights.get('key_adapter_down/kernel')?.shape, [4, 3]);
 });
 
-test('a LoRA adapter on a fused QKV module is imported only for the projections that it changes', () => {
+test('a fused QKV LoRA adapter that changes only the keys is imported as a single key adapter', () => {
   const up = { shape: [6, 1], data: Float32Array.of(0, 0, 0, 7, 0, 0) };
   const module = { name: 'attention', rank: 1, scale: 1, down: drawn('a', 1, 4), up };
   const { adapters } = fromPeftModules(new Map([['attention', module]]), layers, moduleOf);

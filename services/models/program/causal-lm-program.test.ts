@@ -106,7 +106,7 @@ for (const config of configs) {
   });
 }
 
-test('a language model with RoPE can be exported to ONNX at any size, but not to SavedModel', () => {
+test('a language model with RoPE can be exported to ONNX but not to SavedModel', () => {
   const network = (more: object) =>
     ({ graph: graphOf({ ...configs[1], ...more }), task: 'chat', preprocessing: { tokens: text.length } }) as const;
   requireFormats(network({ vocab_size: 1_000_000, hidden_size: 1024 }), ['onnx']);

@@ -157,7 +157,7 @@ test('an exported text model has a dynamic sequence length unless a layer such a
   assert.equal(withDynamicLength(chain('x', [['ReLU']], [6]).graph), null);
 });
 
-test('the placeholder sequence length for tracing is a prime that divides no weight dimension', () => {
+test('export traces a text model with a sequence length that cannot be mistaken for a weight dimension', () => {
   const primeFor = (places: number) => {
     const steps: Step[] = [
       ['Embedding', { input_dim: 8, output_dim: 4 }],

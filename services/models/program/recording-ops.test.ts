@@ -76,7 +76,7 @@ test('export tracing rejects a constant that depends on the sequence length, exc
   assert.throws(() => ops.tensor(new Float32Array(2 * tokens * tokens), [2, tokens, tokens]), { code: 'NotSupported' });
 });
 
-test('an ONNX file with channels-last input has channels-first feature map outputs', () => {
+test('an ONNX export outputs channels-first feature maps even if its input is channels-last', () => {
   const pixels = inputValue({ name: 'x', shape: [samples, 1, 2, 3] });
   const kernel = ops.tensor4d([1, 10, 1, 10, 1, 10], [1, 1, 3, 2]);
   const y = ops.depthwiseConv2d(pixels, kernel, [1, 1], 'valid');

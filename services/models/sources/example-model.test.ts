@@ -45,7 +45,7 @@ test('every layer with weights is in exactly one block', () => {
   assert.deepEqual([...inBlocks].sort(), weighted.map(({ path }) => path).sort());
 });
 
-test('unfreezing the last two blocks trains 12 backbone tensors on the cached output of block 15', () => {
+test('unfreezing the last two blocks of MobileNetV2 trains only the layers after block 15', () => {
   const { tensors } = selectTrainable(graph, ['last(2)', 'head/**']);
   const { boundary } = partitionFor(
     graph,

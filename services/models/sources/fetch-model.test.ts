@@ -37,7 +37,7 @@ function fetchIt(cacheDirectory: string, bytesMax = 1_000_000): ReturnType<typeo
   return fetchSource(address, { cacheDirectory, limits: { triesMax: 1, bytesMax } });
 }
 
-test('a layers-model is downloaded with its weight files, using the same query string', async (context) => {
+test('the query string of a model.json URL is also sent when downloading the weight files', async (context) => {
   modelJson = withPaths('a.bin', 'b.bin', 'a.bin');
   const { file, warning } = await fetchIt(await temporaryFolder(context));
   assert.deepEqual(

@@ -21,7 +21,7 @@ test('an image model is unchanged for image samples', () => {
   assert.equal(inflateForClips(source, { cut: tinyModelCut, sampleShape: [24, 24, 3] }), source);
 });
 
-test('an image model is inflated to 3D for video clips and keeps its blocks and weight names', () => {
+test('an image model inflated to 3D for video keeps its block structure and weight names', () => {
   const sampleShape = [16, 24, 24, 3];
   const clips = inflateForClips(source, { cut: tinyModelCut, sampleShape });
   assert.deepEqual(inputShapeOf(clips.graph), sampleShape);

@@ -37,7 +37,7 @@ test('a job with a subset of the pretrained classes reuses the head weights of t
   );
 });
 
-test('a question answering head keeps its start and end outputs', () => {
+test('a question answering job reuses the weights of a pretrained question answering head', () => {
   const ends = {
     kernel: { shape: [1, 2], data: Float32Array.of(1, 2) },
     bias: { shape: [2], data: Float32Array.of(3, 4) },

@@ -7,11 +7,11 @@ const source = { ...builtinTopology('vgg16', [64, 64, 3]), weights: new Map(), d
 const head = (isOfTokens: boolean) => (isOfTokens ? [] : [{ dropout: { rate: 0.5 } }]);
 const wishes = { stride: 8, microBatch: 1, layers: [], head };
 
-test('a dense prediction head is attached to the last feature map whose stride is at most the requested one', () => {
+test('a dense prediction head is attached to the deepest feature map with sufficient resolution', () => {
   const { defaultCut, usualHead } = withGrid(source, wishes);
   assert.deepEqual([defaultCut, usualHead], ['block4_conv3', head(false)]);
 });
 
-test('a backbone is rejected for dense prediction if all its feature maps exceed the requested stride', () => {
+test('dense prediction rejects a backbone that has no feature map with sufficient resolution', () => {
   assert.throws(() => withGrid(source, { ...wishes, stride: 0.5 }), { code: 'HeadMismatch' });
 });

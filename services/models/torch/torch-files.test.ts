@@ -108,7 +108,7 @@ for (const [name, format, build] of [
   });
 }
 
-test('the "transformers" export format is rejected if it is redundant or no transformers class fits the model', () => {
+test('the "transformers" export format is rejected if unsupported or already covered by safetensors', () => {
   const small = ofTransformers({ model_type: 'swin' })({ height: 96, width: 96, classes: 2 }).graph;
   assert.throws(() => requireFormats({ ...network, graph: small }, ['transformers']), /no transformers class/);
   assert.throws(

@@ -31,7 +31,7 @@ test("loading PyTorch weights ignores tensors that are known to be unused, such 
   assert.equal(readTorchWeights({ ...built, unused: /^pooler\./ }, tensors, 'it').size, built.stored.size);
 });
 
-test('a Swin window that shrinks for a small image loads the central relative position biases', () => {
+test('loading Swin for a small image keeps the center of the relative position bias table', () => {
   const tensors = new Map(syntheticTensors(swin({ height: 12, width: 12 })));
   const name = [...tensors.keys()].find((one) => one.endsWith('bias_table')) as string;
   tensors.set(name, { shape: [25, 1], data: Float32Array.from({ length: 25 }, (_, i) => i) });
@@ -40,7 +40,7 @@ test('a Swin window that shrinks for a small image loads the central relative po
   assert.deepEqual([...data], [6, 7, 8, 11, 12, 13, 16, 17, 18]);
 });
 
-test('each layer maps to its PyTorch module, or to its part of a fused QKV module', () => {
+test('layer names map to PyTorch module names, including fused QKV modules', () => {
   const modules = torchModules(timmModel('vit_tiny_patch16_224')({ height: 32, width: 32, classes: 2 }));
   assert.deepEqual(modules.get('block_3_value'), { name: 'blocks.3.attn.qkv', part: { index: 2, count: 3 } });
   assert.deepEqual([modules.get('predictions'), modules.get('places')], [{ name: 'head' }, undefined]);

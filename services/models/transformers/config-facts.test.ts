@@ -106,7 +106,7 @@ test('class names from id2label are sorted by numeric ID', () => {
   assert.deepEqual(answers('BertForSequenceClassification', { id2label: undefined })[0], ['LABEL_0', 'LABEL_1']);
 });
 
-test('key/value head count and head size have per-family defaults', () => {
+test('attention settings missing from config.json get the defaults of the model family', () => {
   const heads = (config: object) => some({ ...llama, ...config }, 'keyHeads', 'headWidth');
   assert.deepEqual(heads({}), [4, 16]);
   assert.deepEqual(heads({ num_key_value_heads: 2, head_dim: 32 }), [2, 32]);
@@ -269,7 +269,7 @@ test('antialiased resizing of position embeddings matches PyTorch', () => {
   assert.ok(expected.every((value, i) => Math.abs(value - (data[i] as number)) < 1e-3), String(data)); // biome-ignore format: one line
 });
 
-test('video models and Gemma have the transformers default sizes', () => {
+test('sizes missing from a V-JEPA 2, VideoMAE or Gemma config get the transformers defaults', () => {
   const sizes = ['blocks', 'heads', 'width', 'inner', 'epsilon', 'patch', 'tubelet'];
   assert.deepEqual(some({ model_type: 'vjepa2' }, ...sizes), [24, 16, 1024, 4096, 1e-6, 16, 2]);
   assert.deepEqual(some({ model_type: 'videomae' }, ...sizes, 'usualSize'), [

@@ -35,7 +35,7 @@ test('the exported config of a text model names the transformers class that matc
   assert.deepEqual(exportedConfig(texts, bert, [])?.config, { ...bert, ...inFloats, architectures: ['BertModel'] });
 });
 
-test('a text model matches a transformers class only with the same head, ignoring dropout', () => {
+test('a text model is exported as a transformers class only if the heads match, apart from dropout', () => {
   assert.ok(ofTexts('pooler', [{ kind: 'dropout', rate: 0.1 }, dense('softmax')], labels));
   assert.equal(ofTexts('pooler', [dense('linear'), dense('softmax')], labels), undefined);
   assert.equal(ofTexts('pooler', [dense('sigmoid')], labels), undefined);

@@ -31,7 +31,7 @@ test('V-JEPA 2 defaults to 8-frame clips and accepts other clip sizes with the s
   assert.deepEqual(other.weights, usual.weights, 'another size needs no other weights');
 });
 
-test('VideoMAE uses the nearest pretrained position embeddings for a non-default clip size', async () => {
+test('VideoMAE adapts its position embeddings to another clip size by nearest-neighbor sampling', async () => {
   const usual = await open('videomae');
   assert.deepEqual(inputShapeOf(usual.graph), [6, 24, 24, 3]);
   assert.doesNotMatch(modelSummary('file:videomae', usual).preparation, /tokens/, 'its positions are not text tokens');
@@ -56,7 +56,7 @@ test('V-JEPA 2 rejects a clip size that is not a multiple of its patch size and 
   await assert.rejects(open('vjepa', { inputShape: [8, 3, 48, 3] }), /width of 3; .* such as 8$/);
 });
 
-test('a video model needs a processor config, and falls back to preprocessor_config.json', async () => {
+test('a video model without video_preprocessor_config.json uses preprocessor_config.json', async () => {
   await writeFiles(folder, { 'older.json': '{"size": 24, "resample": 2}', 'odd.json': '{}' });
   const openWith = (processors: Readonly<Record<string, string>>) => {
     const files = {

@@ -59,7 +59,7 @@ test('the pretrained head of a token classification model is loaded with its lab
   assert.equal((await opened(context, { config, tensors: withoutBias })).ownHead, undefined);
 });
 
-test("BERT's token type embedding is summed into the position embeddings unless the inputs are text pairs", async (context) => {
+test('BERT has a separate token type layer only if the inputs are text pairs', async (context) => {
   const tensors = {
     'bert.embeddings.token_type_embeddings.weight': tensor([2, 2], 1, 2, 3, 4),
     'bert.embeddings.position_embeddings.weight': { shape: [200, 2], data: new Float32Array(400).fill(10) },

@@ -113,7 +113,7 @@ describe('the Kubernetes API client', () => {
     assert.equal(budget.taken, taken + 1);
   });
 
-  it('throws a Conflict error from create and delete', async () => {
+  it('throws if a create or delete request fails with Conflict', async () => {
     answer = { status: 409, body: '{"reason": "Conflict", "message": "another uid"}' };
     const object = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'one', namespace: 'team' } };
     await assert.rejects(api.create(object), { reason: 'Conflict' });

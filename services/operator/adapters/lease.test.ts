@@ -121,7 +121,7 @@ describe('acquiring the leader lease', () => {
     assert.deepEqual(api.writes, []);
   });
 
-  it('from another operator succeeds once that operator has not renewed the lease for 30 s', async (context) => {
+  it('succeeds once the current holder has not renewed the lease for 30 s', async (context) => {
     for (const [milliseconds, holder] of [
       [29_999, 'another'],
       [30_000, 'me'],

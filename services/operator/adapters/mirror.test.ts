@@ -70,7 +70,7 @@ it('the object cache follows watch events, and relists when its resource version
   assert.deepEqual([...objects.keys()], ['team/c', 'team/d']);
 });
 
-it('the object cache stores the result of a write immediately, unless a watch event is newer', async () => {
+it('the object cache keeps the newest version of an object, whether from a write or a watch event', async () => {
   const told: ((line: string) => void)[] = [];
   const api = {
     get: async () => ({ metadata: { resourceVersion: '9' }, items: [pod('a', '8'), pod('b', '9')] }),
@@ -119,7 +119,7 @@ const quietly = (api: object, labelSelector?: string) =>
     signal: controller.signal,
   });
 
-it('the object cache sends paginated lists and time-limited watches with its label selector', async () => {
+it('the object cache includes its label selector in both list and watch requests', async () => {
   const asked: string[] = [];
   const api = {
     async get(path: string) {

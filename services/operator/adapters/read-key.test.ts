@@ -26,7 +26,7 @@ it('all operators in one namespace share one master key, even if they start conc
   assert.notEqual((await readMasterKey(aServer(), 'b')).fingerprint, keys[0]?.fingerprint);
 });
 
-it('the operator explains how to fix a master key that is too short or that RBAC forbids it to access', async () => {
+it('the error for a too short or inaccessible master key Secret explains the fix', async () => {
   await assert.rejects(readMasterKey(aServer({ data: { key: 'YWJj' } }), 'a'), {
     code: 'SettingInvalid',
     message: /3 bytes.* 32; delete/,

@@ -10,14 +10,14 @@ const resting = { replicas: { broker: 0, coordinator: 0, trainer: 0 }, pods: [],
 const pause = '{"stage":0,"epochs":1,"comparedBy":"loss"}';
 const foreign = (changes: SomeFacts) => reconcile(someFacts({ isForeign: true, says: null, ...changes }));
 
-it('a job gets a new Secret when it starts or resumes, but never while it has pods', () => {
+it("a job's credentials Secret is renewed at start or resume, but never while the job has pods", () => {
   assert.equal(reconcile({ ...someFacts(resting), deployments: new Map() }).needsCredentials, true);
   assert.equal(reconcile(someFacts(resting)).needsCredentials, true);
   assert.equal(reconcile(someFacts({ ...resting, pods: [aPod('broker')] })).needsCredentials, false);
   assert.equal(reconcile(someFacts()).needsCredentials, false);
 });
 
-it("a job with another operator's credentials is scaled to zero and restarted with a new Secret", () => {
+it('a job started by another operator is restarted with new credentials', () => {
   const steps: readonly SomeFacts[] = [
     {},
     { replicas: { trainer: 0 }, pods: [aPod('broker'), aPod('coordinator')] },
@@ -34,7 +34,7 @@ it("a job with another operator's credentials is scaled to zero and restarted wi
   assert.deepEqual(seen, ['0 1 1 false', '0 0 1 false', '0 0 0 false', '0 0 0 false', '0 1 1 true']);
 });
 
-it("a job with another operator's credentials is not started if suspended, paused or cancelled", () => {
+it('a suspended, paused or cancelled job from another operator stays stopped', () => {
   const status = { ...reconcile(someFacts()).status, paused: { at: pause, isTrained: false } };
   const jobs = {
     Suspended: aJob({ suspend: true }),
@@ -52,7 +52,7 @@ it('a job whose Deployments were deleted gets a new Secret before the Deployment
   assert.equal(reconcile({ ...someFacts({ says: null }), deployments: new Map() }).needsCredentials, true);
 });
 
-it("a finished job with another operator's credentials is not taken over", () => {
+it('the operator does not take over a finished job from another operator', () => {
   const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));
   assert.equal(foreign({ job: aJob({}, status) }).takesOver, false);
 });

@@ -73,7 +73,7 @@ for (const [what, gone, reason] of cases) {
   });
 }
 
-it('a terminating pod counts as live until shortly after its grace period', () => {
+it('a terminating pod still counts as live 20 seconds after its grace period ends', () => {
   const { pods, gone } = partitionByLiveness([pod('trainer', running, at(-20)), pod('trainer', running, at(20))], now);
   assert.deepEqual([pods.length, gone.length], [2, 0]);
 });
@@ -114,7 +114,7 @@ describe('trainers that are evicted one after the other', () => {
   const stateWith = (gone: SomeFacts['gone'], pods = [aPod('coordinator')]) =>
     reconcile(someFacts({ gone: gone ?? [], pods, says: { trainersReady: 0, state: 'Gathering' } })).status.state;
 
-  it('fail their job if each exceeded a resource limit soon after starting and none is left running', () => {
+  it('fail the job if seven exceed a resource limit soon after starting and no trainer is running', () => {
     assert.equal(stateWith(evicted(overLimit, 7)), 'Failed');
     assert.equal(stateWith(evicted(overLimit, 6)), 'Gathering');
     assert.equal(stateWith(evicted(overLimit, 7), [aPod('trainer')]), 'Gathering', 'another one is at work');
@@ -185,7 +185,7 @@ it('a pod on an unresponsive node is reported as NodeLost', () => {
   ]);
 });
 
-it('only an evicted pod counts as having exceeded its resource limit', () => {
+it('a pod that failed with OutOfcpu is not reported as exceeding its own resource limit', () => {
   const pods = ['Evicted', 'OutOfcpu'].map((reason) => pod('trainer', ended(reason, 'usage exceeds the limit')));
   assert.deepEqual(
     partitionByLiveness(pods, now).gone.map(({ isOverLimit }) => isOverLimit),

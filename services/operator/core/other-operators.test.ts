@@ -21,7 +21,7 @@ for (const [what, other, isLeft] of [
   ['an operator installed there that serves only other namespaces', operator('team', { value: 'lab' }), false],
   ['an operator that claims it from another namespace', operator('lab', { value: 'team' }), false],
 ] as const) {
-  it(`an operator ${isLeft ? 'cedes' : 'does not cede'} a namespace to ${what}`, () => {
+  it(`the operator ${isLeft ? 'cedes' : 'does not cede'} a namespace to ${what}`, () => {
     assert.equal(isLeftToOther('team', 'thaw-system', [other]), isLeft);
   });
 }

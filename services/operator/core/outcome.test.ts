@@ -26,7 +26,7 @@ for (const [what, reason, isEnd] of [
   });
 }
 
-it('a JobInvalid exit does not fail a job if it comes from a trainer or a superseded coordinator', () => {
+it('a JobInvalid error from a trainer or an already replaced coordinator does not fail the job', () => {
   assert.equal(endWith('JobInvalid', { isRunning: true }), null, 'started again');
   assert.equal(endWith('JobInvalid', { isDeleting: true }), null, 'replaced');
   assert.equal(endWith('JobInvalid', {}, { says: {} }), null, 'another one answers');
@@ -81,7 +81,7 @@ it('a job fails when seven trainers in a row are evicted for exceeding their res
   assert.equal(endAfter(...six, aGonePod('trainer'), over), undefined);
 });
 
-it("a job's outcome keeps the message from the cancel annotation or from an existing Failed condition", () => {
+it('a cancelled or failed job reports the original cancellation or failure message', () => {
   const job = annotated({ [annotations.cancelled]: 'enough' });
   assert.equal(outcomeOf(someFacts({ job, replicas: { coordinator: 0 } }))?.message, 'enough');
   const end = { type: 'Failed', reason: 'NonFinite', message: 'the loss is NaN' };

@@ -38,7 +38,7 @@ describe('a trial of a sweep', () => {
     ['to a later epoch', pauseAt(9)],
     ['to its end', null],
   ] as const) {
-    it(`resumes and trains ${what} when the sweep changes its pause annotation`, () => {
+    it(`resumes and trains ${what} when the sweep unpauses it`, () => {
       const { status, replicas } = reconcile(someFacts({ ...noPods, job: aTrial(next, pausing.status) }));
       assert.deepEqual([status.paused, replicas.coordinator], [undefined, 1]);
       const resumed = reconcile(someFacts({ job: aTrial(next), says: { ...says, standing: null } }));

@@ -122,7 +122,7 @@ describe('the reported reason why a pod is not running', () => {
     assert.deepEqual(found, { reason: 'ImagePullBackOff', message: 'container istio-init: no such image' });
   });
 
-  it('is the eviction, regardless of how the containers exited', () => {
+  it('is Evicted for an evicted pod, regardless of the container exit codes', () => {
     const message = 'Pod ephemeral local storage usage exceeds the total limit of containers 1Gi. ';
     const found = problem({ ...ended(137, 'one'), phase: 'Failed', reason: 'Evicted', message });
     assert.deepEqual(found, { reason: 'Evicted', message });
@@ -147,7 +147,7 @@ it('the error for a quota that requires resource limits names the job fields tha
   );
 });
 
-it('a container exit within ten minutes of the start is classified as an early exit', () => {
+it('a container that ran for less than ten minutes is reported as exiting soon after its start', () => {
   const factsAfter = (finishedAt: string) => {
     const terminated = { exitCode: 0, startedAt: '2026-01-01T00:00:00Z', finishedAt };
     const containerStatuses = [{ name: 'coordinator', restartCount: 2, lastState: { terminated } }];

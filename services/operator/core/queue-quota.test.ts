@@ -229,7 +229,7 @@ describe('a Kueue-managed job that requests more trainers', () => {
     assert.deepEqual(request, { kind: 'scale', replicas: 2 });
   });
 
-  it('autoscales beyond its admitted quota only if it can request more from Kueue', () => {
+  it('autoscales beyond its current quota only if Kueue allows the job to grow', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, autoscale: {} } });
     const says = { advice: { trainers: 4 } as CoordinatorStatus['advice'] };
     const rescale = (canGrow: boolean) => decided({ replicas: 2, first: { canGrow }, says, facts: { job } }).rescale;

@@ -43,7 +43,7 @@ describe('a starting job', () => {
     assert.deepEqual(gathering.replicas, { broker: 1, coordinator: 1, trainer: 2 });
   });
 
-  it('reports why it is not running, whether the cause is a pod, a quota or missing trainers', () => {
+  it('reports what blocks it, such as an image pull error, a quota or missing trainers', () => {
     const blocked = (changes: SomeFacts): string => condition(reconcile(someFacts(changes)).status, 'Running');
     const problem = { reason: 'ImagePullBackOff', message: 'no such image' };
     const pod = aPod('coordinator', { isReady: false, isRunning: false, problem });
@@ -57,7 +57,7 @@ describe('a starting job', () => {
     assert.equal(blocked({ says: { state: 'Gathering', trainersReady: 0 } }), 'False Gathering');
   });
 
-  it('keeps the reason NotUploaded while its coordinator restarts to look for the dataset again', () => {
+  it('still reports that its dataset is not uploaded while the coordinator restarts', () => {
     const again = (reason: string): string => {
       const pod = aPod('coordinator', { isReady: false, restarts: 2, problem: { reason, message: 'why' } });
       return condition(reconcile(someFacts({ says: null, pods: [aPod('broker'), pod] })).status, 'Running');
@@ -127,7 +127,7 @@ describe('unschedulable trainers', () => {
     assert.deepEqual(asked([placed, pending], { trainersAsked: 1, state: 'Training' }), [{ ...one, replicas: 2 }, 2]);
   });
 
-  it('do not delay the start of training if a quota blocks their pods', () => {
+  it('do not delay the start of training while they wait for quota', () => {
     const held = { ...pending, problem: { reason: 'WaitingForQuota', message: 'Scheduling is blocked' } };
     assert.deepEqual(asked([placed, held]), [one, 2]);
   });
@@ -151,7 +151,7 @@ describe('trainer scaling', () => {
     assert.equal(status.trainers.readyOfWanted, '2/4');
   });
 
-  it('removes pods only after their trainers have left training', () => {
+  it('removes a surplus pod only after its trainer has stopped training', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 1 } });
     const replicas = (changes: SomeFacts): number => reconcile(someFacts({ job, ...changes })).replicas.trainer;
     assert.equal(replicas({}), 2, 'it is asked first');
@@ -174,7 +174,7 @@ describe('trainer scaling', () => {
     assert.equal(condition(status, 'Resizing'), 'False AsWanted');
   });
 
-  it('applies the recommended trainer count under autoscale, once the previous rescale is complete', () => {
+  it("follows the coordinator's recommended trainer count if autoscaling is enabled", () => {
     const advice = { trainers: 6, savedSeconds: 600, limit: 'decoding' };
     const rescale = (trainers: object, says: object = {}) =>
       reconcile(
@@ -252,7 +252,7 @@ describe('suspending a job', () => {
     assert.equal(reconcile(after(someFacts({ job }), { job, says: null }, 61)).replicas.trainer, 0);
   });
 
-  it('stops the trainers once the checkpoint is saved, or after a minute', () => {
+  it('waits up to a minute for the checkpoint before stopping the trainers', () => {
     const asked = after(someFacts(), { job }, 1);
     const trainers = (state: string, seconds: number) =>
       reconcile(after(asked, { job, says: { state } }, seconds)).replicas.trainer;

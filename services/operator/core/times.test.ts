@@ -113,7 +113,7 @@ test("a job's progress omits an unknown phase and a remaining time that rounds t
   assert.deepEqual(left, [undefined, '1s']);
 });
 
-test("a job's cancellation timeout is measured from the cancel request, not from an earlier wait", () => {
+test("a job's cancellation timeout starts when the cancellation is requested", () => {
   const conditions = conditionsOf(someFacts({ now: startedAt, says: { state: 'Gathering' } }), null);
   const job = annotated({ 'thaw.dev/cancelled': '' }, aJob({}, { conditions } as never));
   const [running] = conditionsOf(someFacts({ job, now: startedAt + 500 * second }), null);
@@ -135,7 +135,7 @@ test("a job's progress omits fields that do not apply, such as scaling advice af
   assert.deepEqual([failed.progress, failed.result, failed.activeSince], [reached, undefined, undefined]);
 });
 
-test("a job's times, result and serving status are kept after its coordinator is gone", () => {
+test('a finished job keeps its timestamps and results after its coordinator is gone', () => {
   const outcome = { type: 'Complete', reason: 'Trained', message: '' } as const;
   const serving = { isServed: true, reason: 'it is the first', before: '' };
   const status = statusOf(someFacts({ says: { weightsDigest: 'sha256:w', serving } }), outcome);

@@ -15,7 +15,7 @@ function decided(reason: string, isBrokerReady = true) {
   return [status.state, running?.reason, running?.message, replicas.trainer];
 }
 
-it('a job starts no trainers while its coordinator waits for data or the broker, and reports why', () => {
+it("a job's status explains why no trainers start while the data or the broker is unavailable", () => {
   assert.deepEqual(decided('NotUploaded'), ['Pending', 'NotUploaded', 'kubectl apply -n team', 0]);
   assert.deepEqual(decided('BrokerUnreachable'), ['Preparing', 'BrokerUnreachable', 'kubectl apply -n team', 0]);
 });

@@ -20,7 +20,7 @@ for (const [what, job] of [
   });
 }
 
-it('an unready trainer pod is removed only once the coordinator has scaled down to the new count', () => {
+it('on a scale-down, the operator removes trainer pods only after the coordinator has released them', () => {
   const pods = [aPod('trainer'), aPod('trainer', { isReady: false })];
   const trainers = (trainersAsked: number, trainersReady: number) =>
     wantedPods(someFacts({ job: withTrainers(1), pods, says: { trainersAsked, trainersReady } }), null).replicas
@@ -28,7 +28,7 @@ it('an unready trainer pod is removed only once the coordinator has scaled down 
   assert.deepEqual([trainers(2, 1), trainers(1, 2), trainers(1, 1)], [2, 2, 1]);
 });
 
-it('a starting job waits for trainers that have no pod yet, unless a quota rejects them', () => {
+it('a starting job waits only for the trainers that fit in the resource quota', () => {
   const starting = aPod('trainer', { isReady: false, problem: { reason: 'Unschedulable', message: 'earlier' } });
   const facts = someFacts({ job: withTrainers(5), pods: [starting, starting, starting], says: { state: 'Gathering' } });
   const refusal = { reason: 'QuotaExceeded', message: '' };
@@ -54,7 +54,7 @@ it('a finished job gets no new Kubernetes objects and is not autoscaled', () => 
   assert.equal(reconcile(someFacts({ says, pods: [] })).isDone, false);
 });
 
-it('a cancelled job gets no workspace volume, and a finished job without a TTL is never deleted', () => {
+it('a cancelled job creates no volume, and a finished job without a TTL is never deleted', () => {
   const pods = [aPod('broker'), aPod('coordinator', { awaitsWorkspace: true })];
   assert.equal(reconcile(someFacts({ job: cancelled, pods })).needsWorkspace, false);
   const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));

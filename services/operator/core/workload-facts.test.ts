@@ -135,7 +135,7 @@ describe('a Kueue Workload', () => {
     assert.equal(queueFacts(queued(), { ...aWorkload(), status: status ?? {} })?.workload?.state, 'waiting');
   });
 
-  it('keeps its reduced trainer count after a scale-down until it is requeued', () => {
+  it('holds quota for fewer trainers after a scale-down, but requests the full count when requeued', () => {
     const smaller = shrunk(placed(aWorkload(), 'spot'), 1);
     const trainers = (workload: Workload) => queueFacts(queued(), workload)?.workload?.trainers;
     assert.deepEqual(smaller.status?.reclaimablePods, [{ name: 'trainer', count: 1 }]);
@@ -183,7 +183,7 @@ describe('an extra Workload for more trainers', () => {
   const addition = additionTo(first, { name: 'more-1', trainers: 3, nodeLabels: { pool: 'spot' } });
   const booked = [{ name: 'trainer', annotations: { booking: 'one' } }];
 
-  it('requests only trainers, with the queue, priority and nodes of the first Workload', () => {
+  it("requests only trainers, with the same queue, priority and nodes as the job's original Workload", () => {
     const { podSets, ...terms } = addition.spec;
     const { podSets: _all, ...firstTerms } = first.spec;
     const asked = podSets.map(({ name, count, template }) => [name, count, template.spec.nodeSelector?.pool]);
@@ -202,13 +202,13 @@ describe('an extra Workload for more trainers', () => {
     it(what, () => assert.equal(queueFacts(urgent, first, [one])?.additions[0]?.isElsewhere, isElsewhere));
   }
 
-  it('cannot be requested if a Kueue admission check chose the nodes of the original trainers', () => {
+  it("is not allowed if a Kueue admission check assigned the job's trainers to specific nodes", () => {
     const canGrow = (workload: Workload) => queueFacts(urgent, workload)?.workload?.canGrow;
     assert.deepEqual([canGrow(first), canGrow(placed(first, 'spot', booked))], [true, false]);
     assert.equal(canGrow(placed(first, 'spot', [{ name: 'broker', annotations: { booking: 'one' } }])), true);
   });
 
-  it('is not flagged for a different resource flavor while the original Workload is not admitted', () => {
+  it("is not reported as a resource flavor mismatch until the job's original Workload is admitted", () => {
     assert.equal(queueFacts(urgent, aWorkload(), [placed(addition, 'spot')])?.additions[0]?.isElsewhere, false);
   });
 
@@ -244,7 +244,7 @@ it('an admitted Workload reports how many trainers were admitted and whether the
   );
 });
 
-it('an extra Workload is flagged if Kueue assigns it a different resource flavor than the original', () => {
+it('a resource flavor mismatch is detected if Kueue assigns added trainers a different GPU type', () => {
   const withCards = (gpu: string): Workload => {
     const podSetAssignments = [{ name: 'trainer', flavors: { cpu: 'spot', gpu } }];
     return { ...aWorkload(), status: { admission: { podSetAssignments } } };

@@ -14,7 +14,7 @@ import { operatorKey } from './operator-key.ts';
 const aKey = (byte: number) => operatorKey(Buffer.alloc(32, byte));
 const job = aJob();
 
-it('client certificates derived from the master key are accepted only for the same key and job', async (context) => {
+it('a coordinator rejects client certificates issued for another job or from another master key', async (context) => {
   const { stringData = {} } = await makeCredentials(job, aKey(1), new Date(Date.now() - 30 * 86_400_000));
   const [ca, cert, key] = certificateKeys('coordinator').map((name) => stringData[name]);
   const server = createServer({ ca, cert, key, requestCert: true }, (socket) => socket.end('let in'));

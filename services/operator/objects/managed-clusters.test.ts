@@ -113,7 +113,7 @@ describe("a trainer's disk request, limit and cache budget", () => {
   });
 });
 
-it("a trainer's estimated CPU and memory replace GKE Autopilot's defaults, but not user-set requests", () => {
+it('on GKE Autopilot, a trainer requests the estimated CPU and memory unless the user sets requests', () => {
   const { requests, limits } = sized({ admit: autopilot, trainers: { gpus: 1, threads: 4 } }).resources;
   assert.deepEqual([requests?.cpu, requests?.memory, limits?.cpu, limits?.memory], [6, '8320Mi', 6, '8320Mi']);
   const template = inTemplate('trainer', { requests: { memory: '3Gi' } });

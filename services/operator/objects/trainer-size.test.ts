@@ -55,7 +55,7 @@ describe("a trainer's cache budgets", () => {
   const fill = (resources: JobSpec['trainers']['resources']) =>
     trainerSize(jobWith({ ...(resources && { resources }) }), needs).environment;
 
-  it("are derived from the pod's memory and disk limits if set, or else from the coordinator's estimate", () => {
+  it("are derived from the pod's memory and disk limits if the pod has limits", () => {
     assert.deepEqual(fill(undefined), { THAW_FEATURE_BYTES: String(gibibyte) });
     const limits = { memory: '40Gi', 'ephemeral-storage': '8Gi' };
     assert.deepEqual(fill({ limits }), {
@@ -64,7 +64,7 @@ describe("a trainer's cache budgets", () => {
     });
   });
 
-  it("are derived from the pod's resource requests while the coordinator has reported no estimate", () => {
+  it("are derived from the pod's resource requests until the coordinator has estimated the job's needs", () => {
     const job = jobWith({ resources: { requests: { memory: 1003, 'ephemeral-storage': 2001 } } });
     assert.deepEqual(trainerSize(job, null).environment, { THAW_FEATURE_BYTES: '250', THAW_DISK_BYTES: '1000' });
   });
@@ -93,7 +93,7 @@ describe("a trainer Deployment resized to the coordinator's estimate", () => {
     assert.deepEqual(resized({}), { requests, features: String(gibibyte) });
   });
 
-  it("keeps the values from the job's pod template", () => {
+  it('keeps the memory request and cache size that the user set in the pod template', () => {
     const own = {
       name: 'trainer',
       resources: { requests: { memory: '1Gi' } },

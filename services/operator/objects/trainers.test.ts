@@ -18,7 +18,7 @@ function sharing(shared: string, workspaceAccess: Settings['workspaceAccess'] = 
   return { mount, isBeside: JSON.stringify(spec.affinity).includes('thaw.dev/workspace') };
 }
 
-it('trainers mount only the workspace subfolder of the shared feature cache', () => {
+it('trainers mount the shared feature cache folder, but not the rest of the workspace volume', () => {
   const mount = { name: 'features', mountPath: '/workspace/cache/team', subPath: 'cache/team' };
   assert.deepEqual(sharing('file:./cache/team/'), { mount, isBeside: true });
   assert.deepEqual(sharing('file:cache/team', 'ReadWriteMany'), { mount, isBeside: false });
@@ -33,7 +33,7 @@ it('a shared cache folder named "..data" is mounted from the workspace, not mist
   });
 });
 
-it('trainers get no mount for a shared cache at the workspace root, outside the workspace or in S3', () => {
+it('trainers mount no shared cache volume unless the cache is a subfolder of the workspace', () => {
   for (const shared of [
     'file:.',
     'file:a/..',
@@ -47,7 +47,7 @@ it('trainers get no mount for a shared cache at the workspace root, outside the 
   }
 });
 
-it('a trainer receives the grace period from its pod template', () => {
+it("a trainer is told its pod's termination grace period through an environment variable", () => {
   const told = (template: Record<string, unknown>) => {
     const [pods] = trainerObjects(aJob({ trainers: { ...aJob().spec.trainers, template } }), {} as Settings);
     return pods?.spec.template?.spec.containers[0]?.env?.find(({ name }) => name === 'THAW_GRACE_SECONDS')?.value;
@@ -99,7 +99,7 @@ it('trainers prefer the same node, unless the template sets pod affinity or spre
   }
 });
 
-it('trainer pods disable the default topology spread, unless their template has its own placement rules', () => {
+it("trainer pods opt out of Kubernetes' default spreading across nodes, unless the user sets placement", () => {
   const skews = (spec: object) => {
     const [pods] = trainerObjects(aJob({ trainers: { ...aJob().spec.trainers, template: { spec } } }), {} as Settings);
     return Object(pods?.spec.template?.spec).topologySpreadConstraints?.map((one: { maxSkew: number }) => one.maxSkew);

@@ -36,7 +36,7 @@ async function podsAfterLook(replicas: Partial<Record<PodRole, number>>) {
   };
 }
 
-it('scaling a Deployment up from zero applies both the node placement and other pod template changes', async () => {
+it('a Deployment that scales up from zero starts with the latest node selector, resources and settings', async () => {
   const expected = { pools: ['spot', 'spot'], overrides: `{"pause":${pause}}`, processors: 3, disk: '2048Mi' };
   assert.deepEqual(await podsAfterLook({ coordinator: 0, trainer: 0 }), expected);
 });

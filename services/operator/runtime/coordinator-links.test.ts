@@ -67,7 +67,7 @@ it('the operator keeps the last status of a disconnected coordinator and reconne
   assert.deepEqual(again, { reported, isReachable: true });
 });
 
-it('the operator resends a request only if the coordinator rejected it or has changed state', async (context) => {
+it("the operator does not repeat an accepted request until the coordinator's state changes", async (context) => {
   const { job, coordinator, links, heard } = await aLink(context);
   const askedTwice = async (what: Parameters<typeof links.send>[1]): Promise<string[]> => {
     await links.send(job, what);

@@ -12,7 +12,7 @@ import { makeObjects, writeCredentials } from './job-objects.ts';
 const key = operatorKey(Buffer.alloc(32, 1));
 const now = new Date(startedAt);
 
-it("the operator replaces a job's Secret without reading it, and names the Secret if that fails", async () => {
+it("the operator replaces a job's Secret by deleting and recreating it", async () => {
   const done: string[] = [];
   const remove = async (path: string) => void done.push(`removed ${path}`);
   const create = async ({ kind }: KubernetesObject) => done.push(`made ${kind}`) > 0;
@@ -33,7 +33,7 @@ it("a job's Deployments are annotated with the fingerprint of the operator key",
   );
 });
 
-it("a job's network policies are created before its Deployments, which all get the pull secrets", async () => {
+it("the operator creates a job's network policies before the job's Deployments", async () => {
   const api = new ApiServer();
   const settings = settingsOf({ image: 'a', trainerImage: 'b', imagePullSecrets: 'registry' }, 'thaw-system');
   await makeObjects(api, aJob(), { settings, key });

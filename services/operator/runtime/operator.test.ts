@@ -109,7 +109,7 @@ it("a job's missing Deployment is recreated", async (context) => {
   assert.equal(api.all('Deployment').length, 3);
 });
 
-it('an autoscaled job adopts the advised trainer count, and sends it to its coordinator', async (context) => {
+it('autoscaling scales a job to the number of trainers that the coordinator recommends', async (context) => {
   const trainers = { ...aJob().spec.trainers, autoscale: {} };
   const { api, job, start, untilReplicas, current } = await aCluster(context, { trainers });
   await makeObjects(api, job, { settings, key: someKey });
@@ -141,7 +141,7 @@ it("a finished job's Kubernetes objects are deleted after 20 s, and the job itse
   assert.equal(current(), undefined);
 });
 
-it('a job waits only for the pods of a deleted job with the same name and namespace', async (context) => {
+it('a recreated job does not start until the pods of the deleted job have terminated', async (context) => {
   const { api, job, start, current } = await aCluster(context);
   const like = (changes: object): FineTuneJob => ({ ...job, metadata: { ...job.metadata, uid: 'old', ...changes } });
   api.put(aPod(like({}), 'trainer'));
@@ -231,7 +231,7 @@ for (const [what, fail, reason] of [
   });
 }
 
-it("the operator skips jobs being deleted, in other namespaces, or served by a team's own operator", async (context) => {
+it('the operator ignores jobs that are being deleted or that another operator is responsible for', async (context) => {
   const { api, job, start, pass } = await aCluster(context, { suspend: true });
   api.put({
     ...job,

@@ -30,7 +30,7 @@ function anEndedRun(name: string, owner = job): JobObject {
   return { ...job, metadata: { ...job.metadata, ...run.metadata, uid: name }, status } as JobObject;
 }
 
-it("a recurring job's run is created once and patched once, even if the watch lags", async () => {
+it('a stale watch cache does not make the operator create or suspend a scheduled run twice', async () => {
   const { api, names, look } = aCluster();
   assert.equal((await look(job)).repeat?.lastRun, 'digits-260101-000000');
   await look(job, 1);

@@ -47,7 +47,7 @@ test('the operator writes job progress at most every ten seconds, but a state ch
   );
 });
 
-test('a changed stage or message is written to the job status at once, except for training progress', async () => {
+test('job status updates are throttled for training progress, but not for a new stage or other messages', async () => {
   const isWritten = async (before: FineTuneJobStatus, status: FineTuneJobStatus): Promise<boolean> => {
     const { written, writer } = aWriter();
     await writer.write(aJob(), before);

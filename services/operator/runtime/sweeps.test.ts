@@ -62,7 +62,7 @@ function aServer(refuses: string | null = null) {
 
 const aMoment = () => new Promise((resolve) => setTimeout(resolve, 20));
 
-it('a sweep records a trial before creating its job, so a restarted operator does not duplicate it', async () => {
+it("a restarted operator does not create a sweep's trial job twice", async () => {
   const server = aServer();
   server.begin().resync();
   await server.settled;

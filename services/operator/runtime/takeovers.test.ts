@@ -30,7 +30,7 @@ function aCluster() {
   };
 }
 
-it('an operator that takes over a job records its ownership and adds a network policy for its own access', async () => {
+it('taking over a job adds a network policy that lets the new operator reach the coordinator', async () => {
   const { operator, made } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -43,7 +43,7 @@ it('an operator that takes over a job records its ownership and adds a network p
   assert.deepEqual(made, ['digits-0a1b2-coordinator-from-one']);
 });
 
-it('an operator reclaims a job from another operator only after five minutes without a change', async () => {
+it('an operator takes a job back from another operator only after the job is unchanged for five minutes', async () => {
   const { operator, time } = aCluster();
   const [one, two] = [operator('one'), operator('two')];
   await one.begin(job);
@@ -59,7 +59,7 @@ it('an operator reclaims a job from another operator only after five minutes wit
   assert.deepEqual([lostAfter(400), lostAfter(299), lostAfter(1), one.isForeign(later)], [true, true, false, true]);
 });
 
-it('a new job does not inherit the takeover state of a deleted job with the same name', async () => {
+it('an operator forgets that it lost a job to another operator once the job is deleted', async () => {
   const { operator } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -70,7 +70,7 @@ it('a new job does not inherit the takeover state of a deleted job with the same
   assert.equal(one.isLost(job), false);
 });
 
-it('the five-minute wait before reclaiming a job starts when another operator takes it over', async () => {
+it('an operator that loses a long-running job to another operator does not take the job back at once', async () => {
   const { operator, time } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -82,7 +82,7 @@ it('the five-minute wait before reclaiming a job starts when another operator ta
   assert.equal(one.isLost(job), true);
 });
 
-it("a job needs a takeover if any of its Deployments lacks the operator's key fingerprint", async () => {
+it('a job needs a takeover if one of its Deployments is not marked as belonging to this operator', async () => {
   const { operator, held } = aCluster();
   const one = operator('one');
   await one.finish(job);

@@ -74,7 +74,7 @@ it('the operator checks at most once a minute whether Kueue has been installed',
   assert.deepEqual(await workloads.facts(queued), { name: 'night', workload: null, additions: [] });
 });
 
-it("a job's Kueue Workload requests quota for all pods at the job's priority, and follows job changes", async (context) => {
+it("a job's Kueue Workload is updated to match the job's queue, priority and pod counts", async (context) => {
   const { workloads, step } = aKueue(context);
   const wishes = ([{ spec } = assert.fail('no Workload')]: Workload[]) => [
     ...[spec.queueName, spec.priority],
@@ -109,7 +109,7 @@ it("the operator updates a job's Kueue Workload when the job starts, shrinks, re
   }
 });
 
-it('quota for extra trainers is requested in numbered Workloads on the same node pool', async (context) => {
+it("each scale-up requests quota through an additional Kueue Workload on the job's node pool", async (context) => {
   const { api, workloads, step, admit } = aKueue(context);
   const additions = async () => (await workloads.facts(queued))?.additions.map(({ name }) => name.slice(13));
   assert.deepEqual(await step({ kind: 'add', trainers: 3 }), []);

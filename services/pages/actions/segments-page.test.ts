@@ -7,7 +7,7 @@ const video = (name: string, path: string | null = name) => ({ name, path, secon
 const jump = (start: number, end: number) => ({ class: 'jump', score: 0.5, start, end });
 const all = (page: string, pattern: RegExp) => [...page.matchAll(pattern)].map(([, found]) => found);
 
-it('the action segments page has a section for each video with segments, and lists the other videos', () => {
+it('the action detection page lists videos without any actions separately from the other videos', () => {
   const page = segmentsPage('sports', [
     { video: video('a.mp4'), moments: [] },
     { video: video('b.mp4'), moments: [jump(1, 2), jump(3, 9)] },

@@ -313,7 +313,7 @@ test('a confusion matrix cell shows its share of the row, and long column labels
   );
 });
 
-test("a running job's charts mark neither an exported epoch nor stages that have not started", () => {
+test("a running job's charts show only the stages that have started, and mark no epoch as exported", () => {
   const run = {
     epochs: [anEpoch(0, 0)],
     stages: ['head', 'all'].map((name) => ({ name, bestEpoch: null })),

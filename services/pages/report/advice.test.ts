@@ -38,7 +38,7 @@ test('the report suggests augmentation for overfitting, or more data if augmenta
   assert.equal(varied?.set, undefined);
 });
 
-test('a train-validation gap on only nine validation samples is reported as noise', () => {
+test('the report warns that nine validation samples are too few, instead of diagnosing overfitting', () => {
   const { stages, samples } = trained([[0.9, 1, 0.7], [0.95, 1, 0.78]]); // biome-ignore format: a table
   for (const { validation } of stages[0]?.history ?? []) Object.assign(validation ?? {}, { count: 9 });
   assert.match(adviceFor(job('**'), { stages, samples })?.reason ?? '', /^only 9 validation samples/);
@@ -76,7 +76,7 @@ test('perfect accuracy on only 20 held-out samples is reported as possibly due t
   assert.equal(after(50), null);
 });
 
-test("the report's advice mentions suspected label errors in preference to overfitting", () => {
+test('the report points out likely label errors rather than overfitting if there are signs of both', () => {
   const byHeart = trained([[0.6, 1, 0.6], [0.99, 0.9, 0.7]]); // biome-ignore format: a table
   const confusedPairs = [{ truth: '4', prediction: '9', count: 6, share: 0.3 }, { truth: '1', prediction: '7', count: 2, share: 0.1 }]; // biome-ignore format: a table
   const test = { classes: [...'0123456789'], confusedPairs };
@@ -179,7 +179,7 @@ for (const [what, given, figures, reason] of [
   });
 }
 
-test("the fewer the classes, the larger a class pair's share of errors must be to be reported as label noise", () => {
+test('the report suspects label errors only if two classes are confused much more often than other pairs', () => {
   const isNamed = (figures: ReturnType<typeof level>, classes: number, count: number, total: number) => {
     const others = Array.from({ length: total - count }, (_, i) => ({
       truth: `${i}`,
@@ -224,7 +224,7 @@ test('the advice for an unconverged head is more epochs rather than more samples
   assert.deepEqual(adviceFor(ofHead, stagesOf(sloped(3, 2, { accuracy: 0.92 })))?.set, ['epochs=30']);
 });
 
-test('the advice for a rolled-back stage is augmentation if it overfitted, otherwise a lower learning rate', () => {
+test('after a rollback, the report suggests augmentation if the model overfitted, or else a lower learning rate', () => {
   const after = (loss: number) =>
     adviceFor(withStages({}, {}), stagesOf(sloped(1, 1), { ...sloped(1, loss), rolledBack: { toEpoch: 10 } }));
   assert.match(after(0.5)?.set?.join() ?? '', /^data.augment/);

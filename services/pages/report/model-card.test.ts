@@ -59,7 +59,7 @@ it('the model card has TensorFlow.js code for image models but not for video mod
   assert.doesNotMatch(modelCard(ofClips, report, { origin: 'made up' }), /tf\.loadLayersModel/);
 });
 
-it('the model card describes clip sampling, and the total frame count across segments', () => {
+it("a video model's model card describes how frames are sampled from a video", () => {
   const { job, report } = someData();
   const card = (sampling: object): string => {
     const model = { ...job.model, preprocessing: { ...job.model.preprocessing, frames: 8, ...sampling } };
@@ -177,7 +177,7 @@ it("the model card's example code applies the output activation or decoding that
   assert.doesNotMatch(detector, /Use in other frameworks/);
 });
 
-it('the model card shows generated text before and after training, and extra tables', () => {
+it("a chat model's model card shows example replies from before and after training", () => {
   const completions = [{ prompt: 'Who?', before: 'the', after: 'Ada' }];
   const tables = [{ title: 'By size', columns: ['size', 'AP'], rows: [['small', 5]] }];
   const card = cardOf({}, { task: 'chat', completions, test: { ...usual.report.test, tables } });

@@ -50,7 +50,7 @@ test('a sample has the same features in any batch and with any cache size', asyn
   await fc.assert(property, { seed: 1, numRuns: 50 });
 });
 
-test("without a feature cache, a step's samples are packed into few batches and read once", async () => {
+test('without a feature cache, each sample is still read only once per epoch', async () => {
   const { source, work } = aTrainer(0);
   const all = first(4096);
   const step = (number: number) => all.filter(({ index }) => index % 32 === number);
@@ -59,14 +59,14 @@ test("without a feature cache, a step's samples are packed into few batches and 
   assert.ok(work.blocks < (2.3 * all.length) / blockSize, `${work.blocks} blocks`);
 });
 
-test('batches are about 90% full when features are extracted for 20,000 samples', () => {
+test('feature extraction fills its batches to about 90% on a dataset of 20,000 samples', () => {
   const all = first(20_000);
   const blocks = packBlocks(all, { blockSize, positionOf });
   assert.equal(new Set(blocks.flat()).size, all.length);
   assert.ok(all.length / (blocks.length * blockSize) > 0.89, `${blocks.length} blocks`);
 });
 
-test("a sample's position in a batch depends on its content, not on its modification time", () => {
+test("touching a sample's file does not change the sample's position in a feature extraction batch", () => {
   assert.equal(new Set(first(50).map(positionsOf({ ids, contents: ids.map(() => 'same') }))).size, 1);
   const modifiedAt = (time: string) => first(50).map(positionsOf({ ids, stamps: ids.map(() => time) }));
   assert.deepEqual(modifiedAt('1'), modifiedAt('2'));

@@ -33,7 +33,7 @@ for (const [engine, setup] of [
   ['CPU', {}],
   ['GPU', { positionOf, blocksAhead: 3 }],
 ] as const) {
-  test(`feature extraction on a ${engine} runs full batches even if samples are assigned in smaller groups`, async (context) => {
+  test(`feature extraction on a ${engine} combines small groups of samples into full batches`, async (context) => {
     const { atEarly, loaded } = await (await aCluster(context))(setup);
     await atEarly.source.beginSharing(range(0, 15));
     for (let at = 0; at < 15; at += 3)
@@ -96,7 +96,7 @@ test('filling the cache skips features that another trainer stores in the meanti
   assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7']);
 });
 
-test("feature extraction computes a later stage's features even if the first stage's are cached", async (context) => {
+test("feature extraction computes an earlier layer's output even if a later layer's is already cached", async (context) => {
   const onHost = await aCluster(context);
   await (await onHost()).atLateOnly.fill(0, 1, 2);
   const { atLate, store } = await onHost();
@@ -118,7 +118,7 @@ for (const [rows, room] of [
   });
 }
 
-test('caching evaluation features preserves the disk space that training has reserved', async (context) => {
+test('caching evaluation features does not take the disk space reserved for training features', async (context) => {
   const { atEarly, store } = await (await aCluster(context))({ memoryBytes: 0 });
   await store.reserve([{ level: early, refs: refs(0) }], [], 'training');
   await atEarly.fill(1);

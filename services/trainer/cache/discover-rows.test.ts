@@ -7,7 +7,7 @@ const all = [0, 1, 2, 3, 4, 5, 6, 7];
 const earlyRows = all.map((index) => 2 * (index + 10));
 
 for (const same of [{ writer: 'this' }, { check: 'job' }]) {
-  test(`cached features are reused without verification if their "${Object.keys(same)}" ID matches this trainer's`, async (context) => {
+  test(`features cached by the same process or a verified equivalent are not recomputed (same ${Object.keys(same)} ID)`, async (context) => {
     const { aTrainer } = await aMachine(context);
     await aTrainer(same).atEarly.fill(...all);
     const { atEarly, loaded } = aTrainer(same);
@@ -15,7 +15,7 @@ for (const same of [{ writer: 'this' }, { check: 'job' }]) {
   });
 }
 
-test("a trainer trusts another process's cached features at all layers after reproducing one batch", async (context) => {
+test("a trainer reuses another process's cached features after recomputing one batch as a check", async (context) => {
   const { aTrainer, clock } = await aMachine(context);
   await aTrainer().atLate.fill(...all);
   const { atLate, atEarly, disk, loaded, counts } = aTrainer();
@@ -52,7 +52,7 @@ test("a trainer computes its own features if another process's cached features a
   }
 });
 
-test('cache verification discards only the features of the process whose values differ', async (context) => {
+test('if one process cached wrong features, only those features are recomputed', async (context) => {
   const { aTrainer } = await aMachine(context);
   await aTrainer().atEarly.fill(0, 1, 2, 3);
   await aTrainer({ drift: () => 1 }).atEarly.fill(4, 5, 6, 7);
@@ -61,7 +61,7 @@ test('cache verification discards only the features of the process whose values 
 });
 
 for (const error of [0, 1]) {
-  test(`an earlier layer's cached features are reused only if bitwise reproducible (injected error: ${error})`, async (context) => {
+  test(`a trainer builds on an earlier layer's cached output only if that output is exact (injected error: ${error})`, async (context) => {
     const { aTrainer } = await aMachine(context);
     await aTrainer({ drift: () => error }).atEarly.fill(...all);
     const { atLateOnly, counts } = aTrainer();
@@ -73,7 +73,7 @@ for (const error of [0, 1]) {
   });
 }
 
-test('cache verification prefers to recompute samples that need no download', async (context) => {
+test('spot checks of cached features prefer samples that are already downloaded', async (context) => {
   const { aTrainer } = await aMachine(context);
   const onGpu = { positionOf, drift: (position: number) => position };
   await aTrainer(onGpu).atEarly.fill(...all);
@@ -82,7 +82,7 @@ test('cache verification prefers to recompute samples that need no download', as
   assert.deepEqual(loaded, ['7,5,0,2']);
 });
 
-test('cached features are not considered verified if the checked entries are corrupt or their samples unreadable', async (context) => {
+test('a spot check of cached features does not pass if no entry could be compared', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   await aTrainer().atEarly.fill(0, 1);
   await damage(early, 1);

@@ -94,7 +94,7 @@ test('samples whose features do not fit in the cache are loaded once, a step bef
   assert.equal(counts.misses, 6);
 });
 
-test("the data loader gets a prefetch hint that includes the next step's samples", async () => {
+test("the data loader is told the next step's samples in advance, for prefetching", async () => {
   const { source, refs, loaded, told } = aSource(4);
   await source.fill(refs(0));
   await source.prepare(refs(1, 2, 4, 5, 6, 7, 8, 9, 10, 11), refs(12, 13, 14, 15, 16));

@@ -118,7 +118,7 @@ test("the job's disk cache size limit overrides the machine's default limit", ()
   assert.deepEqual([budget(0, 5), budget(7, 5), budget(undefined, 5)], [0, 7, 5]);
 });
 
-test('a prefetched batch is used once, and any other batch is read on demand', async () => {
+test('a request for a prefetched batch does not read the batch again, but a repeated request does', async () => {
   const read: string[] = [];
   const ahead = blockPrefetcher(async (refs) => {
     read.push(refs.map(({ index }) => index).join());

@@ -19,7 +19,7 @@ const train: SampleColumns = {
 const windows = windowsIn({ sets: { train, validation: none, test: none } }, { seconds: 2, count: 4, settings: {} });
 const sample = (index: number): SampleRef => ({ set: 'train', index, view: 0 });
 
-test('overlapping segments of a video share the time windows in their overlap', () => {
+test('overlapping segments of a video share cache entries for the overlapping part', () => {
   const [first, second, short] = [0, 1, 2].map((index) => windows.of(sample(index)));
   assert.deepEqual(first?.slice(2).map(refKey), second?.slice(0, 2).map(refKey));
   assert.deepEqual(second?.at(-1)?.window, { number: 5, timeRange: { start: 10, end: 12 } });
@@ -50,7 +50,7 @@ test('a video segment with too few time windows is padded with zero features', a
   assert.deepEqual(present, [true, true]);
 });
 
-test("caching a video segment's features caches the features of each of its time windows", async () => {
+test("a video segment's features are cached in fixed-length time windows", async () => {
   const asked: string[] = [];
   const note = async (...lists: (readonly SampleRef[] | undefined)[]): Promise<void> => {
     asked.push(lists.map((refs) => refs?.map(({ window }) => window?.number).join('')).join(' then '));
@@ -73,7 +73,7 @@ function windowsOfParts(...parts: readonly { start: number; end?: number }[]) {
   return { manifest, found: windowsIn(manifest, { seconds: 2, count: 4, settings: {} }) };
 }
 
-test('a video segment uses a limited number of time windows, beginning with the window nearest its start', () => {
+test('a long video segment is truncated to the maximum number of time windows', () => {
   const { found } = windowsOfParts({ start: 3, end: 7 }, { start: 2.9, end: 3 }, { start: 4 }, { start: 0, end: 20 });
   assert.deepEqual(
     [0, 1, 2, 3].map((index) => numbersOf(found.of(sample(index)))),

@@ -31,7 +31,7 @@ test('a corrupt cache entry is recomputed and counts as a miss', async (context)
   assert.deepEqual([counts.memoryHits, counts.diskHits, counts.misses, counts.corrupt], [0, 2, 1, 1]);
 });
 
-test('only the sample whose earlier-layer features are corrupt is decoded again', async (context) => {
+test('one corrupt cache entry causes only that sample to be decoded again', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   const { atEarly, atLate, loaded, counts } = aTrainer({ memoryBytes: 0 });
   await atEarly.fill(0, 1, 2);
@@ -75,7 +75,7 @@ const ten = [...Array(10).keys()];
 const superseded = async (): Promise<void> => assert.fail('superseded');
 
 for (const stage of ['atEarly', 'atPixels'] as const) {
-  test(`filling the cache gives the data loader a prefetch hint with each batch (stage ${stage})`, async (context) => {
+  test(`filling the cache tells the data loader which samples to prefetch next (stage ${stage})`, async (context) => {
     const trainer = (await aMachine(context)).aTrainer();
     await trainer[stage].fill(...ten, 10, 11);
     assert.deepEqual(trainer.announced, ['4,5,6,7,8,9,10,11', '8,9,10,11', '']);
@@ -129,7 +129,7 @@ for (const [where, circumstances, expected] of [
   });
 }
 
-test('features first computed during a step are cached and do not count as misses', async (context) => {
+test("computing a sample's features for the first time does not count as a cache miss", async (context) => {
   const { atEarly, store, loaded, counts } = (await aMachine(context)).aTrainer();
   await store.reserve([{ level: early, refs: refs(0, 1) }], [], 'reading');
   for (let step = 0; step < 2; step++) await atEarly.source.prepare(refs(0, 1));

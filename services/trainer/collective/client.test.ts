@@ -44,7 +44,7 @@ test('opening the collective client again cancels an open() that is still pendin
   await collective.close();
 });
 
-test('the collective client reports a failure during close() from the next open()', {
+test('a broker failure while the collective client closes is reported when the client is reopened', {
   timeout: 30_000,
 }, async (context) => {
   const { port1, port2 } = new MessageChannel();
@@ -159,7 +159,7 @@ test('the message that starts an all-reduce lists only the shards that have grad
   assert.deepEqual(begun, { kind: 'begin', opening: 1, step: 9, gradients: [1, 0], shards: [4, 6] });
 });
 
-test('gradients in reserved memory survive reopening the collective', async (context) => {
+test('a gradient buffer keeps its contents when the collective client is reopened', async (context) => {
   const { collective, open } = played(context);
   const size = { length: layout.length, shards: 3 };
   collective.reserve(size, 1);
@@ -201,7 +201,7 @@ test('the collective client throws on a wrong gradient length, concurrent steps 
   assert.throws(() => exchange(2), /step 2 .*in progress/);
 });
 
-test('the collective client requests pre-summed gradients only after all members agree on the quantization scale', async (context) => {
+test("the collective client quantizes gradients only after receiving the current step's quantization scale", async (context) => {
   const { collective, post, open, heard } = played(context);
   const members = ['a', 'b'].map((name) => ({ name, incarnation: name.repeat(16) }));
   await open(1, { generation: { ...opening.generation, members } });

@@ -21,7 +21,7 @@ function lend(): Loan {
   return { pid: process.pid, ...file, position: 0 };
 }
 
-test("a peer's shared memory is read without copying, even if only two regions can be mapped at once", { skip }, () => {
+test('a trainer reads the shared memory of peers on the same machine without copying', { skip }, () => {
   const [first, second] = [lend(), lend()];
   const others = machine!.open(place(2));
   for (const position of [0, 4, pageBytes - 4, 8, 0, 30 * pageBytes, 4]) {

@@ -79,7 +79,7 @@ test('chunks for remote peers, retransmissions and control frames are not sent t
   assert.equal(without.lend(sending(1, phases.part)), null);
 });
 
-test('a peer cannot read a shared-memory gradient buffer of another step, stage or cluster membership', {
+test('a read of shared-memory gradients is refused if the step, stage or trainer group does not match', {
   skip,
 }, () => {
   const [lender, reader] = [member(0, someMemory(), { stage: 3 }), member(1)];
@@ -91,7 +91,9 @@ test('a peer cannot read a shared-memory gradient buffer of another step, stage 
   reader.close();
 });
 
-test('a reference to one chunk in shared memory also lets a peer read the following chunks', { skip }, () => {
+test('a peer can read consecutive gradient chunks from shared memory without a message for each chunk', {
+  skip,
+}, () => {
   const memory = someMemory();
   const [lender, reader] = [member(0, memory, { elsewhere: [0] }), member(1)];
   const [start, end] = [100_002, 100_002 + geometryOf(length, 2).chunkElements];

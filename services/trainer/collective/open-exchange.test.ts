@@ -120,7 +120,7 @@ test('an all-reduce through shared memory gives the same sums with fewer message
   if (machineMemory()) assert.ok(together < apart, `${together} messages in place of ${apart}`);
 });
 
-test('a 16-bit all-reduce sums gradients that are stochastically rounded by step and shard', (context) => {
+test('a 16-bit all-reduce gives the exact sum of the stochastically rounded gradients', (context) => {
   const { all, step } = aGeneration(context, 3, { bits: 16 });
   const gradients = [0, 1, 2].map(gradientOf);
   const { exponents } = scaleOf([maximaOf(layout, gradients)], { tensors: 1, shards: 3, bits: 16 });
@@ -136,7 +136,7 @@ for (const [bits, frames, reduceSeconds] of [
   [32, 12, 0.5],
   [16, 6, 0.25],
 ] as const) {
-  test(`a ${bits}-bit all-reduce step reports its own bytes and seconds`, (context) => {
+  test(`a ${bits}-bit all-reduce reports bytes transferred and time taken per step, not cumulatively`, (context) => {
     const { all, step } = aGeneration(context, 2, { bits });
     for (const number of [1, 2]) step(number);
     const [{ told, announcement }] = all;
@@ -181,7 +181,7 @@ test('a protocol violation by a peer fails the all-reduce', (context) => {
   assert.deepEqual(one.told, []);
 });
 
-test('a request to start an all-reduce is ignored if it was made before the collective was reopened', (context) => {
+test('an all-reduce request left over from before the collective was reopened is ignored', (context) => {
   const { all, wire } = aGeneration(context, 2);
   all[0].begin(1, { opening: 0 });
   assert.deepEqual(wire, []);

@@ -104,7 +104,7 @@ test('a collective subscribes to its NATS subjects only while it is open', async
   await Promise.all([once(socket, 'close'), once(first.port1, 'close'), host.close(), pong()]);
 });
 
-test('the collective server reports awaited peers and dropped frames across all its collectives', async (context) => {
+test('the collective server reports which peers its all-reduces are waiting for', async (context) => {
   const { first, second, said, host, socket, hear, pong } = await aHost(context);
   await first.open(3, 'trainer-1');
   await second.open(4, 'trainer-2');
@@ -117,7 +117,7 @@ test('the collective server reports awaited peers and dropped frames across all 
   assert.deepEqual(said, ['1 notAFrame', ...waiting]);
 });
 
-test("a protocol violation in one trainer's collective also fails the other collective on the same server", async (context) => {
+test('a protocol violation in one collective fails all collectives on the same server', async (context) => {
   const { first, second, pong, hear } = await aHost(context);
   await first.open(3);
   const failure = { code: 'ProtocolViolation', message: /^the incarnation of trainer-2 is "odd"/ };

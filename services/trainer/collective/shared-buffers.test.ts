@@ -57,13 +57,13 @@ test('all-reduce buffers are reused if the gradient length and the number of buf
   assert.notEqual(allocate(size, memory).words, memory.words);
 });
 
-test('a buffer that only partly fits in WebAssembly memory is allocated separately', () => {
+test('an all-reduce buffer that does not fit in WebAssembly memory is allocated outside it', () => {
   const memory = allocate(size, null, { reachableBytes: windows.byteOffset + windows.length + 6.5 * pageBytes });
   assert.equal(memory.overflow.length, 1);
   assert.throws(() => gradientVector(memory, 3), /gradient 3 of at most 3/);
 });
 
-test('each all-reduce buffer must be filled, shared and freed in that order', () => {
+test('an all-reduce buffer cannot be overwritten while it is shared with peers', () => {
   const { fill, share, free } = bufferWords(allocate(size, null), 4);
   fill(buffers.sums, 7);
   fill(buffers.sums, 8);

@@ -84,7 +84,7 @@ for (const [what, message, error] of interruptions) {
   });
 }
 
-test("a coordinator command stops interrupting the trainer's waits once the trainer has read the command", async () => {
+test('a coordinator command that the trainer has already read does not interrupt later work', async () => {
   const inbox = createInbox();
   inbox.receive({ kind: 'directive', directive });
   assert.equal(await inbox.nextDirective(), directive);
@@ -131,7 +131,7 @@ test("the inbox returns the coordinator's welcome message whether it is requeste
   assert.deepEqual(await Promise.all([early, late]), [welcome, welcome]);
 });
 
-test("one of the inbox's concurrent waits can finish or fail without affecting the others", async () => {
+test("finishing or failing one pending operation does not affect the trainer's other pending operations", async () => {
   const inbox = createInbox();
   await assert.rejects(inbox.interruptible(Promise.reject(gone)), gone);
   const endless = [0, 1].map(() => inbox.interruptible(new Promise(() => {})));

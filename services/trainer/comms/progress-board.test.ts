@@ -27,7 +27,7 @@ it('the time spent in each phase is visible to other readers of the shared progr
   assert.equal(reader.seconds('loading'), 0);
 });
 
-it("a new phase resets the trainer's progress counter but not its total of prepared samples", () => {
+it("a trainer's progress counter restarts from zero in each phase", () => {
   const board = progressBoard(newBoardBuffer());
   const told = (...fields: readonly BoardField[]) => fields.map((field) => board.get(field));
   board.enter('features', 100);
@@ -71,14 +71,14 @@ function secondsAfter(context: TestContext, actions: readonly ((board: ProgressB
 
 const enter = (phase: Phase) => (board: ProgressBoard) => board.enter(phase);
 
-it('the time breakdown attributes idle time to the preceding activity', (context) => {
+it("the time breakdown adds up a trainer's time by activity, such as startup, steps and evaluation", (context) => {
   assert.deepEqual(secondsAfter(context, []), {});
   const order = ['loading', 'features', 'compute', 'exchange', 'apply', 'evaluate', 'idle'] as const;
   const expected = { startup: 1, features: 1, steps: 2, exchange: 1, evaluation: 2 };
   assert.deepEqual(secondsAfter(context, order.map(enter)), expected);
 });
 
-it('spendOn() attributes time to another activity until the next phase begins', (context) => {
+it('the time breakdown counts checkpointing during a training step as checkpoint time', (context) => {
   const actions = [enter('apply'), (board: ProgressBoard) => board.spendOn('checkpoints'), enter('compute')];
   assert.deepEqual(secondsAfter(context, actions), { steps: 2, checkpoints: 1 });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { brokerMilliseconds, coordinatorSeconds } from './reconnect-timeouts.ts';
 
-test('a standalone trainer waits 10 s for the coordinator at startup, and 10 minutes once admitted', () => {
+test('a manually started trainer waits 10 s for its first connection and 10 minutes for a reconnection', () => {
   const seconds = (launched: boolean) => [false, true].map((isWelcome) => coordinatorSeconds({ launched, isWelcome }));
   assert.deepEqual(seconds(false), [10, 600]);
   assert.deepEqual(seconds(true), [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]);

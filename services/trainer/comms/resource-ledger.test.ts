@@ -21,7 +21,7 @@ function aTrainer(context: TestContext) {
 }
 
 for (const phase of ['features', 'compute', 'evaluate'] as const) {
-  it(`an ongoing wait for samples in the ${phase} phase is split into download and decoding time`, async (context) => {
+  it(`time spent waiting for samples is reported as download time or decoding time (${phase} phase)`, async (context) => {
     const { board, ledger, pass, spent } = aTrainer(context);
     board.enter(phase);
     ledger.setDownloading(true);
@@ -43,7 +43,7 @@ for (const phase of ['features', 'compute', 'evaluate'] as const) {
   });
 }
 
-it("the trainer's time breakdown counts compilation as idle time, and a failed cache wait as cache time", async (context) => {
+it("the trainer's time breakdown does not count compilation or a failed cache read as compute time", async (context) => {
   const { board, pass, spent } = aTrainer(context);
   board.enter('compute');
   board.setCompiling(true);

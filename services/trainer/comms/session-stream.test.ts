@@ -74,7 +74,7 @@ for (const code of [status.UNAUTHENTICATED, status.PERMISSION_DENIED]) {
 }
 
 for (const ending of ['end', 'error', 'a second']) {
-  test(`closing the coordinator stream causes no reconnect or connection-lost report (close ends after: ${ending})`, async (context) => {
+  test(`a deliberately closed stream to the coordinator is not reopened (close completes after: ${ending})`, async (context) => {
     const { world, stream, pass } = aStream(context, true);
     const closing = stream.close();
     pass(900);

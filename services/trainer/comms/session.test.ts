@@ -107,7 +107,7 @@ it('a command from a superseded coordinator is ignored', () => {
   assert.deepEqual(directives, [4]);
 });
 
-it('a trainer sends a result produced while disconnected once the coordinator repeats the command', () => {
+it('a command result that could not be sent during an outage is sent when the coordinator asks again', () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);

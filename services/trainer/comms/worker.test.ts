@@ -177,7 +177,7 @@ test('the comms thread', async (context) => {
   await context.test('forwards each coordinator command to the trainer and cancels work for older commands', () =>
     directivesCome(comms),
   );
-  await context.test('fetches, stores and keeps blobs', () => blobsPass(comms));
+  await context.test('downloads and uploads blobs', () => blobsPass(comms));
   await context.test('downloads samples and serves download metrics', () => metricsCount(comms));
   await context.test("sends the trainer's progress as heartbeats", () => heartbeatsTell(comms));
   await context.test('accepts a request to leave gracefully only once the trainer is ready', () =>

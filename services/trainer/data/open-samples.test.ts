@@ -58,7 +58,7 @@ test('a trainer with local data downloads nothing and reserves no disk space for
   assert.deepEqual([requestDownloads, cacheBytes], [undefined, 0]);
 });
 
-test('only missing splits are downloaded, once per host', async (context) => {
+test('trainers on one host download each sample only once, and only if it is not available locally', async (context) => {
   const { asked, open } = await aHost(context);
   for (let trainer = 0; trainer < 3; trainer++)
     assert.deepEqual(await downloadedTexts(await open(), [{ set: 'test', index: 0 }, ...positions]), [null, ...all]);
@@ -91,7 +91,7 @@ test('a sample without a checksum is rejected if a later download differs from t
   assert.match(`${await downloadedTexts(opened, positions)}`, /^DataInvalid: .*,train 1,train 2$/);
 });
 
-test('disk space is reserved for downloaded samples only if they all fit in a quarter of the disk budget', async (context) => {
+test('downloaded samples are cached on disk only if they all fit in a quarter of the disk budget', async (context) => {
   for (const [disk, expected] of [
     [24 * 4096, 6 * 4096],
     [24 * 4096 - 1, 0],
@@ -111,7 +111,7 @@ test('a trainer deletes its own scratch folder and those of dead trainers on its
   assert.deepEqual((await readdir(scratch)).sort(), others.sort());
 });
 
-test('a split that is empty or has no content IDs is not requested from the coordinator', async (context) => {
+test('a trainer does not download a split that is empty or has no content hashes', async (context) => {
   const { open, sets } = await aHost(context, { here: ['train'] });
   Object.assign(sets, { validation: { ...sets.validation, ids: [] }, test: { ...sets.test, contents: undefined } });
   assert.equal((await open()).requestDownloads, undefined);

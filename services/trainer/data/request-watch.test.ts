@@ -20,7 +20,7 @@ function aWatch() {
   return { changes, request };
 }
 
-it('the data loader reports waiting for downloads only while its oldest request is missing files', async () => {
+it("the data loader reports a download stall only while the next batch's files are missing", async () => {
   const { changes, request } = aWatch();
   const [first, second] = [request(), request()];
   assert.deepEqual(changes, [true]);
@@ -32,7 +32,7 @@ it('the data loader reports waiting for downloads only while its oldest request 
   assert.deepEqual(changes, [true, false, true, false]);
 });
 
-it('the data loader stops reporting a wait for downloads when the waiting request is withdrawn', () => {
+it('the data loader stops reporting a download stall when the stalled request is cancelled', () => {
   const { changes, request } = aWatch();
   request().release();
   assert.deepEqual(changes, [true, false]);

@@ -34,7 +34,7 @@ test('all trainers on a host share one size budget for cached samples', async (c
   assert.deepEqual([(await readdir(folder)).length, warn.mock.callCount()], [3, 0]);
 });
 
-test('a new job evicts the cached samples that it does not use, without breaking current readers', async (context) => {
+test('a sample file that a new job evicts from the cache stays readable for a job that is using it', async (context) => {
   const { open, folder } = await aHost(context);
   const first = await open('ab');
   for (const letter of 'ab') await first.keep(letter);

@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { fc } from '../../../test/support/fast-check.ts';
 import { semaphore } from './semaphore.ts';
 
-test('the semaphore starts tasks in order and within capacity, and a failed task releases its weight', async () => {
+test('the semaphore starts tasks in order and within its capacity, even if some tasks fail', async () => {
   const tasks = fc.array(fc.record({ weight: fc.integer({ min: 1, max: 12 }), fails: fc.boolean() }));
   const property = fc.asyncProperty(tasks, async (all) => {
     const run = semaphore(10);

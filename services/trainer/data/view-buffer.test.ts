@@ -96,7 +96,7 @@ test('every view of a corrupt video is marked as a bad sample', async (context) 
   );
 });
 
-test('a batch decodes its own video clips if an earlier batch fails while prefetching them', async (context) => {
+test('a batch of video clips still loads if the earlier batch that was prefetching those clips fails', async (context) => {
   const source = await aSource(context);
   const [first, ...others] = viewsOf(0, 3) as [SampleRef, ...SampleRef[]];
   const failing = source.loadBlock([first, { set: 'train', index: 7, view: 0 }], others);
@@ -105,7 +105,7 @@ test('a batch decodes its own video clips if an earlier batch fails while prefet
   assert.deepEqual(await following, await source.loadBlock(others));
 });
 
-test('the buffer for clips decoded ahead is bounded and drops clips that are never requested', () => {
+test('the video prefetch buffer has a size limit and evicts clips that are never requested', () => {
   const buffer = viewBuffer(bufferedBytesMax / 2);
   assert.deepEqual(
     buffer.reserve(viewsOf(0)).map(({ ref }) => ref),
@@ -116,7 +116,7 @@ test('the buffer for clips decoded ahead is bounded and drops clips that are nev
   assert.equal(buffer.reserve(viewsOf(1)).length, 2);
 });
 
-test('video clips are decoded together only if they are views of the same sample in the same split', () => {
+test('video clips are decoded together only if they come from the same sample', () => {
   const [ref, sibling] = viewsOf(3, 2) as [SampleRef, SampleRef];
   const window = { number: 1, timeRange: { start: 0, end: 1 } };
   assert.deepEqual(

@@ -5,7 +5,7 @@ import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { joinBoundary, splitBoundary } from './boundary-rows.ts';
 import { createEngine } from './create-engine.ts';
 
-test("the frozen layers' outputs round-trip through one concatenated feature vector per sample", async () => {
+test('the outputs of several frozen layers can be concatenated per sample and split again without change', async () => {
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   const shapes = { a: [1], b: [2, 2], c: [2] };
   const graph = { layers: Object.entries(shapes).map(([path, outputShape]) => ({ path, outputShape })) };

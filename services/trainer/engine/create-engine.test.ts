@@ -99,7 +99,7 @@ test("a model's outputs reflect every weight update, without leaking tensors", (
   assert.deepEqual(engine.memory(), before);
 });
 
-test('onGraph() runs a different layer graph with the weights of an already loaded model', () => {
+test("a loaded model's weights can be reused with a different architecture or input preprocessing", () => {
   const model = engine.loadModel(graph, weights, toInput);
   const halved: ToInput = (ops, rows) =>
     ops.tensor(

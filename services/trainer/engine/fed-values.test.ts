@@ -4,7 +4,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import { createEngine } from './create-engine.ts';
 import { fedValues } from './fed-values.ts';
 
-test('a weight shared by several layers is fed to the compiled graph once, and again only if it was disposed', async () => {
+test('a weight shared by several layers becomes a single input of the compiled graph', async () => {
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   tf.tidy(() => {
     const held = tf.scalar(7);

@@ -69,7 +69,7 @@ test('one forward pass extracts features at several layers, bitwise identical to
   assert.equal(tensors(), before);
 });
 
-test('one forward pass cannot extract features at two layers if batch norm fusion would remove either output', async () => {
+test("a convolution's output cannot be extracted in a forward pass that fuses it with batch norm", async () => {
   const { model } = await theModel();
   const whole = partitionOf(['head/**']);
   const atConvolution = partitionFor(graph, ['backbone/block3_bn/gamma']);

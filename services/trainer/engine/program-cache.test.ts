@@ -33,7 +33,7 @@ test('a compiled program is reused until a frozen weight that it embeds as a con
   assert.equal(open('stage', ['frozen']).number, 3);
 });
 
-test('a compiled program in use is freed only after its use, even if the weights change', () => {
+test('a compiled program made stale by a weight change is not freed until the caller releases it', () => {
   const { shelf, freed, open } = aShelf();
   const used = open('stage', ['frozen']);
   shelf.changed(['frozen']);
@@ -64,7 +64,7 @@ test('disposing of the program cache frees all programs except those in use', ()
   assert.deepEqual(freed, [1, 2]);
 });
 
-test('a compiled program reused from the cache is not freed during use if its weights change', () => {
+test('a compiled program from a cache hit is not freed while in use, even if the weights change', () => {
   const { shelf, freed, open } = aShelf();
   open('stage', ['frozen']).dispose();
   const again = open('stage', ['frozen']);

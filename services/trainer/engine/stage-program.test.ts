@@ -85,7 +85,7 @@ function gradientOf(
   }
 }
 
-test('a gradient is written to the requested buffer and is not overwritten later', () => {
+test('computing a new gradient does not overwrite a previously returned gradient', () => {
   const { program, dispose } = openProgram(aGraph({ activation: 'softmax' }));
   const sampleIds = ['a', 'b', 'c', 'd'];
   const features = program.features(Buffer.concat(sampleIds.map(randomPixels)));
@@ -111,7 +111,7 @@ test('a separate final softmax layer gives the same gradients as a softmax in th
   assert.deepEqual(gradientOf(aGraph({}, ['head/output', 'Activation', { activation: 'softmax' }])), expected);
 });
 
-test('an intermediate softmax is computed and not treated as the output activation', () => {
+test('a softmax in the middle of a model is not mistaken for the output activation', () => {
   const middle = gradientOf(aGraph({ activation: 'softmax' }, ['head/output', 'Softmax', {}]));
   const end = gradientOf(aGraph({ activation: 'softmax' }));
   assert.notDeepEqual(middle.gradient, end.gradient);
@@ -164,7 +164,7 @@ for (const { name, graph } of unsuitable) {
   });
 }
 
-test('a model over two concatenated video windows trains with one class label per window', () => {
+test('a model that concatenates the features of two video windows gives the expected loss and gradient', () => {
   const graph = layerChain(
     [3],
     ['time_line', 'JoinWindows', { windows: 2 }],

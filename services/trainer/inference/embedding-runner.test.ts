@@ -91,7 +91,7 @@ test('an image embedding is pooled over the feature map, and L2-normalized on re
   }
 });
 
-test('an embedding is cached by content, and reused by another process after verification', async (context) => {
+test("an image's embedding comes from the cache when the same image is embedded again with the same model", async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const [a, b] = [await image('a'), await image('b')];
   const file = path.join(cacheDirectory, 'both');
@@ -118,7 +118,7 @@ test('an embedding is cached by content, and reused by another process after ver
 
 const engineClass = { engine: 'cpu' } as EngineClass;
 
-test("an embedding of a job's last frozen layer has the same cache key as the job's features", () => {
+test('embedding and training use the same cache key for the output of the same frozen layer', () => {
   const [graph, { weights, preprocessing }] = [smallGraph(), ofImages];
   const facts = { graph, preprocessing, engineClass, blockSize: 32, rules: imageModality.rules };
   const key = prefixKey(facts, partitionFor(graph, ['head/dense/kernel']), weightDigests(weights));
@@ -166,7 +166,7 @@ for (const [change, same] of [
   ['trimmed', 'Abc'],
   ['lowered', 'abc'],
 ] as const) {
-  test(`the text " Abc ", ${change ?? 'unchanged'}, has the same embedding as "${same}"`, async () => {
+  test(`the input " Abc " is embedded as "${same}" if texts are ${change ?? 'unchanged'} before embedding`, async () => {
     const [expected] = await (await openEmbedder(ofTexts)).embed([Buffer.from(same)]);
     const { embed } = await openEmbedder(placed(ofTexts, { texts: change }));
     assert.deepEqual(await embed([Buffer.from(' Abc ')]), [expected]);
@@ -194,7 +194,7 @@ const positionEngine: typeof createEngine = async (options) => {
   };
 };
 
-test('on a GPU, a sample is embedded at the batch position that it has in training', async (context) => {
+test('on a GPU, each sample has the same batch position during embedding as during training', async (context) => {
   const model = { ...ofImages, cacheDirectory: await temporaryFolder(context) };
   const images = await Promise.all([...'abcdefghijkla'].map(image));
   const train = { ids: [], paths: [], labels: [], byteLengths: [], contents: images.map(contentOf) };

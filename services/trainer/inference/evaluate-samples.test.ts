@@ -8,7 +8,7 @@ import { evaluateSamples } from './evaluate-samples.ts';
 import type { Notice } from './messages.ts';
 import type { SizedModels } from './sized-models.ts';
 
-test('samples that share a file are each read from their own range and scored against their own labels', async (context) => {
+test('evaluation uses the right bytes and labels for each of several samples stored in one file', async (context) => {
   const folder = await folderWith(context, { both: '.abcde' });
   const [read, judged, notices] = [[] as unknown[], [] as unknown[], [] as Notice[]];
   const reader = {

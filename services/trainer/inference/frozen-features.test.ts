@@ -65,7 +65,7 @@ test('an undecodable sample is reported, has no features, and is not counted', {
   assert.equal(computed, 2);
 });
 
-test('features sampled at the cell centers of a feature map average to the pooled features', {
+test('sampling a feature map at every grid cell and averaging gives the same result as average pooling', {
   skip,
 }, async (context) => {
   const cacheDirectory = await temporaryFolder(context);

@@ -143,7 +143,7 @@ it('the same warning from several inference processes is printed to stderr once'
   );
 });
 
-it('concurrent inference requests each receive their own progress messages and reply, in any order', async (context) => {
+it('concurrent inference requests each get the right reply, even if they finish out of order', async (context) => {
   scriptedModels(context, {
     async predict({ samples: [sample], isSoon }, tell) {
       if (!isSoon) await new Promise(setImmediate);
@@ -165,7 +165,7 @@ it('concurrent inference requests each receive their own progress messages and r
   );
 });
 
-it('an abort signal stops its own generation, but no later one', async (context) => {
+it('aborting a finished generation request does not stop the next request', async (context) => {
   const children = scriptedModels(context, { generate: () => ({ written: {} as never }) });
   const request = { text: 'a', tokens: 3, seed: 1, temperature: 0, topP: 1 };
   const [late, early] = [new AbortController(), new AbortController()];
@@ -189,7 +189,7 @@ it('aborting while the model loads kills the inference process immediately', asy
   );
 });
 
-it("the inference process gets no HF_TOKEN and keeps the caller's GLIBC_TUNABLES", async (context) => {
+it('the inference process inherits GLIBC_TUNABLES but not HF_TOKEN from the environment', async (context) => {
   scriptedModels(context);
   const fork = context.mock.fn(childProcess.fork);
   replace(context, childProcess, 'fork', fork);

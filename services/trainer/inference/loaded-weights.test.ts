@@ -10,7 +10,7 @@ import { loadedWeights } from './loaded-weights.ts';
 const graph = smallGraph();
 const tensorOf = (value: number): Tensor => ({ shape: [1], data: Float32Array.of(value) });
 
-test('the inference process gives each request only the weights sent since the previous request', () => {
+test('a model loaded in the inference process does not inherit the weights of the previous model', () => {
   const held = loadedWeights(() => assert.fail('nothing is mapped'));
   held.add('a', tensorOf(1));
   const first = held.withWeights({ seed: 3 });

@@ -58,7 +58,7 @@ test('a corrupt part of a long video is skipped, unless the whole video is corru
   await assert.rejects(predictLongSample(networkOf('unreadable', () => true).network, windowing, ask), /damaged/);
 });
 
-test('adjacent damaged video windows are decoded with error concealment and reported as one range', async ({
+test('a damaged stretch of a long video still gets predictions, and is reported as one time range', async ({
   mock,
 }) => {
   const { network } = networkOf(10);
@@ -75,7 +75,7 @@ test('adjacent damaged video windows are decoded with error concealment and repo
   });
 });
 
-test("a video's partial last window is kept if it is at least half full or the only window", async () => {
+test("a long video's incomplete last clip gets a prediction if it is at least half the clip length", async () => {
   for (const [seconds, windows] of [
     [0.1, 1],
     [4.9, 2],
@@ -94,7 +94,7 @@ test('an unexpected error while reading a window is not treated as corruption', 
   await assert.rejects(predictLongSample(network, windowing, ask), /a defect/);
 });
 
-test("long videos are predicted in overlapping segments, of which only the central windows' outputs are kept", () => {
+test('predictions on overlapping segments of a long video are merged into one output per time window', () => {
   // A window has two features, the second being its index. The outputs are that index and its position in the part.
   const features = Array.from({ length: 9 }, (_, window) => Float32Array.of(-1, window));
   const outputs = (rows: Float32Array) => rows.map((value, i) => (i % 2 === 1 ? value : (i / 2) % 5));
@@ -130,7 +130,7 @@ test('each window of a long video is decoded from its own time range', async ({ 
   );
 });
 
-test('server warm-up for long videos runs the head once on a full-length segment', ({ mock }) => {
+test('a model for long videos is warmed up with a single forward pass through the head', ({ mock }) => {
   const { network } = networkOf(8);
   const { mock: heads } = mock.method(network.program(), 'outputs');
   assert.equal(prepareLong(network, windowing), 1);

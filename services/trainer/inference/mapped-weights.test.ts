@@ -65,14 +65,14 @@ test('memory-mapped transposed matrices give the same predictions as copies', { 
   assert.ok(found.logits.every((logit, i) => Math.abs(logit - (expected.logits[i] as number)) < 1e-5));
 });
 
-test('with isExact, memory-mapped weights give outputs bitwise identical to copies, on any CPU', {
+test('with the isExact option, memory-mapped and in-memory weights give bitwise identical outputs', {
   skip,
 }, async (context) => {
   const { weights } = mappedWeights({ graph, weights: await ofResult(context), isExact: true });
   assert.deepEqual((await computedWith(weights)).outputs, (await computedWith(made)).outputs);
 });
 
-test('transposed weights are copied, not mapped, on a GPU or for exact results without AVX-512', async (context) => {
+test('transposed weights are not memory-mapped on a GPU, or with the isExact option on a CPU without AVX-512', async (context) => {
   const weights = await ofResult(context);
   const count = (isExact: boolean, ...processor: string[]): number =>
     mappedIn(mappedWeights({ graph, weights, isExact }, { processor }).weights).length;
@@ -80,7 +80,7 @@ test('transposed weights are copied, not mapped, on a GPU or for exact results w
   assert.equal(mappedIn(mappedWeights({ graph, weights, gpus: 1 }, { processor: ['avx512f'] }).weights).length, 1);
 });
 
-test('a memory-mapped transposed matrix is read back in its logical order', async (context) => {
+test('reading a memory-mapped matrix that is stored transposed returns the original matrix', async (context) => {
   const name = 'backbone/block_0_mlp2/kernel';
   const tensor = mappedWeights({ graph, weights: await ofResult(context) }).weights.get(name);
   assert.ok(tensor);

@@ -108,7 +108,7 @@ it("a calibrated model's probabilities are temperature-scaled", async () => {
   }
 });
 
-it('evaluation matches the predictions, skips undecodable samples, and reports progress', async () => {
+it("evaluation reports the loss and confusion matrix of the model's predictions on the decodable samples", async () => {
   const withBad = {
     ids: [...samples.ids, 'bad'],
     files: [...samples.files, import.meta.filename],

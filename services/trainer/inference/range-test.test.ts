@@ -30,7 +30,7 @@ async function tested(range: RateRange, changes: Partial<PreparedJob> = {}) {
   return { ...result, notices };
 }
 
-test("the LR range test records each step's rate and mean loss with L2 penalty, across epoch boundaries", async () => {
+test('the learning rate range test records the learning rate and the regularized loss of each step', async () => {
   // An output layer of zeros finds all three classes alike, and rates as low as these leave it so.
   const weights = new Map(prepared.weights);
   for (const [name, { shape, data }] of weights) {

@@ -8,7 +8,7 @@ import type { SizedModels } from './sized-models.ts';
 
 const networksThat = (opensFiles: boolean) => ({ usual: { reader: { opensFiles } } }) as SizedModels;
 
-test("a decoder gets a sample's bytes, or the sample's file location if the decoder opens files itself", async (context) => {
+test('a sample is passed as a path to a decoder that opens files, and as bytes to any other decoder', async (context) => {
   const folder = await folderWith(context, { sample: 'abcdef' });
   const file = path.join(folder, 'sample');
   const piece = { file, offset: 2, bytes: 3 };

@@ -46,7 +46,7 @@ test('a failed request gets a reply with its request number, error code and mess
   }
 });
 
-test('the inference process reports a modified model file instead of answering a request', (context) => {
+test('an inference request fails if the model file was modified after loading', (context) => {
   const lost = context.mock.fn((reason: string): never => assert.fail(reason));
   const requireUnchanged = (): never => assert.fail('the model was written to');
   requestHandler(
@@ -63,7 +63,7 @@ test('the inference process reports a modified model file instead of answering a
   );
 });
 
-test('an embedding model is opened with the weights sent before the request', async () => {
+test('the inference process loads an embedding model and then answers an embedding request', async () => {
   const embedding = { layer: 'backbone/block1_relu', pooling: 'mean', isNormalised: false } as const;
   const graph = upToEmbedding(smallGraph(), embedding.layer);
   const settings = { task: 'imageClassification', preprocessing: smallPreprocessing, loss: plainCrossEntropy } as const;

@@ -40,7 +40,7 @@ test('low-latency predictions match regular predictions within 1e-5', { skip }, 
   for (const [i, p] of found.entries()) assert.ok(Math.abs(p - (expected[i] as number)) < 1e-5, `output ${i}`);
 });
 
-test('evaluation matches texts of different lengths to their own labels', {
+test('the evaluation loss on texts of different lengths matches the loss computed from the predictions', {
   skip,
 }, async () => {
   const file = path.join(folder, 'all texts');

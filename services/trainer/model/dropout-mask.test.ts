@@ -15,7 +15,7 @@ function rowOf(mask: Float32Array, row: number): number[] {
   return [...mask.subarray(row * floats, (row + 1) * floats)];
 }
 
-test('a dropout mask draws one number per element from its keyed random stream', () => {
+test('a dropout mask can be reproduced from the seed, layer, epoch and sample ID', () => {
   for (const [length, rate] of [
     [1, 0.5],
     [67, 0.3],

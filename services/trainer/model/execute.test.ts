@@ -82,7 +82,7 @@ test("folding batch norm into frozen layers preserves the model's outputs", () =
   assert.equal(tf.memory().numTensors, numTensors);
 });
 
-test('the output activation comes from the last layer, whether fused or separate', () => {
+test('a final softmax gives the same probabilities as part of the output layer or as a separate layer', () => {
   const logits = answerOf(whole, { logitsOf: graph.output });
   const finished = (layer: Layer): number[] =>
     tf.tidy(() => [...applyOutputActivation(tf, layer, tf.tensor([logits])).dataSync()]);
@@ -94,7 +94,7 @@ test('the output activation comes from the last layer, whether fused or separate
   assertNear(finished(activation), softmax);
 });
 
-test('inference does not read the original weights of layers with folded batch norm', (context) => {
+test('after batch norm folding, inference needs only the folded weights and gives the same outputs', (context) => {
   const constants = tf.tidy(() => foldWeights(whole, { value, compile: runEagerly }) as never);
   context.after(() => disposeFolded(constants));
   const unfolded = (name: string) => (name.startsWith('backbone/block3_bn') ? value(name) : assert.fail(name));
@@ -107,7 +107,7 @@ test('inference does not read the original weights of layers with folded batch n
   assert.deepEqual(kept, [graph.output]);
 });
 
-test('batch norm fusion processes the weights in groups of at most about four million values', () => {
+test("batch norm folding splits a large model's layers into groups of about four million weights", () => {
   const [folded] = whole as [Operation];
   const groupsOf = (...millions: number[]): number => {
     const operations = millions.map((size) => {

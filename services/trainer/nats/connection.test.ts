@@ -81,7 +81,7 @@ for (const [response, fatal] of [
   });
 }
 
-test('a fatal -ERR closes the connection immediately, and any other leaves it open', async (context) => {
+test('the connection closes on a fatal NATS error and stays open on a non-fatal one', async (context) => {
   const { connection, broker } = await connected(context);
   const flushedAfter = (response: string): Promise<void> => {
     const flushing = connection.flush();

@@ -33,7 +33,7 @@ test('an oversized payload and an unterminated line are rejected', () => {
   assert.throws(() => read('a'.repeat(70_000), 9999), { code: 'BrokerLost', message: /a line over 65536 bytes/ });
 });
 
-test('the NATS parser reads the rest of a large payload directly into an 8-byte-aligned buffer', () => {
+test('a large NATS payload that arrives in pieces is received without an extra copy', () => {
   const told: Uint8Array[] = [];
   const reader = messageReader(100_000, { line: assert.fail, message: (_, payload) => told.push(payload) });
   reader.received(Buffer.from('MSG a 1 20000\r\nabc').copy(reader.nextBuffer()));

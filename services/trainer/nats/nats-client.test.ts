@@ -66,7 +66,7 @@ async function connected(context: TestContext, reconnectMilliseconds?: number) {
   return { ...rest, client: await client };
 }
 
-it('the client restores its subscriptions after a reconnect, but not publishes made while offline', async (context) => {
+it('the NATS client resubscribes after reconnecting, but drops messages published while offline', async (context) => {
   const { client, first, next, told } = await connected(context);
   const unsubscribe = client.subscribe('old', () => told.push('old'));
   client.subscribe('kept', (payload) => told.push(`kept ${Buffer.from(payload)}`));
@@ -114,7 +114,7 @@ it('the NATS client does not retry if the broker denies access on the first conn
   });
 });
 
-it('the NATS client drops a reconnection that completes after close() was called', async (context) => {
+it('a NATS client that is closed while reconnecting stays closed', async (context) => {
   const { client, first, next, told } = await connected(context);
   client.subscribe('subject', () => undefined);
   first.socket.destroy();

@@ -42,7 +42,7 @@ test('parsed messages do not depend on WebSocket frame or read boundaries', () =
   }
 });
 
-test("the rest of a large payload is read directly into the subscriber's buffer", () => {
+test('a large WebSocket payload that arrives in pieces is received without an extra copy', () => {
   const payloads: Uint8Array[] = [];
   const inner = messageReader(100_000, { line: assert.fail, message: (_, payload) => payloads.push(payload) });
   const reader = webSocketReader(inner);

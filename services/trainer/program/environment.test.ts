@@ -60,7 +60,7 @@ test('an empty environment variable counts as unset, but 0 is a valid number', (
   assert.deepEqual(zeros, { ...read({}), graceSeconds: 0, featureBytes: 0, diskBytes: 0 });
 });
 
-test("the feature cache defaults to a quarter of the machine's memory or of a lower memory limit", (context) => {
+test('the feature cache size defaults to a quarter of the memory that the process may use', (context) => {
   let limit = 0;
   context.mock.method(os, 'totalmem', () => 8000);
   context.mock.method(process, 'constrainedMemory', () => limit);

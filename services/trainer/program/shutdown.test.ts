@@ -23,7 +23,7 @@ function ended(context: TestContext, outcome: string | Error, given: Partial<Shu
   return played;
 }
 
-test('a trainer dismissed by the coordinator lowers its CPU priority before it exits', async (context) => {
+test('a trainer that is removed from a running job lowers its CPU priority while shutting down', async (context) => {
   assert.deepEqual(await ended(context, 'Succeeded').happened(), [['closed'], ['exit', 0]]);
   assert.deepEqual(await ended(context, 'Released').happened(), [['yield'], ['closed'], ['exit', 0]]);
 });
@@ -39,7 +39,7 @@ test('on a cluster, a finished trainer waits a limited time for its pod to be de
   }
 });
 
-test('a signal ends the wait for pod deletion, even if it arrived earlier', async (context) => {
+test('a finished trainer exits on SIGTERM or SIGINT instead of waiting for pod deletion', async (context) => {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     const { own, happened } = ended(context, 'Succeeded', { isReplaced: true });
     await happened();

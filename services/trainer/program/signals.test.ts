@@ -8,7 +8,7 @@ import { exitOnEarlySigterm, leaveOnSignal } from './signals.ts';
 const alone = { launched: false, graceSeconds: 30 };
 const leaving = (reason: string) => [['send', { goodbye: { appliedStep: 7, reason } }], ['closed'], ['exit', 143]];
 
-test('SIGTERM exits immediately only while a trainer is starting on a cluster', async () => {
+test('a trainer pod exits immediately on SIGTERM during startup, but not after startup', async () => {
   for (const [isReplaced, hasStarted, expected] of [
     [true, false, [['exit', 143]]],
     [true, true, []],
@@ -38,7 +38,7 @@ test('a trainer asks to leave gracefully on the first signal and exits on the se
   }
 });
 
-test('a signaled trainer stops waiting for the coordinator before its grace period ends', async (context) => {
+test('after SIGTERM, a trainer exits within the grace period even if the coordinator does not respond', async (context) => {
   for (const [graceSeconds, seconds] of [
     [30, 25],
     [11, 6],

@@ -37,7 +37,7 @@ test('when the context window is full, generation continues from the most recent
   assert.deepEqual(did, ['open 4', '1 2 3', '4', 'restart', '3 4 5', '6', 'close']);
 });
 
-test("a text generator's KV cache is cleared and reused for the next text of similar length", () => {
+test('consecutive texts of similar length reuse the memory of one KV cache', () => {
   const { did, model } = counting(300);
   const keeping = withKvCache(model, { isChat: false });
   for (const sequenceLength of [5, 128, 129, 299]) keeping.generator({ sequenceLength }).read([1, 2]);
@@ -63,7 +63,7 @@ test('a chat turn processes only the tokens that are not already in the KV cache
   assert.deepEqual(readFor([5, 7]), [1, 'keep 1', '7', 'keep 2', '8'], 'a short one takes over the larger reader');
 });
 
-test('an oversized KV cache is replaced by a smaller one, with a higher size threshold in chat mode', () => {
+test('a KV cache that is much larger than the next text needs is replaced by a smaller one', () => {
   const cases = [
     [false, [256, 128], ['open 256', 'open 128']],
     [true, [2048, 1], ['open 2048']],
@@ -81,7 +81,7 @@ test('an oversized KV cache is replaced by a smaller one, with a higher size thr
   }
 });
 
-test('restarting a cached generator keeps only the common prefix in the KV cache', () => {
+test('rewinding generation to an earlier token keeps the KV cache up to that token', () => {
   const { did, model } = counting(100);
   const reader = withKvCache(model, { isChat: false }).generator({ sequenceLength: 4 });
   reader.read([1, 2, 3]);
@@ -92,7 +92,7 @@ test('restarting a cached generator keeps only the common prefix in the KV cache
   assert.deepEqual(did, ['open 100', 'restart', '1 2 3', 'keep 1', '7', 'restart', '8']);
 });
 
-test('after a failed forward pass, the KV cache keeps only the prefix shared with the previous prompt', () => {
+test('after a failed forward pass, the next prompt reuses only the valid part of the KV cache', () => {
   const { model } = counting(100);
   const generator: EngineModel['generator'] = (options) => {
     const reader = model.generator(options);

@@ -227,7 +227,7 @@ function servedWith(changes: Partial<PreparedJob>): Promise<ServedJob> {
   return servedJob({ ...prepared, ...changes }, path.join(folder, 'blobs'));
 }
 
-test('gradients computed ahead while training is halted do not affect training after a restore', {
+test('gradients precomputed during a pause do not affect training after a checkpoint is restored', {
   skip,
 }, async (context) => {
   const { ask, requestHalt, board } = await aTrainer(context);
@@ -292,7 +292,7 @@ test('batch norm statistics are adapted only before the first step of a stage', 
   assert.deepEqual([await preparedFor(epoch(0)), await preparedFor(epoch(1))], [24 + 27, 0]);
 });
 
-test("testing and uploading the best epoch's weights leaves the latest training state unchanged", {
+test("evaluating the best epoch's weights on the test set leaves the current training state unchanged", {
   skip,
 }, async (context) => {
   const plain = await aTrainer(context);

@@ -19,7 +19,7 @@ describe('the recovery time of a fault', () => {
   }
 });
 
-it('goodput is the fraction of time spent on steps', () => {
+it('goodput is the fraction of wall-clock time spent on training steps', () => {
   assert.equal(goodput(stepsAt(1000, 1125, 2375)), 0.25);
   assert.equal(goodput([]), 0);
 });

@@ -88,7 +88,7 @@ describe('the export check on a tampered GGUF file', { skip, concurrency: 4 }, (
     ['tokenizer', 'Llama that merges all words', ['smaug-bpe', 'llama-bpe']],
     ['weights', 'Qwen3', [base(1000), base(1100)]],
   ] as const) {
-    it(`attributes the output mismatch to the modified ${fault}`, async () => {
+    it(`names the modified ${fault} as the cause of the output mismatch`, async () => {
       const check = await withReplaced(fileOf(name), change, () => checked(name, 1));
       assert.equal(check.outcome === 'differs' && check.differences[0]?.fault, fault, JSON.stringify(check));
     });

@@ -157,7 +157,7 @@ it('an upload discards a large file whose checksum is wrong', async (context) =>
   await assert.rejects(unnamed, { code: 'ProtocolViolation', message: /expected SHA-256 in hex$/ });
 });
 
-it('an upload reports a file that was truncated after it was listed', async (context) => {
+it('an upload fails if a local file shrinks before being sent', async (context) => {
   const [file] = await filesIn(await temporaryFolder(context), { 'data/1.png': Buffer.from('one') });
   const pod = await served(context);
   await assert.rejects(upload(pod, [{ ...(file as FileToSend), bytes: 4 }]), { message: /1\.png .*truncated/ });
@@ -173,7 +173,7 @@ it('the workspace server reports an error for an unknown request or a non-JSON m
   await assert.rejects(greeting.receive(), { message: /"Welcome"; expected JSON$/ });
 });
 
-it('the upload of a large file restarts if its partial copy is too long', async (context) => {
+it('an upload restarts from the beginning if the partial remote file is larger than the local file', async (context) => {
   const pod = await served(context);
   const bytes = Buffer.alloc(2 ** 20 + 1, 7);
   const files = await filesIn(await temporaryFolder(context), { 'data/in/large.bin': bytes });
@@ -193,7 +193,7 @@ it('a dataset stays marked as uploading after a failed upload, until a later upl
   assert.equal(await isNoted(), false);
 });
 
-it("an upload rejects a path in a sibling folder that shares the workspace's prefix", async (context) => {
+it('an upload to the folder "root" rejects a path in the sibling folder "root-2"', async (context) => {
   const folder = await temporaryFolder(context);
   const [file] = await filesIn(folder, { '1.png': Buffer.from('one') });
   const pod = await served(context, path.join(folder, 'root'));
@@ -202,7 +202,7 @@ it("an upload rejects a path in a sibling folder that shares the workspace's pre
   });
 });
 
-it('an upload with --delete removes stale remote files only for folder datasets and uploaded media types', async (context) => {
+it('an upload with --delete keeps remote files of other media types, such as videos among images', async (context) => {
   const pod = await served(context);
   await writeFiles(pod.root, { 'data/old.png': '', 'data/old.txt': '', 'data/old.mp4': '' });
   const contents = { 'data/1.png': Buffer.from('one'), 'data/2.txt': Buffer.from('two') };

@@ -147,7 +147,7 @@ for (const [what, { task, source: location, files: written, sent }] of Object.en
   });
 }
 
-it('the upload includes data that is symlinked into the job folder, under the path of the symlink', async (context) => {
+it('a symlinked data folder is uploaded under the name of the symlink', async (context) => {
   const folder = await temporaryFolder(context);
   await mkdir(path.join(folder, 'mnt', 'a'), { recursive: true });
   await writeFile(path.join(folder, 'mnt', 'a', '1.png'), '1');

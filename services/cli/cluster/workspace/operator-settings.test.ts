@@ -7,7 +7,7 @@ import { readSettings } from './operator-settings.ts';
 const denied = kubectlError('Error from server (NotFound): configmaps "thaw-operator" not found', 'exit code 1');
 const settingsIn = (namespace: string) => ({ metadata: { namespace }, data: { image: `${namespace}/thaw:7` } });
 
-it("the container image is taken from the cluster's only operator; several operators require --image", async () => {
+it('the --image option is required if the cluster has several operators to take the image from', async () => {
   const image = async (...namespaces: readonly string[]): Promise<string> => {
     const { kubectl } = fakeKubectl({
       'get configmap thaw-operator': denied,
@@ -34,7 +34,7 @@ it("the workspace pod's CPU architecture comes from the operator's settings, not
   assert.equal(await architecture(null), null);
 });
 
-it("the CLI prefers the settings of the namespace's own operator to those of the cluster-wide operator", async () => {
+it('the CLI prefers the settings of an operator in the current namespace to the cluster-wide settings', async () => {
   const get = 'get configmap thaw-operator --output=json';
   const ofCluster = { [`${get} --namespace=thaw-system`]: settingsIn('thaw-system') };
   for (const [answers, expected] of [
@@ -46,7 +46,7 @@ it("the CLI prefers the settings of the namespace's own operator to those of the
   }
 });
 
-it("--image overrides the operator's image, but not an explicitly configured trainer image", async () => {
+it("the --image option does not override a trainer image that is set in the operator's ConfigMap", async () => {
   for (const [trainerImage, expected] of [
     ['', 'mine'],
     ['trainer:7', 'trainer:7'],
@@ -71,7 +71,7 @@ async function usersAfter(said: string, data: object = {}): Promise<string> {
 
 const unreachable = 'Unable to connect to the server: net/http: TLS handshake timeout';
 
-it('OpenShift detection treats a forbidden request as plain Kubernetes, and rethrows other errors', async () => {
+it('the CLI assumes plain Kubernetes if its request to detect OpenShift is forbidden', async () => {
   assert.equal(await usersAfter('Error from server (Forbidden): forbidden: User "ann" cannot get path'), 'thaw');
   for (const [said, code] of [
     [unreachable, 'ClusterFailed'],
@@ -82,7 +82,7 @@ it('OpenShift detection treats a forbidden request as plain Kubernetes, and reth
   }
 });
 
-it("OpenShift detection is skipped if the operator's settings already specify who assigns pod user IDs", async () => {
+it("OpenShift detection is skipped if the operator's podUsers option is set", async () => {
   assert.equal(await usersAfter(unreachable, { podUsers: 'cluster' }), 'cluster');
   assert.equal(await usersAfter('', { podUsers: '' }), 'cluster');
 });

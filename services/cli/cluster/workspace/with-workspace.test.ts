@@ -160,7 +160,7 @@ test('Ctrl-C cancels a workspace operation and deletes the workspace pod', async
   assert.ok(isPodDeleted());
 });
 
-test('a starting workspace pod is polled twice a second, with a timeout of ten minutes', async (context) => {
+test('waiting for the workspace pod to start times out after ten minutes', async (context) => {
   const { use, world } = await aCluster(context, { 'get pod thaw-workspace': waitingPod('ContainerCreating') });
   const pauses = withoutPauses(context);
   context.mock.method(performance, 'now', () => pauses.length * 300_000);

@@ -59,7 +59,7 @@ it('k8s images push --json prints the images and the overlay, with dev as the de
   });
 });
 
-it("k8s images push also pushes an image's version tag only if that tag points to the same build as dev", async (context) => {
+it('k8s images push skips a version tag that points to a different image than the dev tag', async (context) => {
   const world = await images(context, ...pushing);
   const pushed = await readFile(path.join(world.cwd, 'pushed'), 'utf8');
   assert.deepEqual(pushed.match(/(?<=team\/).+/g), ['thaw:dev', `thaw:${versionTag}`, 'thaw-trainer:dev']);

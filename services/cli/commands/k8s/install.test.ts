@@ -148,7 +148,7 @@ it('k8s install creates a missing namespace, even if the overlay does not define
   assert.deepEqual(team.handed('apply'), ['Namespace team', 'Deployment thaw-operator']);
 });
 
-it('k8s install reports startup problems of the new operator pods during an upgrade, ignoring old pods', async (context) => {
+it('k8s install reports startup problems only for the new operator pods during an upgrade', async (context) => {
   const pod = (reason: string) => ({
     metadata: { name: 'p' },
     status: { containerStatuses: [{ state: { waiting: { reason, message: 'no such image' } } }] },
@@ -189,7 +189,7 @@ it("k8s install -n appends the namespace to the ClusterRoleBinding's name to avo
   assert.deepEqual(applied, ['ClusterRoleBinding thaw-operator-ops', 'Deployment thaw-operator']);
 });
 
-it('k8s install tells a user who may not install the missing CRD to ask an administrator', async (context) => {
+it('k8s install suggests asking an administrator if the user lacks permission to create the CRD', async (context) => {
   const changes = { kustomize: yaml(operator()), 'api-resources': '', apply: forbidden };
   await assert.rejects(answered(context, changes, 'install'), {
     code: 'AccessDenied',
@@ -203,7 +203,7 @@ it('k8s uninstall removes the operator, and keeps namespaces, jobs and the CRD',
   golden('uninstall with a remaining job', world.stdoutText());
 });
 
-it('k8s uninstall keeps a ClusterRoleBinding of the same name that belongs to another operator', async (context) => {
+it('k8s uninstall keeps a ClusterRoleBinding that belongs to another operator', async (context) => {
   const changes = {
     kustomize: yaml(...ofCluster, binding('ops'), operator({ namespace: 'ops' })),
     'get --filename=-': list(binding('thaw-system'), operator({ namespace: 'ops' })),
@@ -278,7 +278,7 @@ it('k8s install rejects an invalid --for namespace list before applying anything
   assert.ok(cluster.calls.every(({ args }) => !args.includes('apply')));
 });
 
-it('k8s install creates no namespace if the user is not allowed to read namespaces', async (context) => {
+it('k8s install skips creating the namespace if the user lacks permission to read namespaces', async (context) => {
   const { applied } = await answered(context, { 'get namespace': forbidden }, 'install');
   assert.deepEqual(applied, [...definition, ...own]);
 });
@@ -410,7 +410,7 @@ it('k8s uninstall keeps a binding shared with an operator in another namespace',
   assert.deepEqual((await answered(context, changes, 'uninstall')).removed, goes.slice(1));
 });
 
-it('k8s uninstall removes a namespaced operator without access to other namespaces', async (context) => {
+it('k8s uninstall of a single-namespace operator needs no access to other namespaces', async (context) => {
   const changes = { kustomize: yaml(operator()), 'get --filename=-': operator(), 'get deployments': forbidden };
   assert.deepEqual((await answered(context, changes, 'uninstall')).removed, goes.slice(1));
 });

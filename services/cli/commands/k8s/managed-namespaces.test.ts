@@ -28,7 +28,7 @@ it('an operator restricted to some namespaces gets a RoleBinding in each, and no
   ]);
 });
 
-it("a reinstall keeps the operator's managed namespaces unless the Kustomize overlay lists others", () => {
+it('a reinstalled operator manages the same namespaces as before, unless the overlay lists new ones', () => {
   const installed = [anOperator(only('a,b'))];
   assert.deepEqual(
     [namespacesManagedBy(installed, [anOperator()]), namespacesManagedBy(installed, [anOperator(only('c'))])],

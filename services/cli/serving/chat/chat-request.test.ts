@@ -115,7 +115,7 @@ test('a validation error quotes up to 60 characters of the invalid value', () =>
   }
 });
 
-test('the chat request parser ignores optional tools and default values such as verbosity: medium', () => {
+test('the chat request parser ignores tool definitions if no tool call is required', () => {
   const tools = [{ type: 'function', function: { name: 'clock' } }];
   const defaults = { reasoning_effort: 'none', verbosity: 'medium', prompt_cache_options: { ttl: '30m' } };
   for (const fields of [{ tools }, { tools, tool_choice: 'auto' }, { tools, tool_choice: 'none' }, defaults])

@@ -47,7 +47,7 @@ for (const [count, format, seconds, step] of [
   });
 }
 
-test('a frame folder has the same size and bytes whether read synchronously, asynchronously or in chunks', async (context) => {
+test('a folder of video frames yields the same bytes whether read synchronously, asynchronously or in chunks', async (context) => {
   const file = `${await temporaryFolder(context)}/`;
   await writeFiles(file, { '1.jpg': 'odd', '2.jpg': 'even', 'notes.txt': 'unused' });
   const stats = await statSample(file);
@@ -71,7 +71,7 @@ test('adding or reordering images in a folder of video frames is detected as a c
   await assert.rejects(sampleStamp({ ...sample, bytes: before.length }), { code: 'DataInvalid' });
 });
 
-test('the longest numbered image sequence in a folder is used as the video, with optical flow as a last resort', () => {
+test('in a folder of video frames, ordinary frames are preferred over optical flow images', () => {
   const names = (...given: string[]) => framesAmong(given).map(({ name }) => name);
   const flow = ['flow_x_1.jpg', 'flow_x_2.jpg', 'flow_x_3.jpg'];
   assert.deepEqual(names(...flow, 'img_10.jpg', 'img_9.jpg', 'cover1.jpg', '._img_9.jpg'), ['img_9.jpg', 'img_10.jpg']);

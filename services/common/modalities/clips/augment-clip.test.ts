@@ -6,12 +6,12 @@ import { sampleClipCrop } from './augment-clip.ts';
 
 const drawing = (...numbers: number[]) => ({ uniform: () => numbers.shift() }) as RandomStream;
 
-test('clip augmentation draws its random values in a fixed order: time offset, crop area, aspect ratio, position', () => {
+test('clip augmentation computes the expected start time and crop from a fixed random sequence', () => {
   const augment = [{ kind: 'crop', area: [0.2, 0.6], aspect: [1, 16] }, { kind: 'moment' }] as const;
   const { moment, window } = sampleClipCrop({ augment, stream: drawing(0.1, 0.75, 0.25, 0.3, 0.9) });
   assertNear([moment, window?.area, window?.aspect, window?.left, window?.top], [0.1, 0.5, 2, 0.3, 0.9]);
 });
 
-test('a clip that is only flipped has no temporal or spatial crop', () => {
+test('flip augmentation alone does not crop a clip in time or space', () => {
   assert.deepEqual(sampleClipCrop({ augment: [{ kind: 'flip', axis: 'vertical' }], stream: drawing() }), {});
 });

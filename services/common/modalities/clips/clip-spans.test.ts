@@ -47,7 +47,7 @@ for (const [what, sample, place, frames] of [
   });
 }
 
-test('a clip is decoded again on its own if batch decoding yields fewer than half of its frames', async (context) => {
+test('a clip is retried individually if batch decoding returns too few frames', async (context) => {
   decodedGrey(context);
   const reader = await clipModality.open({ settings, augment: [] });
   await assert.rejects(reader.read({ bytes, timeRange: { start: 2, end: 3 } }, null), { message: 'decoded alone' });

@@ -43,7 +43,7 @@ test('a time range without an end time runs to the end of the video', async (con
   assert.deepEqual([await clipModality.secondsOf?.(file), await clipModality.secondsOf?.(`${file}x`)], [2, null]);
 });
 
-test('augmentation is the same for all frames of a clip, and differs between views', async (context) => {
+test('a random flip applies to either all frames of a clip or none', async (context) => {
   const halves = { name: 'a.mp4', filter: 'drawbox=x=32:w=32:color=black:t=fill' };
   const bytes = await smallVideo(await temporaryFolder(context), halves);
   const reader = await clipModality.open({ settings, augment: [{ kind: 'flip', axis: 'horizontal' }] });
@@ -78,7 +78,7 @@ test('temporal crop augmentation starts a clip at a random, reproducible frame w
     await reader.read({ bytes, timeRange: { start: 0, end: 3.2 } }, keyedStream(1, 'augment', view, 'a'));
 });
 
-test('a random crop selects the same region of the uncropped video in every frame', async (context) => {
+test('a random crop selects the same region in every frame of a clip', async (context) => {
   const half = { name: 'a.mp4', size: '64x48', filter: 'drawbox=x=32:w=32:color=white:t=fill' };
   const bytes = await smallVideo(await temporaryFolder(context), half);
   const whole = { kind: 'crop', area: [1, 1], aspect: [4 / 3, 4 / 3] } as const;

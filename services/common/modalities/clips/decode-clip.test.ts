@@ -251,7 +251,7 @@ test('video decoding rejects a truncated file even if its header is intact', asy
   await assert.rejects(decodeClip(video.subarray(0, video.length * 0.6), {}, wanted), BadSample);
 });
 
-test("the middle frames are sampled even if the header lacks the video stream's duration", async (context) => {
+test("a clip is taken from the middle of a video even if the header does not give the video's duration", async (context) => {
   const folder = await temporaryFolder(context);
   const film = await writeVideo(folder, { name: 'film.mkv', encoder: ['-c:v', 'libx264', '-crf', '1', '-bf', '0'] });
   const made = async (name: string, options: readonly string[]): Promise<Buffer> => {

@@ -81,7 +81,7 @@ test('a lost MPEG-TS packet counts as corruption, even if the decoder does not n
   assert.equal(await verdictsOf(damaged, whole, center), '...xx...');
 });
 
-test('frames that the Matroska demuxer skips are treated as corruption, not as a gap in the recording', async (context) => {
+test('a damaged Matroska block is reported as corruption, even though ffmpeg skips over it', async (context) => {
   const { whole, packets } = await encode(context, 'a.mkv', `${h264(0)} -cluster_time_limit 999`);
   const { position } = packetAt(packets, 55);
   // The demuxer resumes at the next cluster, which starts with the next keyframe.
@@ -89,7 +89,7 @@ test('frames that the Matroska demuxer skips are treated as corruption, not as a
   assert.equal(await verdictsOf(damaged, whole, center), '.....xxx');
 });
 
-test('a slice that the HEVC decoder skips counts as corruption', async (context) => {
+test('a damaged HEVC slice header is reported as corruption', async (context) => {
   const codec = '-c:v libx265 -preset ultrafast -x265-params log-level=none:bframes=0:open-gop=0:scenecut=0';
   const { whole, packets } = await encode(context, 'a.mp4', codec);
   const { position } = packetAt(packets, 30);
@@ -98,7 +98,7 @@ test('a slice that the HEVC decoder skips counts as corruption', async (context)
   assert.equal(await verdictsOf(damaged, whole, center), '...xx...');
 });
 
-test('with error concealment, a corrupt frame changes only the clips that depend on it', async (context) => {
+test('with error concealment enabled, a corrupt video frame affects only nearby clips', async (context) => {
   const { whole, packets } = await encode(context, 'a.mp4', h264(0));
   const { position } = packetAt(packets, 30);
   const damaged = Buffer.from(whole).fill(0x7f, position, position + 4);

@@ -42,7 +42,7 @@ test("frame sampling settings in the job override the model's defaults", () => {
   }
 });
 
-test('video durations are read only if neither the job nor the model fixes the frame sampling', () => {
+test('video durations are needed only if frame sampling is set by neither the job nor the model', () => {
   const trained = { stated: { frames: 8, framesPerSecond: 4 }, seconds: 60 };
   assert.deepEqual(defaultSampling({}, trained), {});
   assert.deepEqual(

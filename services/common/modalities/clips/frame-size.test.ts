@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { resizeFilters } from './frame-size.ts';
 
-test('with a crop fraction below 1, the frame size before cropping is rounded down, as in timm', () => {
+test('the size to which a frame is resized before center cropping is rounded down, as in timm', () => {
   const [scale, crop] = resizeFilters({ width: 8, height: 6, resize: 'crop', cropFraction: 0.7 });
   assert.match(scale ?? '', /^scale='max\(11,round\(8\*dar\)\)':'max\(8,round\(11\/dar\)\)':/);
   assert.equal(crop, 'crop=8:6');
@@ -16,7 +16,7 @@ test('the ffmpeg crop filter uses the sampled area, aspect ratio and offset', ()
   assert.match(scale ?? '', /^scale=8:6:/);
 });
 
-test("the ffmpeg filters move a crop only along the frame's longer side, and center a letterboxed frame", () => {
+test('an off-center ffmpeg crop is shifted only along the longer side of the frame', () => {
   const [, crop] = resizeFilters({ width: 8, height: 6, resize: 'crop', cropFraction: 0.7, crop: 1 });
   assert.equal(crop, "crop=8:6:x='(iw-ow)*if(gt(ih,8),0.5,1)':y='(ih-oh)*if(gt(ih,8),1,0.5)'");
   const [scale, pad] = resizeFilters({ width: 8, height: 6, resize: 'pad' });

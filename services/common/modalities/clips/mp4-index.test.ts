@@ -102,7 +102,7 @@ test('the MP4 moov box is found even after a box with a 64-bit size', async () =
   await assert.rejects(withReader(words(7, 0, 0, 0), findMoovBox), new RangeError('found a box of 7 bytes'));
 });
 
-test('the MP4 moov box is read without the data after it, unless the box exceeds 16 MiB', async () => {
+test('the MP4 index reader returns the contents of the moov box, up to a limit of 16 MiB', async () => {
   const film = aFilm(false);
   assert.deepEqual(
     await withReader(Buffer.concat([box('moov', film), box('mdat', words(1, 2, 3))]), findMoovBox),

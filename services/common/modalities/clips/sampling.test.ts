@@ -17,7 +17,7 @@ const ranges = fc
 /** Covers the offset that sample times have against rounding. */
 const toleranceSeconds = 2e-4;
 
-test('sampled frames are evenly spaced within each temporal segment, at any temporal offset', () => {
+test('sampled frames are evenly spaced within each segment of a video', () => {
   fc.assert(
     fc.property(samplings, ranges, between(0, 1), (clip, range, moment) => {
       const spans = spansOf(range, 0, { ...clip, moment });

@@ -39,7 +39,7 @@ test('a video task rejects a model whose input is neither a clip nor an image', 
   );
 });
 
-test('a job determines the clip input shape only if it sets size, or both height and width', () => {
+test('a job that sets only the height or only the width does not determine the clip input shape', () => {
   for (const input of [{ height: 6 }, { width: 8 }]) assert.equal(clipModality.wantedShape(input), undefined);
   assert.deepEqual(
     [{ frames: 4 }, { size: 8 }, { frames: 4, height: 6, width: 8 }].map((input) => clipModality.wantedShape(input)),
@@ -72,7 +72,7 @@ test('common video file extensions are recognized as video samples', () => {
   }
 });
 
-test('each window of a long video has the length and preprocessing of one clip', () => {
+test('a long video is divided into windows that are each preprocessed like a single clip', () => {
   const settled = (input: object) =>
     videoModality.resolve(said({ framesPerSecond: 2.5, ...input }), model(ofClips)).settings;
   const ofClip = clipModality.resolve(said({ framesPerSecond: 2.5 }), model(ofClips)).settings;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { DecodingShell } from './decoding-shell.ts';
 import { DecodingShells, decodingLimits } from './decoding-shells.ts';
 
-test('the pool of shell processes for ffmpeg keeps working after a failed task, and replaces a dead process', async (context) => {
+test('the ffmpeg worker pool keeps working after a task fails or a worker exits', async (context) => {
   const shells = new DecodingShells(decodingLimits, 1);
   const used: DecodingShell[] = [];
   context.after(() => used.at(-1)?.end());

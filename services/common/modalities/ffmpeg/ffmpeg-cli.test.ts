@@ -25,7 +25,7 @@ test('an ffmpeg error is explained, with the timestamp of the corruption if know
   assert.equal(explainFailure('[info] all is well', 3), '');
 });
 
-test('decoder limitations are not reported as corruption', () => {
+test('ffmpeg errors such as "Out of memory" or "Unknown codec" are not reported as file corruption', () => {
   for (const words of [
     ...['Could not allocate a frame', 'Out of memory', 'get_buffer() failed', 'Unsupported profile'],
     ...['Unknown codec', 'Not yet implemented', 'Encrypted stream'],

@@ -24,7 +24,7 @@ test('concurrent video decoding requests are split into small batches across the
   assert.deepEqual(runs.map(({ length }) => length), [7, 5, 3, 1, 1]); // biome-ignore format: one line
 });
 
-test('all requests of a failed decoding batch return null, to be retried individually', async () => {
+test('every request in a decoding batch returns null if the batch throws an error', async () => {
   const work = new RequestBatcher<number, number>(shells(1), async (_shell, requests) => {
     if (requests.includes(3)) throw new Error('broken');
     return requests;
@@ -35,7 +35,7 @@ test('all requests of a failed decoding batch return null, to be retried individ
   assert.deepEqual(await Promise.all([1, 2].map((one) => nowhere.submit(one))), [null, null]);
 });
 
-test('in a partly successful decoding batch, only the requests without a result return null', async () => {
+test('a partly failed decoding batch still returns the results of the successful requests', async () => {
   const work = new RequestBatcher<number, number>(shells(1), async () => [0, null]);
   assert.deepEqual(await Promise.all([1, 2, 3].map((one) => work.submit(one))), [0, null, null]);
 });

@@ -37,7 +37,7 @@ const assertTinted = (found: string, label: number): void =>
 const box: LabeledBox = { label: 3, edges: [20, 10, 100, 50], isIgnored: false };
 const ofBoxes = (...boxes: LabeledBox[]): Annotations => ({ kind: 'boxes', ...size, boxes });
 
-test('the hues of consecutive classes are a golden angle apart', () => {
+test('the colors of consecutive classes are 137.5 degrees apart in hue', () => {
   // These are hsl(0, 100 %, 55 %), hsl(137.5, …) and hsl(275, …), but for the rounding of 25.5.
   assertNear(
     [0, 1, 2].flatMap((label) => levelsOf(colorOf(label))),

@@ -9,7 +9,7 @@ import { pixelPresets } from './settings.ts';
 
 const settings = { height: 6, width: 8, resize: 'crop', ...pixelPresets.unit } as const;
 
-test('a job determines the image input shape only if it sets size, or both height and width', () => {
+test('a job that sets only the height or only the width does not determine the image input shape', () => {
   assert.deepEqual(
     [{}, { height: 6 }, { width: 8 }, { size: 9 }, { height: 6, width: 8 }].map((input) =>
       imageModality.wantedShape(input),
@@ -53,7 +53,7 @@ test('the thumbnail of a noisy image is compressed more to stay within 24 KiB', 
   assert.ok(jpeg.length <= 24 * 1024, `${jpeg.length} bytes`);
 });
 
-test('stored image settings are validated when they are read back', () => {
+test('saved image settings are validated on load', () => {
   const cropped = { ...settings, cropFraction: 1 };
   const others = ['squash', 'pad'].map((resize) => ({ ...settings, ...pixelPresets.caffe, resize }));
   for (const stored of [settings, cropped, ...others]) assert.deepEqual(imageModality.stored.parse(stored), stored);

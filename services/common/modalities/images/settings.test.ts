@@ -86,7 +86,7 @@ test("a model's own preprocessing is the default, and the job may override it", 
   assert.equal(settingsOf({ preset: 'caffe' }, { stated }).scale, 1);
 });
 
-test("the model's crop fraction applies unless the job sets resize", () => {
+test("setting the resize option in a job discards the model's default crop fraction", () => {
   const stated = { ...own, resize: 'crop', cropFraction: 0.875 } as const;
   assert.equal(settingsOf({ size: 32 }, { stated }).cropFraction, 0.875);
   assert.equal(settingsOf({ resize: 'crop' }, { stated }).cropFraction, undefined);
@@ -112,7 +112,7 @@ test('a model that takes no images is rejected', () => {
   });
 });
 
-test("the suggested preprocessing preset is inferred from the model's layers, name or file name, in that order", () => {
+test("the preprocessing hint is inferred from the model's layers, name or file name", () => {
   const net = layerBuilder({ height: 24, width: 24 });
   const rescaling = net.graph(net.add('Rescaling', net.input, { scale: 1 / 255, offset: 0, name: 'first' }));
   const source = 'file:models/vgg16.h5';

@@ -33,7 +33,7 @@ for (const [what, text, lower, kept] of cases) {
   });
 }
 
-test('in runs of older releases, BERT pre-tokenization keeps accents and does not split at Unicode punctuation', () => {
+test('runs started by an older release keep the old BERT handling of accents and punctuation', () => {
   assert.deepEqual(bert(true)('Café’s, ok'), ['cafe', '’', 's', ',', 'ok']);
   assert.deepEqual(bert(true, 3)('Café’s, ok'), ['cafe\u0301’s', ',', 'ok']);
 });
@@ -53,7 +53,7 @@ test('cleaning and accent stripping follow the tokenizer config', () => {
   }
 });
 
-test('the BERT tokenizer patch leaves other normalizers and pre-tokenizers unchanged', () => {
+test('the compatibility patch for BERT tokenizers does not affect other tokenizers', () => {
   for (const [type, isChanged, words] of [
     ['WhitespaceSplit', false, ['é!']],
     ['BertPreTokenizer', true, ['é', '!']],

@@ -37,7 +37,7 @@ test('the warning about a truncated conversation states the sequence length that
   }
 });
 
-test("the truncation warning suggests a length that fits the longest of a conversation's per-answer sequences", () => {
+test('the suggested sequence length fits every answer of a conversation that is split into several sequences', () => {
   const marking: ChatTemplate = (turns, isAsking) => (turns.length > 2 ? '!' : '') + plain(turns, isAsking);
   assert.match(
     doubtsOf('user assistant user assistant', 10, marking).join('\n'),

@@ -38,7 +38,7 @@ test('grouping tokens by word yields the same tokens as encoding the whole text'
   }
 });
 
-test('adjacent words are merged into one word only if a token spans both', () => {
+test('two adjacent words count as one if a single token spans both', () => {
   assert.deepEqual(wordsOf('I don\'t know "Ada Lee"...', joining), [
     'I',
     'don',
@@ -53,7 +53,7 @@ test('adjacent words are merged into one word only if a token spans both', () =>
   assert.deepEqual(wordsOf('我住在北京', /./gu), ['我', '住', '在', '北', '京']);
 });
 
-test('a word next to an emoji is tokenized separately instead of being lost in an unknown token', () => {
+test('a word directly before an emoji does not become an unknown token', () => {
   const encodePart = (text: string) =>
     (text.match(/\S+/g) ?? []).map((word) => (/^\w+$/.test(word) ? word.length + 10 : 3));
   const wordsBy = (unknown?: number) =>
@@ -77,7 +77,7 @@ test('models from earlier releases tokenize each word separately', () => {
   assert.deepEqual([tokensOf(), tokensOf(true)], [3, 2]);
 });
 
-test('only new runs tokenize words in context; runs and models of older releases do not', async (context) => {
+test('runs and models of older releases keep the old word-by-word tokenization', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const [tokenizer, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
@@ -106,7 +106,7 @@ test('word offsets refer to the original text', () => {
   assert.deepEqual([words.length, words.at(-3)?.text], [6, 'Ann']);
 });
 
-test('a word gets the tokens it has within the text, not those it would have in isolation', () => {
+test('words are tokenized in context, not in isolation', () => {
   const cases: readonly (readonly [text: string, tokens: Record<string, number[]>, words: string[]])[] = [
     ['a.', { 'a.': [1, 2], a: [1], '.': [9] }, ['a 1', '. 2']],
     ['a.', { 'a.': [0], a: [0], '.': [0] }, ['a. 0']],

@@ -11,7 +11,7 @@ async function likeness(one: readonly number[], other: readonly number[]): Promi
   return textFingerprints.likeness(a, b);
 }
 
-test('a text fingerprint matches a copy with one changed token or a shifted start, but not another text', async () => {
+test('a text is still a near-duplicate after one token is changed or the first few are removed', async () => {
   const row = some(577);
   assert.equal(await likeness(row, row), 1);
   assert.ok(((await likeness(row, row.with(60, 1))) ?? 0) > 0.8);
@@ -19,7 +19,7 @@ test('a text fingerprint matches a copy with one changed token or a shifted star
   assert.equal(await likeness(row, some(811)), null);
 });
 
-test('short phrases have no fingerprint', async () => {
+test('short phrases are excluded from near-duplicate detection', async () => {
   assert.equal(await textFingerprints.of(rowOf([1, 2, 3, 4, 5, 6, 7, -1, -1])), null);
 });
 

@@ -46,7 +46,7 @@ test('the question precedes the context, and the answer is labeled by its start 
   assert.equal(cut('It was Ada, they say.', 'Ada', 32, false)[0]?.label.window, undefined);
 });
 
-test('a long context becomes overlapping windows, each with its offset', () => {
+test('a long QA context is split into overlapping windows', () => {
   const context = 'one two three four five six seven eight nine ten eleven twelve';
   const rows = cut(context, 'eight nine', 32);
   assert.ok(rows.length > 2, `${rows.length} rows`);
@@ -67,7 +67,7 @@ test('a long context becomes overlapping windows, each with its offset', () => {
   for (const { label } of rows) assert.deepEqual(label.right, ['eight nine']);
 });
 
-test("a window's offset counts an emoji as one character", () => {
+test('the start offset of a QA context window counts an emoji as one character', () => {
   const context = '😀 one two three four 😀 five six seven eight nine ten eleven twelve';
   const windows = cut(context, 'twelve', 32).flatMap(({ label }) => label.window ?? []);
   assert.ok(windows.length > 2, `${windows.length} windows`);
@@ -77,7 +77,7 @@ test("a window's offset counts an emoji as one character", () => {
   }
 });
 
-test('an unanswerable question targets the first token', () => {
+test('an unanswerable question is labeled with token position 0', () => {
   const [{ label } = { label: null }] = cut('Nobody says it.', '', 32);
   assert.deepEqual([label?.first, label?.last, label?.right], [0, 0, []]);
 });
@@ -124,11 +124,11 @@ test('the answer span is labeled in every context window that contains all of it
   }
 });
 
-test('the numbers of questions that were split into windows or truncated are reported', () => {
+test('warnings state how many questions were truncated and how many had a context too long for one sequence', () => {
   golden('windowed and truncated questions', questionWarnings({ all: 9, inWindows: 2, cutOff: 3 }, 21));
 });
 
-test("joining a question with its context and splitting them again changes only the question's whitespace", () => {
+test('storing a question and context as one string normalizes whitespace only in the question', () => {
   assert.deepEqual(splitQuestion(joinQuestion(' Who\n came? ', ' Ada\ndid.')), {
     question: 'Who came?',
     text: ' Ada\ndid.',

@@ -112,7 +112,7 @@ test('the prompt for sample generation is the first words of a text, at most hal
   assert.equal(question('abcdef')?.text, 'abc');
 });
 
-test('the example prompt for a chat model keeps as many turns as leave room for a reply', async () => {
+test('the example prompt for a chat model is shortened to leave room for a reply', async () => {
   const cutter = await aCutter({ labels: 'replies', tokenizer: filesOf('plain'), input: { tokens: 16 } });
   const question = (...contents: string[]) => cutter.questionOf?.(spoken(...contents))?.text;
   assert.equal(question('A', 'B', 'C', 'D'), 'u:A;a:B;u:C;a:');
@@ -160,7 +160,7 @@ test('a text task accepts a model with a one-dimensional input, and rejects an i
 /** A model with an unlimited context length. */
 const unplaced = layerChain([8]);
 
-test("the default sequence length is long enough for most texts, including special tokens, within the task's limits", async (context) => {
+test('the default sequence length adapts to the task and the lengths of the texts', async (context) => {
   const tokensOf = async (wishes: Parameters<typeof aCutter>[0], ...samples: readonly (string | Buffer)[]) => {
     const some = async function* () {
       for (const sample of samples) yield Buffer.from(sample);
@@ -219,7 +219,7 @@ test('each combination of text settings gets its own cache key', async () => {
   assert.deepEqual(textModality.stored.parse(chat), chat);
 });
 
-test('question answering stores the text of each context window only for validation and test', async () => {
+test('tokenized QA samples keep the context text for validation and test, but not for training', async () => {
   await assert.rejects(aCutter({ labels: 'answers', tokenizer: filesOf('plain') }), { code: 'HeadMismatch' });
   const cutter = await aCutter({ labels: 'answers' });
   const hasWindow = (['train', 'validation', 'test'] as const).map((set) => {
@@ -229,7 +229,7 @@ test('question answering stores the text of each context window only for validat
   assert.deepEqual([hasWindow, cutter.classesOf?.(['answer'])], [[false, true, true], []]);
 });
 
-test('conversations are packed, except in the test set or with absolute position embeddings', async () => {
+test('sequence packing is disabled for the test set and for models with absolute position embeddings', async () => {
   for (const [network, set, expected] of [
     [unplaced, 'train', ['u:A;a:B;_u:A;a:B;']],
     [unplaced, 'test', ['u:A;a:B;_________', 'u:A;a:B;_________']],
@@ -241,7 +241,7 @@ test('conversations are packed, except in the test set or with absolute position
   }
 });
 
-test('the example prompt for a chat model stops before a repeated assistant turn or a literal special token', async () => {
+test('the example prompt for a chat model omits repeated assistant turns and turns with special tokens', async () => {
   const cutter = await aCutter({ labels: 'replies', input: { tokens: 64 } });
   const twice = ['user', 'assistant', 'assistant'].map((role) => ({ role, content: 'A' }));
   const first = { turns: [{ role: 'user', content: 'A' }], text: 'u:A;a:', tokens: [...Buffer.from('u:A;a:')] };
@@ -278,7 +278,7 @@ test('the configured sequence length must be an integer from 8 to 4096', async (
   assert.deepEqual(placement, { width: 9, height: 1, map: identityAffine });
 });
 
-test('a multi-label text or pair keeps its labels', async () => {
+test('tokenizing a multi-label text or text pair preserves the labels', async () => {
   const regions = packAnnotations({ kind: 'tags', width: 0, height: 0, tags: [1, 4] });
   for (const wishes of [{}, { arePairs: true }] as const) {
     const [row] = (await aCutter({ labels: 'tags', ...wishes })).begin('train')('x', Buffer.from('a\nb'), regions);

@@ -16,7 +16,7 @@ const digits = (individual_digits: boolean) => ({
   pre_tokenizer: { type: 'Sequence', pretokenizers: [{ type: 'Digits', individual_digits }] },
 });
 
-test('the tokenizer identifies the special tokens that it adds around and between texts, and decodes without them', async (context) => {
+test('the tokenizer reports which special tokens go before, between and after texts', async (context) => {
   const { ends, between, encode, decode, spell } = await openTokenizer(
     await writtenTokenizer(context, pairTokenizer(2)),
   );
@@ -47,7 +47,7 @@ test('the Digits pre-tokenizer splits off non-Latin digits too, as a group or in
   }
 });
 
-test("a tokenizer's cache hash changes if a compatibility patch is applied to the tokenizer", async (context) => {
+test("applying a compatibility patch to a tokenizer changes the tokenizer's cache key", async (context) => {
   for (const [changes, isOfFiles] of [
     [{}, true],
     [digits(true), false],
@@ -76,7 +76,7 @@ test('the end-of-turn token comes from the chat template, falling back to the EO
   }
 });
 
-test('escaping makes special tokens in a message tokenize as plain text, and leaves other added tokens alone', async (context) => {
+test('escaped special tokens are tokenized as plain text', async (context) => {
   for (const [json, ids] of [
     [withAdded('[x]', true), [...Buffer.from('x[x]')]],
     [{ ...withAdded('[x]', true), pre_tokenizer: null }, [...Buffer.from('x[x]')]],

@@ -18,7 +18,7 @@ test('word segmentation makes each symbol and each Chinese or Thai character a s
   }
 });
 
-test('a character offset counts as mid-word if it is between two letters or before a combining accent', () => {
+test('a character offset between two letters or before a combining accent is inside a word', () => {
   for (const [text, within] of [
     ['abc de.', [1, 2, 5]],
     ['e\u0301 北京a', [1]],

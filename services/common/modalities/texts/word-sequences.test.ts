@@ -7,7 +7,7 @@ import { tagsOfSequence, wordSequences } from './tag-words.ts';
 const encodePart = (text: string): number[] => [...text.trim()].map((letter) => letter.charCodeAt(0) - 96);
 const encoder = { encodePart, ends: [[101], [102]] } as const;
 
-test('token classification sequences contain whole words and overlap', () => {
+test('a long text for token classification is split into sequences at word boundaries', () => {
   const rows = (tokens: number, overlap = 0) =>
     wordSequences('ab c de f', tokens, { ...encoder, overlap }).map(({ ids }) => [...ids]);
   assert.deepEqual(rows(8), [[101, 1, 2, 3, 4, 5, 6, 102]]);
@@ -49,7 +49,7 @@ test('a text file is decoded with the given encoding, and a blank file is reject
   assert.throws(() => readText(Buffer.from(' \n')), /whitespace/);
 });
 
-test('the overlap between token classification sequences shrinks if the next word would not fit otherwise', () => {
+test('consecutive sequences of a long text share fewer words if that makes room for a long word', () => {
   assert.deepEqual(
     wordSequences('a b cde', 6, { ...encoder, overlap: 2 }).map(({ ids }) => [...ids]),
     [

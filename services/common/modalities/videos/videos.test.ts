@@ -20,16 +20,16 @@ test('a job may split a long video into 2 to 1024 windows', () => {
   assert.deepEqual([1, 2, 2.5, 1024, 1025].filter(isTaken), [2, 1024]);
 });
 
-test('stored settings for long videos require the window count, unlike those for clips', () => {
+test('saved settings for long videos are rejected if the number of windows is missing', () => {
   assert.deepEqual(videoModality.stored.parse(settings), settings);
   assert.equal(videoModality.stored.safeParse(ofClips).success, false);
 });
 
-test("a pretrained model's preprocessing is described the same way for long videos as for clips", () => {
+test('the preprocessing summary is the same for long videos and short clips', () => {
   assert.equal(videoModality.describe(pixelPresets.unit), clipModality.describe(pixelPresets.unit));
 });
 
-test('flipping a video does not move its action segments', () => {
+test('flipping a video horizontally does not change the times of the labeled actions', () => {
   const placing = videoModality.coordinateTransformer?.({ settings, augment: [{ kind: 'flip', axis: 'horizontal' }] });
   assert.deepEqual(placing?.({ width: 90, height: 1 }, null), { width: 90, height: 1, map: identityAffine });
 });

@@ -8,7 +8,7 @@ const aLayer = (kind: string, config = {}, path = 'backbone/a'): Layer => {
   return { path, kind, config, inputs: [], weights: [], outputShape: [] };
 };
 
-test('adapters target query and value projections in transformers by default, and otherwise the whole backbone', () => {
+test("by default, adapters target a transformer's query and value layers, or a CNN's whole backbone", () => {
   const ofTransformers = ['backbone/block_*_query', 'backbone/block_*_value'];
   assert.deepEqual(
     ['Attention', 'WindowAttention', 'Conv2D'].map((kind) =>

@@ -70,7 +70,7 @@ test("a stage may not train both a layer and that layer's adapter", () => {
   assert.throws(() => selectTrainable(plain, ['adapters']), { message: /set model\.adapters/ });
 });
 
-test('a frozen layer with an adapter is recomputed each step if caching only its input takes less space', () => {
+test("training a layer's adapter caches the same features as training the layer itself", () => {
   const last = withAdapters(plain, adaptersFor(plain, { ...rules, layers: ['last(1)'] }));
   const [down, up] = ['down', 'up'].map((part) => `backbone/block3_conv_adapter_${part}/kernel`) as [string, string];
   const { boundary, suffix } = partitionFor(last, [down, up]);
@@ -80,7 +80,7 @@ test('a frozen layer with an adapter is recomputed each step if caching only its
   assert.deepEqual(everything.boundary, [adapted.input]);
 });
 
-test("an adapter is inserted before the layer's activation, and removing the adapter restores the original layer", () => {
+test("an adapter's output is added before the layer's activation function", () => {
   const graph = layerChain([4], ['dense', 'Dense', { units: 3, activation: 'relu' }]);
   const both = withAdapters(graph, adaptersFor(graph, rules));
   const [dense, last] = [both.layers[1], both.layers.at(-1)];
@@ -89,7 +89,7 @@ test("an adapter is inserted before the layer's activation, and removing the ada
   assert.throws(() => adaptersFor(layerChain([4]), rules), /has none.* adapters$/);
 });
 
-test("an adapter is a down-projection with the layer's kernel size, a scale and an up-projection", () => {
+test('an adapter consists of a down-projection, a scaling layer and an up-projection', () => {
   for (const [input, kind, config, down, up] of [
     [[4], 'Dense', { units: 5 }, [4, 2], [2, 5]],
     [[6, 6, 4], 'Conv2D', { filters: 5, kernel_size: [3, 1] }, [3, 1, 4, 2], [1, 1, 2, 5]],

@@ -18,14 +18,14 @@ for (const [batchNorm, select, moved, adapted] of [
   ['adapt', ['head/**'], [], ['backbone/block1_bn', 'backbone/block2_bn']],
   ['adapt', ['head/**', 'last(2)'], [], ['backbone/block1_bn']],
 ] as const) {
-  test(`batchNorm: ${batchNorm} with trainable ${select} updates ${moved.length} and re-estimates ${adapted.length} batch norm layers`, () => {
+  test(`batch norm mode "${batchNorm}" updates ${moved.length} layers and re-estimates ${adapted.length} when training ${select}`, () => {
     const statistics = statisticsOf(batchNorm, ...select);
     assert.deepEqual(paths(statistics.moved), moved);
     assert.deepEqual(paths(statistics.adapted), adapted);
   });
 }
 
-test("the flat vector of batch norm statistics holds each layer's means followed by its variances", () => {
+test('batch norm statistics are stored layer by layer, with means before variances', () => {
   const { moved } = statisticsOf('train', '**');
   assert.deepEqual(
     moved.entries.map(({ offset, channels, valuesPerSample }) => [offset, channels, valuesPerSample]),

@@ -74,7 +74,7 @@ test('the head belongs to no block', () => {
   );
 });
 
-test('DenseNet-style connected layers merge into one block that is named after their parent module', () => {
+test('densely connected layers, as in DenseNet, form one block', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input'], 4, { block: 'stem' }),
@@ -100,7 +100,7 @@ test('a skip connection from the model input does not merge backbone blocks', ()
   );
 });
 
-test('a block merged from modules with several layers is named after their common parent module', () => {
+test('modules spanned by a skip connection form one block, named after the parent module', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input']),
@@ -139,7 +139,7 @@ test('a layer that only scales or shifts joins the preceding block', () => {
   assert.deepEqual(endingIn('Normalization'), [{ name: 'a', layers: ['backbone/a'] }]);
 });
 
-test('passing token IDs to an attention layer does not merge backbone blocks', () => {
+test('backbone blocks stay separate when an attention layer also takes the token IDs as input', () => {
   const graph = layerChain(
     [2, 4],
     ['row', 'TakeRow'],

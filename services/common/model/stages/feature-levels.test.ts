@@ -111,7 +111,7 @@ test('a stage that re-estimates batch norm statistics invalidates earlier cached
   assert.equal(upcomingBoundaries(cuts, 1).length, 1);
 });
 
-test('feature extraction also caches the intermediate activations needed by jobs that unfreeze more blocks', () => {
+test("feature extraction also caches earlier layers' outputs for jobs that unfreeze more blocks", () => {
   const [ofHead, ofOne, ofTwo] = stageCuts(
     graph,
     [head, lastOne, lastTwo].map((select) => ({ select, batchNorm: 'frozen' as const })),
@@ -125,7 +125,7 @@ test('feature extraction also caches the intermediate activations needed by jobs
   assert.deepEqual(found(ofOne), [ofTwo.boundary]);
 });
 
-test('re-estimating batch norm statistics after the first stage requires the raw samples again', () => {
+test('a later training stage needs the raw samples if it re-estimates batch norm statistics', () => {
   for (const [adapting, stored, pixels] of [
     [0, [false, true, true], [false, false, false]],
     [1, [false, false, true], [true, false, false]],
@@ -146,7 +146,7 @@ test('re-estimating batch norm statistics after the first stage requires the raw
   }
 });
 
-test('the feature cache holds computed features only if the cache boundary is after the model input', () => {
+test('feature extraction needs no computation if only the model input is cached', () => {
   const crossing = (...prefix: string[]) => prefixComputes({ prefix, boundary: prefix, suffix: [], boundaryFloats: 1 });
   assert.deepEqual([crossing('input'), crossing('input', 'tokens')], [false, true]);
 });

@@ -31,7 +31,7 @@ test('when only the head trains, features are cached after global pooling', () =
   assert.deepEqual(boundaryOf(tinyGraph(), 'head/output/kernel'), [['head/global_average_pooling'], 16]);
 });
 
-test('dropout in the head ends the frozen prefix, unless its rate is 0', () => {
+test('features are cached before an active dropout layer in the head', () => {
   const pooling = { kind: 'globalAveragePooling' } as const;
   const withRate = (rate: number): Graph => tinyGraph({ head: [pooling, { kind: 'dropout', rate }, tinyOutput] });
   assert.deepEqual(boundaryOf(withRate(0.5), 'head/output/kernel'), [['head/global_average_pooling'], 16]);
@@ -40,7 +40,7 @@ test('dropout in the head ends the frozen prefix, unless its rate is 0', () => {
   assert.deepEqual(boundaryOf(early, 'head/output/kernel'), [['block3_conv'], 576]);
 });
 
-test('dropout in the backbone is outside the frozen prefix only if gradients flow through it', () => {
+test('a dropout layer in the backbone runs during training only if it follows a trainable layer', () => {
   const graph = graphOf(
     convolution('a', ['input']),
     kerasLayer('Dropout', 'first', ['a'], { rate: 0.5 }),
@@ -52,7 +52,7 @@ test('dropout in the backbone is outside the frozen prefix only if gradients flo
   assert.deepEqual(partitionFor(graph, ['backbone/b/kernel']).suffix, ['backbone/b', 'backbone/second', 'backbone/c']);
 });
 
-test('features are cached before a padding layer, because padding only makes them larger', () => {
+test('features are cached before a padding layer, to keep the cache small', () => {
   const padded = graphOf(
     convolution('a', ['input']),
     kerasLayer('ZeroPadding2D', 'pad', ['a'], { padding: 1 }),
@@ -61,7 +61,7 @@ test('features are cached before a padding layer, because padding only makes the
   assert.deepEqual(boundaryOf(padded, 'backbone/b/kernel'), [['a'], 256]);
 });
 
-test('the cache boundary may consist of several tensors from parallel branches', () => {
+test('cached features can include several tensors from parallel branches', () => {
   const graph = graphOf(
     convolution('a', ['input']),
     convolution('left', ['a'], 2),
@@ -73,7 +73,7 @@ test('the cache boundary may consist of several tensors from parallel branches',
   assert.deepEqual(boundaryOf(graph, 'backbone/right/kernel'), [['a', 'left'], 384]);
 });
 
-test('training the first layer puts the cache boundary at the input pixels', () => {
+test('when the first layer is trainable, only the input pixels are cached', () => {
   assert.deepEqual(boundaryOf(tinyGraph(), 'backbone/block1_conv/kernel'), [['input_1'], 24 * 24 * 3]);
 });
 
@@ -123,7 +123,7 @@ function boundaryBeside(graph: Graph): string[] {
   return boundary.map((path) => path.replace('backbone/', '')).sort();
 }
 
-test('features are cached before a layer with an adapter only if that makes the cache smaller', () => {
+test('the input of a frozen layer with an adapter is cached instead of the output if that saves space', () => {
   const branched = (filters: number): Graph =>
     graphOf(
       convolution('stem', ['input'], filters),
@@ -136,7 +136,7 @@ test('features are cached before a layer with an adapter only if that makes the 
   assert.deepEqual(boundaryBeside(branched(6)), ['adapted', 'left', 'right']);
 });
 
-test('an embedding lookup before an adapter is not cached', () => {
+test('token IDs are cached instead of embeddings if the next layer has an adapter', () => {
   const graph = layerChain(
     [4],
     ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }],
@@ -145,7 +145,7 @@ test('an embedding lookup before an adapter is not cached', () => {
   assert.deepEqual(boundaryBeside(graph), ['input']);
 });
 
-test('loss targets taken from the model input are cached along with the features', () => {
+test('the model input is cached along with the features if the loss uses it as the target', () => {
   const graph = layerChain([4], ['a', 'Dense', { units: 3 }], ['b', 'Dense', { units: 2 }]);
   assert.deepEqual(boundaryOf({ ...graph, targets: graph.input }, 'backbone/b/kernel'), [['input', 'a'], 7]);
 });
@@ -157,7 +157,7 @@ test('video features are cached per window, before the windows are concatenated'
   assert.deepEqual(boundaryOf(graph, 'head/output/kernel'), [['moments'], 2 * 3]);
 });
 
-test('a padding layer that also feeds a frozen layer stays in the frozen prefix', () => {
+test("a padding layer's output is cached if it feeds both a frozen and a trainable layer", () => {
   const graph = graphOf(
     kerasLayer('ZeroPadding2D', 'padded', ['input'], {
       padding: [

@@ -52,7 +52,7 @@ test('the pattern ranked(n) expands to the n blocks that rank highest by gradien
   assert.deepEqual([rankedCount(['head/**']), rankedCount(['ranked(1)', 'ranked(3)'])], [null, 3]);
 });
 
-test("the plan's bounds on trainable parameters hold whichever block ranked(1) selects", () => {
+test('the estimated range of trainable parameters covers every block that ranked(1) could select', () => {
   const parameters = (select: readonly string[]): number =>
     selectTrainable(graph, select).tensors.reduce((sum, { shape }) => sum + shape.reduce((a, b) => a * b, 1), 0);
   const stage = { select: ['head/**', 'ranked(1)'] };
@@ -79,7 +79,7 @@ test('ranked(n) is rejected if n is 0 or exceeds the number of blocks', () => {
   requireRankable(graph, ['head/**', `ranked(${names.length})`]);
 });
 
-test('the limit on the number of backbone blocks applies only if a stage uses ranked(n)', () => {
+test('the ranked(n) pattern is rejected for a backbone of more than 256 blocks', () => {
   const [dense] = graph.layers.filter(({ kind }) => kind === 'Dense') as [Layer];
   const deep = (blocks: number): Graph => {
     const layers = Array.from({ length: blocks }, (_, i) => {

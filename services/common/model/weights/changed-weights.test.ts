@@ -67,7 +67,7 @@ test("reordering input channels (RGB to BGR) permutes the first convolution's ke
   assert.deepEqual(turned.graph.layers[1]?.config.scale, [2, 3, 1]);
 });
 
-test('reordering input channels is rejected if the model has no first convolution to apply the order to', () => {
+test('reordering input channels is rejected if the model does not start with a convolution', () => {
   const order = { after: 'layer0', order: 'reversed' } as const;
   for (const kind of ['Flatten', 'BatchNormalization']) {
     const network = { graph: chain({ kind: 'InputLayer' }, { kind }), weights: new Map() };
@@ -84,7 +84,7 @@ const ordered = (order: readonly number[], ...layers: readonly Partial<Layer>[])
   return withChannelOrder({ graph: chain({ kind: 'InputLayer' }, ...layers), weights }, { after: 'layer0', order });
 };
 
-test('reordering input channels reaches the first convolution through padding, activation and pooling layers', () => {
+test('input channels can be reordered even if padding, activation or pooling precedes the first convolution', () => {
   const kinds = ['ZeroPadding2D', 'Cropping2D', 'Dropout', 'Activation', 'ReLU', 'MaxPooling2D', 'AveragePooling2D'];
   const shifting = { kind: 'Rescaling', config: { scale: 2, offset: [4, 5, 6] } };
   const { graph, weights } = ordered([2, 0, 1], ...kinds.map((kind) => ({ kind })), shifting, {
@@ -97,7 +97,7 @@ test('reordering input channels reaches the first convolution through padding, a
   );
 });
 
-test('an input channel order is rejected unless it is a permutation that feeds exactly one ungrouped convolution', () => {
+test('reordering input channels is rejected for an invalid permutation or an unsupported first layer', () => {
   const convolution = { weights: [wideKernel] };
   for (const [order, layers, blamed] of [
     [[1, 0], [convolution], 'layer1'],
@@ -114,7 +114,7 @@ test('an input channel order is rejected unless it is a permutation that feeds e
   }
 });
 
-test('only large weights of layers that output a sequence are passed as runtime inputs instead of constants', () => {
+test('large weights of text layers are passed as runtime inputs instead of graph constants', () => {
   const weight = (name: string, floats: number) => ({ name, shape: [2, floats / 2], role: 'kernel' }) as const;
   const text = { outputShape: [5, 4], weights: [weight('small', 2 ** 18), weight('large', 2 ** 18 + 2)] };
   const image = { outputShape: [5, 5, 4], weights: [weight('convolution', 2 ** 20)] };

@@ -63,7 +63,7 @@ test('test mAP is computed over whole videos, including segments that cross a ch
   assert.equal(momentMap?.toFixed(6), '0.750000');
 });
 
-test('a confidence threshold tuned on few actions is pulled toward the default', () => {
+test('a tuned confidence threshold stays closer to the default when there are few labeled actions', () => {
   const tuned = (count: number, score: number, falseScore: number) => {
     const correct = Array.from({ length: count }, (_, i): Found => [2 + 4 * (i >> 1), i % 2, score]);
     const sums = evaluated(correct, [[38, 0, falseScore]], { isForThresholds: true });

@@ -54,7 +54,7 @@ const apart = fc
     });
   });
 
-test('a perfect output decodes to the labeled segments', () => {
+test('decoding a perfect model output reproduces the ground-truth action segments', () => {
   fc.assert(
     fc.property(apart, (told) => {
       const found = decodeSegments(learned(targetOf(told)), grid)
@@ -79,7 +79,7 @@ test('ignored segments do not contribute to the loss', () => {
   assert.deepEqual([weightAt(32), weightAt(63)], [0, 0]);
 });
 
-test("the target of a segment that crosses a chunk boundary keeps the segment's true end time", () => {
+test("the training target keeps an action's true end time even if that is past the end of the video chunk", () => {
   const target = targetOf([{ label: 1, start: 30, end: 36 }]);
   const last = target.subarray(63 * (classes + 4), 64 * (classes + 4));
   assert.deepEqual([...last.subarray(0, classes + 2)], [0, 1, 0, 3.5, 8.5]);

@@ -31,7 +31,7 @@ test('AUC is computed from the scores of all samples', () => {
   );
 });
 
-test('evaluation sums the cross-entropy separately for each candidate calibration temperature', () => {
+test('evaluation computes the cross-entropy at each candidate calibration temperature', () => {
   const network = { outputs: 2, scale, temperatures: [1, 2] };
   const { sums } = evaluated(
     classification,

@@ -123,7 +123,7 @@ describe('validation of reported classification totals', () => {
     });
   }
 
-  it('rejects totals without the loss at a requested temperature', () => {
+  it('rejects a report that lacks the loss for one of the calibration temperatures', () => {
     const expected = { outputs: 2, samples: 20, temperatures: [1, 2] };
     assert.match(
       classesProblem(withPart({ sums: { crossEntropy0: 1 } }), expected) ?? '',

@@ -16,7 +16,7 @@ describe('the score histogram bin', () => {
     );
   });
 
-  it('is an index below 256, with mirrored indices for probabilities p and 1 - p', () => {
+  it('of a probability p mirrors the bin of 1 - p', () => {
     fc.assert(
       fc.property(probability, (p) => {
         const bin = scoreBin(p);

@@ -45,7 +45,7 @@ function evaluationOf(classes: number, samplesInPart: number) {
   return { parts, counts: { positiveScores: tally.positives, negativeScores: tally.negatives } };
 }
 
-it('an evaluation report of 1,000 classes in 64 parts round-trips in less than 2 MB', (context) => {
+it('the evaluation results for 1,000 classes serialize losslessly to less than 2 MB', (context) => {
   const classes = 1000;
   const evaluated = evaluationOf(classes, blockSize);
   const { requestSerialize, requestDeserialize } = thawProto().Session.service.Open;

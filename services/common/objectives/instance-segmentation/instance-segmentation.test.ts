@@ -80,7 +80,7 @@ test('a predicted mask is mapped back to original image coordinates after stretc
   assert.deepEqual(found(0.51), []);
 });
 
-test('a detection below the confidence threshold does not take mask pixels from an overlapping detection', () => {
+test('a predicted mask loses no pixels to an overlapping low-confidence detection', () => {
   const edgesAt = (score: number) => {
     const [wide, narrow]: [Upright, Upright] = [[0.9, 0, 2], [score, 1.25, 2]]; // biome-ignore format: a table
     const outputs = answerOf([wide, narrow], (x) => (x > 1.25 ? narrow : wide));
@@ -91,7 +91,7 @@ test('a detection below the confidence threshold does not take mask pixels from 
   assert.deepEqual(edgesAt(0.3)[0], [0, 0, 32, 16]);
 });
 
-test('inside a crowd region, only the grid cells of a labeled object contribute to the mask loss', () => {
+test('the mask loss ignores a COCO crowd region, except where it overlaps a labeled object', () => {
   const target = new Float32Array(7 + 16 * 7);
   const boxes = [block([0, 0, 8, 2], true), block([2, 0, 4, 2])];
   instanceSegmentation.learning.addTarget?.(

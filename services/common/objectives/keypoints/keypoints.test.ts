@@ -62,7 +62,7 @@ test("a decoded keypoint is the score-weighted mean of the nearby grid cells' pr
   assert.deepEqual(found(0.51), []);
 });
 
-test('OKS decreases with the distance to the true keypoint, or to an enlarged box for an object without keypoints', () => {
+test('keypoint similarity (OKS) decreases with the distance from the ground truth', () => {
   const { similarityOf: overlapOf } = oksMeasure(skeleton);
   const unposed = withNose([0, 0, 0], { edges: [10, 20, 30, 30] });
   const ofFive = Math.exp(-(5 ** 2) / (2 * 50));
@@ -70,7 +70,7 @@ test('OKS decreases with the distance to the true keypoint, or to an enlarged bo
   assertNear([overlapOf(withNose([53, 6, 1]), unposed), overlapOf(withNose([-10, 40, 1]), unposed)], [ofFive, 1]);
 });
 
-test('per-keypoint OKS uses confident detections of the same class, and excludes crowds', () => {
+test('per-keypoint similarity (OKS) ignores COCO crowd regions and detections of another class', () => {
   const truth = withNose([10, 6, 1]);
   const rowsOf = (found: PredictedBox, ...truths: LabeledBox[]) => {
     const part = newTally();
@@ -84,7 +84,7 @@ test('per-keypoint OKS uses confident detections of the same class, and excludes
   assert.deepEqual(rowsOf({ ...truth, score: 1 }, truth, { ...truth, label: 1 }), [['nose', 2, 0.5]]);
 });
 
-test("keypoint decoding down-weights heatmap cells that are far from the object's regressed keypoint", () => {
+test('keypoint decoding prefers a nearby heatmap peak to a slightly stronger distant one', () => {
   const [grid, size] = [
     { width: 10, height: 5 },
     { width: 20, height: 15 },
@@ -111,7 +111,7 @@ test("the keypoint regression loss weight depends on the object's size, not its 
   assertNear(weights, [...[0, 0, 0, 0], ...[0, 0.5, 0.5, 0], ...[0, 0.5, 0.5, 0]]);
 });
 
-test('grid cells within 1.5 cells of a keypoint get offset targets', () => {
+test("grid cells are trained to predict a keypoint's offset only within a radius of 1.5 cells", () => {
   const weights = targetsAt(wayWeight, withNose([9.6, 6, 1]));
   assertNear(
     weights.map((weight) => 7 * weight),

@@ -41,7 +41,7 @@ it('language model evaluation keeps per-text results only for the test set', () 
   assert.deepEqual(evaluated([[1, 0.5]], false).parts[0]?.kept, {});
 });
 
-it('language modeling totals are rejected for missing sums or out-of-range samples', () => {
+it("a trainer's evaluation report is rejected if it lacks a required sum or has an invalid sample index", () => {
   const expected = { ...network, temperatures: [], samples: 1 };
   const found = evaluated([[1, 0.5], [2, 0.5]]); // biome-ignore format: a table
   assert.match(evaluation.problem(found, expected) ?? '', /^reported part 0, .*invalid sample/);
@@ -51,7 +51,7 @@ it('language modeling totals are rejected for missing sums or out-of-range sampl
   }
 });
 
-it('an evaluation part without texts is valid, with a loss of 0 and a perplexity of 1', () => {
+it('evaluating zero texts gives a loss of 0 and a perplexity of 1', () => {
   assert.equal(evaluation.problem(evaluated([]), { ...network, temperatures: [], samples: 1 }), null);
   const metrics = evaluation.metrics(sumEvaluated([evaluated([])]), network);
   assert.deepEqual(metrics, { loss: 0, perplexity: 1, nextTokens: 0, count: 0 });

@@ -32,7 +32,7 @@ test('the multi-label report lists the highest-loss mistakes first', () => {
   assert.deepEqual([table?.columns.at(-1), table?.rows[1]], ['trained on', ['fly', 1, 0.333, 1, 0.5, 0.125, 1, 7]]);
 });
 
-test('a label with fewer than five positives uses the threshold tuned on all labels together', () => {
+test('a label with fewer than five positive samples falls back to the global decision threshold', () => {
   const thresholdsWith = (flying: number) => {
     const all = Array.from({ length: 10 }, (_, i) => ({
       label: tagSet([...(i < 5 ? [0] : []), ...(i < flying ? [1] : [])]),
@@ -69,7 +69,7 @@ test('a label without positive samples is excluded from mean average precision a
   ]);
 });
 
-test('the tuned threshold of a label is a round number within the score interval that maximizes F1', () => {
+test("a label's decision threshold is tuned to a round number that maximizes F1", () => {
   for (const [own, others, threshold] of [
     [[0.875, 0.5], [0.75, 0.625], 0.81],
     [[0.875, 0.75, 0.5], [0.625, 0.25], 0.38],

@@ -21,7 +21,7 @@ test('probabilities round-trip exactly through the score histogram', () => {
   );
 });
 
-test('a very large dataset uses coarser score bins, with the same relative precision near 0 and 1', () => {
+test('the score histogram of a very large dataset still distinguishes probabilities close to 0 or 1', () => {
   assert.deepEqual(
     [joinedCells(100, 40_000), joinedCells(100, 42_000), joinedCells(600, 50_000)],
     [1, 2 ** 14, 2 ** 17],
@@ -35,12 +35,12 @@ test('a very large dataset uses coarser score bins, with the same relative preci
   }
 });
 
-test('adjacent probabilities are merged into one bin only if there are more than 2²² scores', () => {
+test('the score histogram rounds probabilities only if there are more than 2²² of them', () => {
   const neighbours = [0.25 + 3 * 2 ** -25, 0.25 + 2 ** -25];
   assert.deepEqual([kept(neighbours, 2 ** 22), kept(neighbours, 2 ** 22 + 1)], [neighbours, [0.25]]);
 });
 
-test('each label has separate score histograms for positives and negatives, omitted if empty', () => {
+test('each label has separate score histograms for positive and negative samples', () => {
   const tally = new ScoreTally(2, 3);
   for (const [isOwn, probability] of [[false, 0.25], [true, 0.25], [false, 0.75]] as const) tally.add(1, isOwn, probability); // biome-ignore format: a table
   assert.deepEqual(Object.keys(tally.counts()), ['with 1', 'without 1']);

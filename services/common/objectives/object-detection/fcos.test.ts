@@ -55,7 +55,7 @@ test('detection predictions list the boxes above the confidence threshold, in or
   ]);
 });
 
-test("grid cells near an object's center get its class and the distances to its box sides as targets", () => {
+test("grid cells near an object's center are trained to predict that object's class and box", () => {
   const target = (...told: readonly (readonly [label: number, edges: readonly number[], isIgnored?: boolean])[]) => {
     const row = new Float32Array(16 * 8);
     const all = told.map(([label, edges, isIgnored = false]) => ({ label, edges, isIgnored }));
@@ -113,7 +113,7 @@ for (const [what, all, lines] of tellers) {
   test(`FCOS assigns an object to the grid cells ${what}`, () => assert.equal(targetOf(...all).lines, lines));
 }
 
-test("box distance targets stay positive if a tiny object does not contain its grid cell's center", () => {
+test('the box regression targets of an object smaller than a grid cell are positive', () => {
   const { row } = targetOf(aBox(0, 4.6, 2.6, 4.9, 2.8));
   assertNear(row.subarray(8 * 18, 8 * 19), [1, 0, 0.05, 0.05, 0.4, 0.3, 1, 1]);
 });
@@ -154,7 +154,7 @@ test('a box that extends beyond the image is clipped', () => {
   );
 });
 
-test('the uncertainty of a suggested box peaks when its score equals the confidence threshold', () => {
+test('a predicted box is most uncertain when its score equals the confidence threshold', () => {
   const dog = { name: 'dog', score: 0.5, edges: [0, 0, 20, 10] };
   for (const [scoreMin, doubt, shown] of [
     [undefined, 0.5 / 0.6, [dog]],

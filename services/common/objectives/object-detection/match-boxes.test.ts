@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Box, type GroundTruthFlags, matchBoxes, matchDetections } from './match-boxes.ts';
 
-test('a detection is matched by IoU to an object, and by intersection over its own area to a COCO crowd region', () => {
+test('box matching uses IoU for objects, and intersection over detection area for COCO crowd regions', () => {
   const small: Box = [1, 2, 4, 6];
   const large: Box = [2, 4, 5, 7];
   // They share 3 x 4, of areas of 24 and 35.

@@ -28,7 +28,7 @@ function drawnQuestion(seed: number): DrawnRow[] {
   });
 }
 
-test("a question's windows are scored together, whichever trainers evaluated them", () => {
+test('QA metrics do not depend on how the context windows are distributed among trainers', () => {
   const questions = Array.from({ length: 300 }, (_, seed) => drawnQuestion(seed));
   const rows = questions.flat();
   const expected = questions.map((own) => {

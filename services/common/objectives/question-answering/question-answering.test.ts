@@ -110,7 +110,7 @@ for (const [what, outputs, answer, mayLack] of windowCases) {
   });
 }
 
-test('the test report lists a wrongly answered question once, under the context window that contains the answer', () => {
+test('the test report lists a wrongly answered question once, even if its context spans two windows', () => {
   const rows = twoWindows([pointingAt(1, 1), pointingAt(1, 1)], 'him');
   const mistakes = (isTest: boolean) =>
     evaluated(questionAnswering, { outputs: 2, scale, isTest }, rows)

@@ -40,7 +40,7 @@ it('regression evaluation reports R² and the MAE in the original unit of the la
   );
 });
 
-it('regression metrics are preserved when error sums are converted to another target scale', () => {
+it('MAE and R² are unchanged when evaluation results are converted to another label scale', () => {
   const [labels, answers] = [
     [900, 1000, 1400],
     [910, 1200, 1300],

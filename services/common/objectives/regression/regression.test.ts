@@ -44,7 +44,7 @@ test('a regression label or error beyond 1,024 standard deviations is rejected',
   }
 });
 
-test('error sums converted to another target scale equal sums computed directly at that scale', () => {
+test('rescaling regression errors gives the same totals as evaluating at the new scale', () => {
   const to = { scale: 500, offset: 500 };
   const answers = [answering(750, 1000), answering(1500, 1000)];
   const moved = errorsAtScale(evaluated(regression, network, answers).sums, { from: scale, to });
@@ -52,7 +52,7 @@ test('error sums converted to another target scale equal sums computed directly 
   assert.deepEqual([moved.sums, moved.counts], [counted.sums, counted.counts]);
 });
 
-test('rescaling an error histogram moves counts to the nearest bin, and clamps them at both ends', () => {
+test('rescaling an error histogram moves each count to the nearest valid bin', () => {
   const errors = { cells: [0, 3, 80, 159, 160], counts: [1, 2, 3, 4, 5] };
   const sums = { sums: {}, counts: { errors }, kept: {}, count: 15, badSamples: 0 };
   const at = (unit: number) => errorsAtScale(sums, { from: scale, to: { ...scale, scale: unit } }).counts.errors;
@@ -60,7 +60,7 @@ test('rescaling an error histogram moves counts to the nearest bin, and clamps t
   assert.deepEqual(at(250 / 1.05), { cells: [1, 4, 81, 160], counts: [1, 2, 3, 9] });
 });
 
-test("a trainer's regression report is rejected if it has more errors than samples, bad indices or missing sums", () => {
+test("a trainer's regression report is rejected if it is incomplete or inconsistent", () => {
   const { sums } = evaluated(regression, network, [answering(1, 2), answering(3, 4)]).sums;
   const problem = (changes: object) => {
     const parts = [{ part: 4, count: 2, badSamples: 0, sums, counts: {}, kept: {}, ...changes }];

@@ -214,7 +214,7 @@ for (const [what, chunk, code] of [
   });
 }
 
-it('the blob client makes five attempts on transient errors, or retries for patienceSeconds if the server is down', async (context) => {
+it('the blob client retries longer for an unavailable server than for other errors', async (context) => {
   const pause = context.mock.method(timers, 'setTimeout', async () => undefined);
   syncBuiltinESMExports();
   context.after(() => {

@@ -74,7 +74,7 @@ test('an interrupted sample fetch resumes at the same byte', async (context) => 
   ]);
 });
 
-test('a sample that is unreadable from the start or midway does not affect the other samples', async (context) => {
+test('an unreadable sample does not affect the other samples in the same fetch', async (context) => {
   const unreadable = { code: 'SourceNotFound', message: 'gone', isTransient: false };
   const samples = await fetchedFrom(context, (call) => {
     call.write({ parts: [{ row: 7, unreadable }] });

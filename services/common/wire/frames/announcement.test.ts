@@ -10,7 +10,7 @@ import {
   toFixedPoint,
 } from './announcement.ts';
 
-test('fixed-point conversion rounds to 2^-24, and maps magnitudes beyond 2^27 to NaN', () => {
+test('fixed-point conversion rounds to multiples of 2^-24, and turns out-of-range values into NaN', () => {
   assert.deepEqual([1.5, -0.75 * 2 ** -24, 2 ** 27].map(toFixedPoint), [3n << 23n, -1n, 1n << 51n]);
   assert.deepEqual(
     [0.75, -0.25].map((units) => toFixedPoint(units * 2 ** -24)),
@@ -26,7 +26,7 @@ test('NaN propagates through a vector sum', () => {
   assert.equal(vectors[0]?.[0], 1n);
 });
 
-test("the message that precedes a step's gradients is rejected if it is truncated or has extra bytes", () => {
+test('a gradient metadata message is rejected if it is truncated or has extra bytes', () => {
   const sums = { acknowledgedSyncPoint: 1, count: 2n, weight: 3n, loss: -4n, machine: 2n ** 63n };
   const lists = { maxima: Uint32Array.of(5, 6, 7), statistics: BigInt64Array.of(-8n) };
   const announcement = { ...sums, ...lists, tensorSet: 'ab'.repeat(32) };
@@ -40,7 +40,7 @@ test("the message that precedes a step's gradients is rejected if it is truncate
   });
 });
 
-test("the message that precedes a step's gradients must fit in one network frame", () => {
+test('a gradient metadata message is limited to 512 KiB', () => {
   const tensors = (512 * 1024 - 80 - 8 * 1000) / 4;
   assert.deepEqual(
     [tensors, tensors + 1].map((count) => fitsAnnouncement({ tensors: count, statistics: 1000 })),

@@ -12,7 +12,7 @@ import { startServer } from './start-server.ts';
 
 const blob = Buffer.from('0123456789');
 
-it('the blob server sends from the requested offset, and opens no file if no bytes remain', async (context) => {
+it('the blob server starts sending at the requested offset', async (context) => {
   const opened: number[] = [];
   let sent = 0;
   async function* data(offset: number): AsyncGenerator<Buffer> {

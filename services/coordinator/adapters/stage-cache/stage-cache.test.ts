@@ -69,7 +69,7 @@ const stateFile = (digest: string): string => path.join(stageFolder(cacheDirecto
 const fileOf = ({ key }: StageResult): string => resultFile(stageFolder(cacheDirectory), key);
 
 describe('cached stages', () => {
-  it('are found even if the stage was rolled back to the pretrained weights', async () => {
+  it('include stages that were rolled back to the pretrained weights', async () => {
     const job = aJob('job');
     const stage = await withStates(first, job, 'first');
     const best = { epoch: 0, value: 0.5, stored: null };
@@ -89,7 +89,7 @@ describe('cached stages', () => {
     await other.blobs.verify(shorter.latestState.digest);
   });
 
-  it('are read back with all optional fields intact, even without an accuracy', async () => {
+  it('keep all optional fields when written and read back', async () => {
     const job = aJob('job');
     const stage = await withStates(first, job, 'first');
     const retention = { accuracy: 0.5, loss: 2, drop: 0.25 };
@@ -181,7 +181,7 @@ describe('cached stages', () => {
     });
   }
 
-  it('are read from a file of version 1', async () => {
+  it('can be read from the older file format (version 1)', async () => {
     const [kept] = await keepBoth();
     await resealed(fileOf(kept), '"latestState"', '"held"');
     await edited(fileOf(kept), '{"version":2', '{"version":1');
@@ -237,7 +237,7 @@ describe('caching a finished stage', () => {
   });
 });
 
-describe('the cache lookup for a stage that is cached with fewer epochs', () => {
+describe('a cache lookup that finds a stage trained for fewer epochs than requested', () => {
   /** Caches both stages, the second also under its epochs key. Returns a lookup for a longer second stage. */
   async function keepShorter(changes: Partial<StageResult['record']> = {}) {
     const [before, last] = await keepBoth();
@@ -248,34 +248,34 @@ describe('the cache lookup for a stage that is cached with fewer epochs', () => 
     return { before, last, other, find };
   }
 
-  it('fetches the training states of both the shorter cached stage and the preceding stage', async () => {
+  it('fetches the saved weights of that stage and of the preceding stage', async () => {
     const { before, last, other, find } = await keepShorter();
     const { results, shorter, badSamples } = await find();
     assert.deepEqual([results, shorter?.latestState, badSamples], [[before], last.latestState, bad]);
     for (const digest of [before, last].flatMap(statesOf)) assert.ok(await other.blobs.has(digest));
   });
 
-  it('marks the shorter stage and the preceding stages as recently used', async () => {
+  it('marks that stage and the preceding stage as recently used', async () => {
     const { before, find } = await keepShorter();
     await find();
     const used = (await listStages(stageFolder(cacheDirectory))).filter(({ usedAt }) => usedAt === now);
     assert.deepEqual(new Set(used.map(({ key }) => key)), new Set([before.key, epochsKey]));
   });
 
-  it("returns only the preceding stages if the shorter stage's state is missing", async () => {
+  it('returns only the preceding stage if the saved weights of the found stage are missing', async () => {
     const { before, last, find } = await keepShorter();
     await rm(stateFile(last.latestState.digest));
     assert.deepEqual([await find(), warnings.length], [{ results: [before], badSamples: bad }, 1]);
   });
 
-  it('ignores a shorter stage that was rolled back', async () => {
+  it('ignores that stage if it was rolled back', async () => {
     const { find } = await keepShorter({ rolledBack: { toEpoch: 0 }, best: { epoch: 3, value: 0.5, stored: null } });
     assert.deepEqual([(await find()).shorter, warnings], [undefined, []]);
   });
 });
 
 describe('stage cache eviction', () => {
-  it('makes room for a new stage, and keeps the states that another stage references', async () => {
+  it('keeps a weights file that the evicted stage shares with a newer stage', async () => {
     const bytesMax = 25_000;
     const job = aJob('job', { bytesMax });
     const sized = await withStates(first, job, 'first', 10_000);
@@ -317,7 +317,7 @@ describe('stage cache eviction', () => {
     );
   });
 
-  it('removes expired stages, and may run concurrently', async () => {
+  it('removes expired stages without error when two evictions run at once', async () => {
     const [old] = await keepBoth();
     await utimes(fileOf(old), 1, (now - stageMillisecondsMax) / 1000 - 1);
     const files = await removable(stageMillisecondsMax);

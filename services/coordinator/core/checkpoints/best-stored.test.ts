@@ -88,7 +88,7 @@ describe('a new best epoch', () => {
     assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 0, isTested: true }, stateOfEpoch(0)]);
   });
 
-  it("stays in the trainers' memory after its upload only if the test evaluation needs its weights", () => {
+  it('is freed from trainer memory after the upload if the test evaluation will use other weights', () => {
     for (const changes of [{ weights: 'last' as const }, { stages: [aStage(), aStage()] }]) {
       const play = uploading(changes);
       assert.deepEqual(instruction(play), { epoch: 0, member: 0, isTested: false });
@@ -96,13 +96,13 @@ describe('a new best epoch', () => {
     }
   });
 
-  it('is logged once and kept if a trainer reports its upload twice', () => {
+  it('is logged only once if the upload is reported twice', () => {
     const play = uploading();
     for (const _ of [1, 2]) upload(play, 0);
     assert.deepEqual([logged(play, 'stateStored').length, commit(play, takeCheckpoint(play, 6)[0])], [1, []]);
   });
 
-  it('must be uploaded before its stage ends, even if the first upload report was lost', () => {
+  it('is uploaded before the next stage starts, even if an upload confirmation was lost', () => {
     const play = uploading({ stages: [aStage(), aStage()] });
     const { revision = 0 } = play.reportAll().reportAll().state.directive ?? {};
     assert.deepEqual([play.reportAll().kind(), play.state.directive?.revision], ['store', revision + 1]);
@@ -122,7 +122,7 @@ describe("a checkpoint taken before the best epoch's weights are uploaded", () =
     assert.ok(play.state.restorePoints[0]?.states.some((digest) => digest === stateOfEpoch(0)));
   });
 
-  it('is written once that upload finishes, even if a later epoch has become the best', () => {
+  it('is written once the upload finishes, even if a later epoch scores better', () => {
     const play = uploading();
     takeCheckpoint(play, 6);
     const report = aBestReport(play.state, 0);
@@ -132,7 +132,7 @@ describe("a checkpoint taken before the best epoch's weights are uploaded", () =
     assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 1, member: 0, isTested: true }, undefined]);
   });
 
-  it('is discarded if a better epoch makes that upload unnecessary', () => {
+  it("is discarded if a better epoch's weights are uploaded instead", () => {
     const play = uploading();
     takeCheckpoint(play, 6);
     assert.deepEqual(upload(play.reportAll().reportAll(rising), 1), []);
@@ -198,7 +198,7 @@ describe("the best epoch's weights, held in trainer memory", () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 6]);
   });
 
-  it('must still be uploaded before a checkpoint is written, even after a coordinator failover', () => {
+  it('are uploaded before the next checkpoint is written, even after a coordinator failover', () => {
     const play = takeOver(uploading());
     assert.deepEqual([instruction(play)?.member, takeCheckpoint(play, 6)], [0, []]);
     assert.equal(upload(play, 0)[0]?.step, 6);
@@ -211,7 +211,7 @@ describe('the last stage', () => {
     return play;
   };
 
-  it('is tested with the best weights in trainer memory before it is stored and cached', () => {
+  it('runs the test evaluation without waiting for the best weights to be saved', () => {
     const play = untilTest(uploading());
     const { isOfBest, restoreDigest } = play.work('evaluate');
     assert.deepEqual([isOfBest, restoreDigest, play.state.latestState], [true, '', null]);
@@ -236,7 +236,7 @@ describe('the last stage', () => {
     assert.deepEqual([isOfBest, restoreDigest, play.reportAll().state.test?.epoch], [undefined, '', 3]);
   });
 
-  it('is stored before the test evaluation if a trainer has to reload the best weights', () => {
+  it('is cached before the test evaluation if a trainer must download the best weights', () => {
     const play = untilTest(withOneCopy().storeBest());
     const { isOfBest, restoreDigest } = play.work('evaluate');
     assert.deepEqual([isOfBest, restoreDigest, play.cachedStages().length], [true, stateOfEpoch(0), 1]);

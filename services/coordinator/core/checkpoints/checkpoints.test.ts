@@ -88,7 +88,7 @@ describe('a checkpoint', () => {
     assert.equal(play.kinds().at(-1), 'snapshotStored');
   });
 
-  it('of a job that reused cached stages references only training states that are in the blob store', () => {
+  it('references no missing blobs when the job has reused cached stages', () => {
     const stages = ['a', 'b', 'c'].map((digit) => aStage({ name: digit, facts: `sha256:${digit.repeat(64)}` }));
     const kept = new JobDriver(aPlan({ stages })).gather(2).runToEnd([6, 5, 7, 8, 9, 7]).cachedStages().slice(0, 2);
     const play = new JobDriver(aPlan({ stages }), kept).gather(2);
@@ -130,7 +130,7 @@ describe('a checkpoint', () => {
     assert.deepEqual(play.state.pending.checkpoints, []);
   });
 
-  it('of a finished epoch contains the stage progress as of that epoch', () => {
+  it('that is reported after the epoch has ended still records the epoch in which it was taken', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const taken = [0, 1].map((member) => aCheckpointReport(play.state, { step: 100, member }));
     play.reportAll().reportAll();
@@ -170,7 +170,7 @@ describe('a checkpoint', () => {
     assert.ok(effects.some(({ kind }) => kind === 'discard'));
   });
 
-  it('evicts the oldest checkpoints, but keeps best weights that are still referenced', () => {
+  it('causes older checkpoints to be deleted, but not the best weights that are still needed', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const dropped: string[] = [];
     for (const step of [10, 20, 30, 40]) {
@@ -216,21 +216,21 @@ describe('a checkpoint reported by the trainers', () => {
     for (const step of [110, 120]) assert.deepEqual(answerAll(play, step).effects, []);
   });
 
-  it("fails the job if the trainers' states match but their metric sums differ", () => {
+  it('fails the job if the trainers agree on the weights but not on the training metrics', () => {
     const play = new JobDriver(longEpochs).gather(2);
     for (const member of [0, 1])
       say(play, aCheckpointReport(play.state, { step: 10, member, sums: sumsAfter(member) }), member);
     assert.equal(play.state.failure?.code, 'StateDiverged');
   });
 
-  it('for an earlier request leaves the current checkpoint request open', () => {
+  it('does not count as the response to a newer checkpoint request', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.dispatch({ kind: 'checkpointDue' });
     takeSnapshot(play, 10, { syncPoint: 0 });
     assert.equal(syncPointMessage(play.state)?.number, 1);
   });
 
-  it('is ignored if the reports lack the stored state or the metric sums', () => {
+  it('is ignored if the weights or the training metrics are missing', () => {
     for (const changes of [{ bytes: 0 }, { sums: null }]) {
       const play = new JobDriver(longEpochs).gather(2);
       play.dispatch({ kind: 'checkpointDue' });
@@ -272,7 +272,7 @@ describe('the best weights that a checkpoint references', () => {
     assert.ok(!digestsDropped(play.effects.slice(seen)).includes(best));
   });
 
-  it('are kept until the checkpoint is evicted, even if it is reported after a better epoch', () => {
+  it('are deleted only after that checkpoint is deleted, even if a later epoch scores better', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.reportAll([5, 9]).reportAll([5, 9]);
     const best = play.state.latestState?.digest;
@@ -292,12 +292,12 @@ describe('the best weights that a checkpoint references', () => {
   });
 });
 
-describe('the state blob of an incomplete checkpoint', () => {
+describe("a checkpoint that waits for one trainer's report", () => {
   for (const [epochs, isAwaited] of [
     [schedulesKeptMax - 1, true],
     [schedulesKeptMax, false],
   ] as const) {
-    it(`is ${isAwaited ? 'kept' : 'dropped'} when the last trainer reports ${epochs} epochs late`, () => {
+    it(`is ${isAwaited ? 'kept' : 'dropped'} if the report arrives ${epochs} epochs late`, () => {
       const play = training(2, { stages: [aStage({ steps: 4 * (epochs + 1) })] });
       const first = aCheckpointReport(play.state, { step: 4, member: 0 });
       say(play, first, 0);
@@ -308,7 +308,7 @@ describe('the state blob of an incomplete checkpoint', () => {
     });
   }
 
-  it('is deleted exactly once, after a checkpoint of a later step has been stored', () => {
+  it('has its data deleted once a later checkpoint has been stored', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const abandoned = aCheckpointReport(play.state, { step: 30, member: 0 });
     say(play, abandoned, 7);
@@ -369,7 +369,7 @@ describe('a graceful shutdown', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('during evaluation keeps waiting if only an older mid-epoch checkpoint has been stored', () => {
+  it('during evaluation keeps waiting if the newest stored checkpoint lacks the latest steps', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const { checkpoint } = answerAll(play, 10);
     assert.ok(checkpoint);
@@ -382,7 +382,7 @@ describe('a graceful shutdown', () => {
     ['stop', 'Cancelled'],
     ['suspend', 'Suspended'],
   ] as const) {
-    it(`by a ${kind} request is immediate during evaluation if the last step is already checkpointed`, () => {
+    it(`takes effect at once on a ${kind} request during evaluation if the last step is checkpointed`, () => {
       const play = new JobDriver(longEpochs).gather(2);
       takeSnapshot(play, 100);
       play.reportAll().dispatch({ kind, reason: 'asked' });
@@ -390,7 +390,7 @@ describe('a graceful shutdown', () => {
     });
   }
 
-  it("completes as soon as training halts at the newest checkpoint's step", () => {
+  it('completes immediately if no step was trained since the last checkpoint', () => {
     const play = new JobDriver(longEpochs).gather(2);
     takeSnapshot(play, 10);
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });

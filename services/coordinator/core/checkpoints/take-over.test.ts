@@ -135,7 +135,7 @@ describe('a replacement coordinator', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('detects that unsaved test metrics or a pending checkpoint load were lost in the failover', () => {
+  it('must roll back to a checkpoint if the failover lost in-memory data, such as test metrics', () => {
     const play = new JobDriver(plan).gather(members);
     assert.equal(isLostWithProcess(play.state), false);
     const tested = new JobDriver(plan).gather(members).runToEnd(script);

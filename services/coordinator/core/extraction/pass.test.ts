@@ -41,7 +41,7 @@ const chunksOf = (play: JobDriver) =>
 const statusOf = ({ state }: JobDriver) => jobStatus(state, [], 0);
 
 describe('feature extraction', () => {
-  it('assigns only uncached chunks of samples, and only to trainers that have requested work', () => {
+  it('assigns only samples whose features are not cached yet', () => {
     const play = report(gathered(2), 0, [1, 2]);
     assert.deepEqual(chunksOf(play), [[0, 3], undefined]);
     assert.deepEqual(chunksOf(report(report(play, 1), 0, [1, 2, 0])), [
@@ -74,7 +74,7 @@ describe('feature extraction', () => {
     });
   }
 
-  it('ends by releasing the trainers that exceed the number of data shards', () => {
+  it('releases surplus trainers at the end if there are more trainers than data shards', () => {
     const play = gathered(3);
     assert.deepEqual([play.kind(), membersOf(play), statusOf(play).trainersWanted], ['pass', [0, 1, 2], 3]);
     report(play, 2, allChunks);
@@ -90,12 +90,12 @@ describe('feature extraction', () => {
     assert.equal(play.runToEnd().kind(), 'finish');
   });
 
-  it('is followed by training without a pause if no trainer is released', () => {
+  it('is followed directly by training if all trainers are still needed', () => {
     const play = report(gathered(2, { shards: 8 }), 0, allChunks);
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 1]]);
   });
 
-  it('starts with the first trainer of a large job', () => {
+  it('can start as soon as one of four requested trainers is ready', () => {
     const kinds = [{}, { startsEarly: true as const }].map((size) =>
       new JobDriver(aPlan({ ...extracting, replicas: 4, ...size })).gather(1).kind(),
     );
@@ -111,20 +111,20 @@ describe('feature extraction', () => {
     );
   });
 
-  it('is repeated by a resumed run, but not after a rollback', () => {
+  it('runs again when a stopped job is resumed, but not after a rollback to a checkpoint', () => {
     const isOver = (isSameProcess: boolean) =>
       restore(report(gathered(1), 0, allChunks), isSameProcess).state.isPassOver;
     assert.deepEqual([isOver(false), isOver(true)], [undefined, true]);
   });
 
-  it('does not start while blocks are being ranked for unfreezing', () => {
+  it('does not start while the job is choosing which layers to unfreeze', () => {
     const stages = [aStage(), aStage({ name: 'block', ranked: 1 })];
     const kept = report(gathered(1, { stages }), 0, allChunks).runToEnd().cachedStages().slice(0, 1);
     const play = new JobDriver(aPlan({ ...extracting, replicas: 3, stages }), kept).gather(3);
     assert.deepEqual([play.kind(), membersOf(play)], ['rankBlocks', [0]]);
   });
 
-  it('is followed by training on all trainers, not the fastest subset, if features exceed the shared cache', () => {
+  it('is followed by training on all trainers if the features do not fit in the shared cache', () => {
     const membersAfter = (room: string) =>
       membersOf(report(gathered(2, { shards: 2, stageSeconds: [[10, 50]] }), 0, allChunks, { room }));
     assert.deepEqual(['job', 'stage', 'none'].map(membersAfter), [[0], [0], [0, 1]]);

@@ -40,7 +40,7 @@ it('assignShards keeps the assignment if the trainers are unchanged', () => {
   assert.deepEqual(assignShards(owners, members, 8), owners);
 });
 
-it('in an uneven split, assignShards gives the extra shard to the trainer that had the most shards', () => {
+it('if shards do not divide evenly, the trainer that had the most shards gets the extra one', () => {
   assert.deepEqual(assignShards(['c', 'a', 'b', 'b', 'b'], ['a', 'b'], 5), ['a', 'a', 'b', 'b', 'b']);
 });
 
@@ -49,7 +49,7 @@ it('assignShards rejects zero trainers, and more trainers than shards', () => {
   assert.throws(() => assignShards(null, ['a', 'b', 'c'], 2), /3 members for 2 shards/);
 });
 
-it('in an uneven split, assignShards gives the extra shards to the first trainers by default', () => {
+it('if shards do not divide evenly, the first trainers get the extra shards by default', () => {
   assert.deepEqual(assignShards(null, ['a', 'b', 'c'], 5), ['a', 'a', 'b', 'b', 'c']);
   assert.deepEqual(assignShards(['c', 'c', 'c', 'c'], ['a', 'b', 'c'], 4), ['c', 'c', 'a', 'b']);
 });

@@ -32,7 +32,7 @@ it('during a shutdown, the current trainers stay and no new trainer joins', () =
     assert.deepEqual(namesOf(chosenMembers({ ...state, wanted })), ['trainer-0', 'trainer-1']);
 });
 
-it('isGeneration is true only if the given trainers are exactly the current training group', () => {
+it('a list of trainers does not match the training group if one trainer is missing or replaced', () => {
   const { state } = training(2);
   const [first, second] = state.members as [Member, Member];
   const other = { ...second, incarnation: incarnationOf(5) };
@@ -42,7 +42,7 @@ it('isGeneration is true only if the given trainers are exactly the current trai
   );
 });
 
-it('areAllLeaving is true only for a non-empty group in which every member is leaving', () => {
+it('a group of trainers counts as leaving only if it is non-empty and every trainer is leaving', () => {
   const [staying] = training(1).state.members as [Member];
   const leaving = { ...staying, leaving: 'SIGTERM' };
   assert.deepEqual([[leaving], [leaving, staying], []].map(areAllLeaving), [true, false, false]);

@@ -4,7 +4,7 @@ import { aHello, aPlan, aStage, incarnationOf, JobDriver } from '../../testing/b
 import { lose, training } from '../../testing/driver-actions.ts';
 import { directiveFor, directiveMessage, issueDirective } from './directive.ts';
 
-it('a training command lists the ranks of the trainers that must reload the training state', () => {
+it('a training command lists the ranks of the trainers that must reload their weights', () => {
   const play = new JobDriver(aPlan({ replicas: 3 })).gather(3);
   const restoring = (...indices: number[]) => {
     const train = { ...play.work('train').train, restoring: indices.map(incarnationOf) };
@@ -62,7 +62,7 @@ for (const [event, finish, failure] of [
   });
 }
 
-it('a checkpoint request stays open when the trainers receive their next command', () => {
+it('a checkpoint request stays pending when the trainers move on to evaluation', () => {
   const play = training(2);
   play.dispatch({ kind: 'checkpointDue' });
   assert.equal(play.reportAll().state.syncPoint?.kind, 'checkpoint');

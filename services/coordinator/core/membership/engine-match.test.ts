@@ -36,7 +36,7 @@ it('a trainer with other library versions is accepted if its numerical results a
   assert.deepEqual([play.state.engine?.engineClass, play.state.engineChange], [first.engineClass, undefined]);
 });
 
-it('a job without a runtime fingerprint adopts the fingerprint of the next trainer that joins', () => {
+it('if no runtime fingerprint is recorded yet, the next trainer to join sets it for the job', () => {
   const play = abandoned({}, { runtimeDigest: '' });
   assert.deepEqual([joins(play, 1), joins(play, 2, { runtimeDigest: 'other' })], [true, false]);
 });
@@ -45,7 +45,7 @@ for (const [what, changes] of Object.entries(differing)) {
   describe(`a trainer with ${what}`, () => {
     it('is refused', () => assert.equal(joins(abandoned({}), 1, changes), false));
 
-    it('switches the whole job to its engine if engine changes are allowed', () => {
+    it('makes the job switch engines if the allowEngineChange option is set', () => {
       const play = abandoned({ allowsEngineChange: true });
       assert.deepEqual([joins(play, 1, changes), joins(play, 2), joins(play, 3, changes)], [true, false, true]);
       assert.equal(play.state.engineChange?.step, 1);

@@ -55,7 +55,7 @@ test('idle trainers are activated if measurements show that a larger training gr
   );
 });
 
-test('idle trainers are the first to replace a lost trainer and the first to be released on scale-down', () => {
+test('an idle trainer replaces a lost trainer', () => {
   const play = started();
   play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
   assert.deepEqual(membersOf(play.reportAll()), [1]);
@@ -76,7 +76,7 @@ for (const [what, { trainers, own, exchange = 0, left = 10_000, tried = [] }, ex
   { trainers: number; own: number; exchange?: number; left?: number; tried?: [number, number][] },
   number?,
 ][]) {
-  test(`the trainer group ${what}`, () => {
+  test(`the automatically sized group of active trainers ${what}`, () => {
     const beats = Array.from({ length: trainers }, () => ({
       ownSeconds: own,
       exchangeSeconds: exchange,

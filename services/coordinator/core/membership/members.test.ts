@@ -33,7 +33,7 @@ describe('a joining trainer', () => {
     );
   });
 
-  it('has its ready message ignored if the message is a duplicate or does not describe the engine', () => {
+  it('cannot report ready twice, or without describing its compute engine', () => {
     const play = new JobDriver(aPlan()).gather(1);
     play.dispatch({ kind: 'hello', hello: aHello(1) });
     assertIgnored(
@@ -43,7 +43,7 @@ describe('a joining trainer', () => {
     );
   });
 
-  it('is refused if its engine or device differs, even if its determinism check matches', () => {
+  it('is refused if it uses a different engine or device than the other trainers', () => {
     const play = new JobDriver(aPlan()).gather(1);
     const engineClass = {
       engine: 'tensorflow',
@@ -77,7 +77,7 @@ describe('a joining trainer', () => {
     assert.deepEqual(play.state.failure, { code: failure.code, message: 'trainer-0: no addon', trainer: 'trainer-0' });
   });
 
-  it('that was started manually (a guest) is included if ready, but never delays the start of training', () => {
+  it('that was started manually never delays the start of training', () => {
     const play = new JobDriver(aPlan()).gather(1);
     for (const index of [7, 8]) play.dispatch({ kind: 'hello', hello: aHello(index, { isGuest: true }) });
     play.dispatch({ kind: 'ready', from: incarnationOf(7), ready: aReady() });
@@ -88,7 +88,7 @@ describe('a joining trainer', () => {
 });
 
 describe('a departing trainer', () => {
-  it("is marked as lost only if the exited process matches both the trainer's name and PID", () => {
+  it('is marked as lost only by a process exit report with the matching name and PID', () => {
     const play = training(2);
     const exited = { kind: 'exited', name: 'trainer-1', pid: 101, reason: 'SIGKILL' } as const;
     assertIgnored(play, { ...exited, pid: 100 }, { ...exited, name: 'trainer-7' });

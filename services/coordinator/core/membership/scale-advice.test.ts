@@ -5,12 +5,12 @@ import { adviseOnPass, adviseOnSteps } from './scale-advice.ts';
 const room = { min: 1, max: 64, startSeconds: 30, isOneMachine: false };
 
 describe('scaling advice for feature extraction', () => {
-  it('adds trainers as long as each would work longer than its startup time', () => {
+  it('adds trainers only while each new trainer would work for longer than it takes to start', () => {
     const advice = adviseOnPass({ secondsLeft: 900, limit: 'decoding' }, 1, room);
     assert.deepEqual([advice?.trainers, advice?.limit, Math.round(advice?.savedSeconds ?? 0)], [29, 'decoding', 840]);
   });
 
-  it('respects the maximum, and names the bottleneck', () => {
+  it('never exceeds the maximum number of trainers', () => {
     const advise = (limit: 'compute' | 'bucket') => adviseOnPass({ secondsLeft: 900, limit }, 2, { ...room, max: 4 });
     assert.deepEqual(advise('compute'), { trainers: 4, savedSeconds: 435, limit: 'frozen layers' });
     assert.equal(advise('bucket')?.limit, 'bucket');
@@ -43,7 +43,7 @@ describe('scaling advice for training steps', () => {
     assert.ok((advice?.savedSeconds ?? 0) > 6000, `${advice?.savedSeconds} s`);
   });
 
-  it('adds trainers for large gradients on a single machine, but not across machines', () => {
+  it('adds trainers for a model with large gradients only if all trainers share one machine', () => {
     const large = beats(1, { gradientBytes: 600e6 });
     assert.equal(adviseOnSteps(large, room, steps), null);
     assert.equal(adviseOnSteps(large, { ...room, isOneMachine: true }, steps)?.trainers, 8);
@@ -68,7 +68,7 @@ describe('scaling advice for training steps', () => {
     assert.equal(adviseOnSteps(beats(1), room, { ...steps, left: 3 }), null);
   });
 
-  it("bases the time saved on the slowest trainer's compute time and the shortest exchange time", () => {
+  it("estimates the time saved from the slowest trainer's compute time", () => {
     const uneven = [
       { ownSeconds: 2, exchangeSeconds: 1, gradientBytes: 0 },
       { ownSeconds: 3, exchangeSeconds: 7 / 64, gradientBytes: 0 },

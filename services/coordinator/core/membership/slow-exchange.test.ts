@@ -29,23 +29,23 @@ it('a slow gradient exchange is reported with the advice to use local steps and 
   assert.deepEqual(found, { stage: 'all', share: 0.75, localSteps: 64, trainers: 1 });
 });
 
-it('slow-exchange advice suggests fewer trainers only if that is clearly faster and allowed', () => {
+it('scaling down is not advised if the speedup is small or the job is at trainers.min', () => {
   assert.deepEqual(remedies(slow), [32, 0]);
   assert.deepEqual(remedies([beat(0.25, 0.75), beat(0.25, 0.75)], {}, 2), [64, 0]);
 });
 
-it('a gradient exchange is not reported as slow if it waits for a straggler or takes only half the step', () => {
+it('a gradient exchange is not reported as slow if a straggler is the cause or it takes only half the step', () => {
   assert.equal(remedies([beat(0.1, 0.95), beat(1, 0.05)]), null);
   assert.equal(remedies([beat(0.25, 0.25), beat(0.25, 0.25)]), null);
 });
 
-it('advice for a slow gradient exchange suggests more local steps only if that raises the current setting', () => {
+it('advice for a slow gradient exchange never suggests lowering the localSteps option', () => {
   assert.deepEqual(remedies(slow, { exchangesPerStep: 1 / 2 }), [64, 0]);
   assert.deepEqual(remedies([beat(0.25, 0.75), beat(0.25, 0.75)], { exchangesPerStep: 1 / 64 }), [0, 1]);
   assert.equal(remedies(slow, { exchangesPerStep: 1 / 64 }), null);
 });
 
-it('a slow exchange is not reported if the stage ends soon or feature extraction dominated its time', () => {
+it("a slow gradient exchange is not reported if it is a small part of the stage's total time", () => {
   assert.equal(remedies(slow, { expectedLeft: 60, elapsedSeconds: 0 }), null);
   assert.equal(remedies(slow, { elapsedSeconds: 36_000 }), null);
 });

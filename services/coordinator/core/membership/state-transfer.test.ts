@@ -29,7 +29,7 @@ function told({ state }: JobDriver): StateTransfer {
 }
 
 describe('a training state transfer to joining trainers', () => {
-  it('names the sender, the receivers, the state size and the part size', () => {
+  it('is announced with the sending trainer, the receiving trainers and the size in bytes', () => {
     const play = joined(2);
     assert.equal(play.work('train').train.firstStep, 3);
     assert.deepEqual(told(play), { member: 0, receiving: [1, 2], bytes: 3500, partBytes });
@@ -58,7 +58,7 @@ describe('a training state transfer to joining trainers', () => {
     assert.deepEqual(membersOf(play), [0, 6]);
   });
 
-  it('admits no further trainer while there are as many trainers as shards, even if the sender is leaving', () => {
+  it('never raises the number of trainers above the number of data shards', () => {
     const play = joined(1, { shards: 2 });
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.deepEqual(membersOf(play.join(1, 7).prepared()), [0, 5]);
@@ -87,7 +87,7 @@ describe('a training state transfer to joining trainers', () => {
     assert.deepEqual(membersOf(play.stateReceived(5)), [5]);
   });
 
-  it('keeps the trainer that has the state when the job scales down', () => {
+  it('prevents a scale-down from removing the only trainer that has the current weights', () => {
     const play = new JobDriver(aPlan({ replicas: 2, trainersMin: 1, transferPartBytes: partBytes })).gather(2);
     lose(play, 0);
     stand(play, 1, 2);

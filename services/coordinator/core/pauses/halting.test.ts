@@ -4,7 +4,7 @@ import { aCheckpointReport, incarnationOf, sumsAfter } from '../../testing/build
 import { lose, setSteps, training } from '../../testing/driver-actions.ts';
 import { directiveMessage, issueDirective } from '../membership/directive.ts';
 
-it('the job fails if paused trainers report different metric sums after at least one step', () => {
+it('the job fails if paused trainers disagree on the training metrics', () => {
   const haltedAfter = (appliedStep: number) => {
     const play = setSteps(lose(training(3), 1), { 0: appliedStep });
     play.positions.set(incarnationOf(2), { appliedStep, sums: sumsAfter(3) });
@@ -28,21 +28,21 @@ for (const [what, place] of [
   });
 }
 
-it('a pending state restore is requested again after training was paused', () => {
+it('a trainer that was told to reload weights is told again after a pause', () => {
   const play = training(3);
   const train = { ...play.work('train').train, restoreDigest: 'sha256:held', restoring: [incarnationOf(2)] };
   play.state = issueDirective(play.state, { kind: 'train', train }).state;
   assert.deepEqual(setSteps(lose(play, 1), { 0: 0, 2: 0 }).reportAll().work('train').train, train);
 });
 
-it('a graceful shutdown saves no checkpoint if no halted trainer holds the current state', () => {
+it('a graceful shutdown saves no checkpoint if no trainer has the current weights', () => {
   const play = training(2).reportAll().reportAll();
   play.dispatch({ kind: 'stop', reason: 'SIGINT' });
   const { phase, restorePoints } = setSteps(play, { 0: 0, 1: 0 }).reportAll().state;
   assert.deepEqual([phase, restorePoints], ['Cancelled', []]);
 });
 
-it('step 1 is repeated if the only trainer that applied it reports no metrics for it', () => {
+it('the first step is repeated if the only trainer that completed it reports no metrics', () => {
   const play = setSteps(lose(training(3), 1), { 0: 0 });
   play.positions.set(incarnationOf(2), { appliedStep: 1, sums: null });
   assert.equal(play.reportAll().work('train').train.firstStep, 1);
@@ -76,7 +76,7 @@ describe('trainers that have started training', () => {
     assert.deepEqual([play.kind(), play.state.syncPoint], ['halt', null]);
   });
 
-  it('receive a pause request that supersedes an open checkpoint request', () => {
+  it('are told to pause for a scale-down even while a checkpoint request is pending', () => {
     const play = training(2);
     play.dispatch({ kind: 'reached', step: 1 });
     play.dispatch({ kind: 'checkpointDue' });

@@ -60,7 +60,7 @@ function takeUp(play: JobDriver): void {
 
 describe('a run that is set to pause after some epochs', () => {
   for (const isWrittenLate of [false, true]) {
-    it(`stops after the given number of epochs, with a checkpoint written ${isWrittenLate ? 'late' : 'early'}`, () => {
+    it(`stops after those epochs if the checkpoint is written ${isWrittenLate ? 'late' : 'early'}`, () => {
       const play = paused({ stage: 0, epochs: 1 });
       trainEpoch(play, isWrittenLate);
       assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 4]);
@@ -110,14 +110,14 @@ describe('a sweep trial whose coordinator keeps running during a pause', () => {
   const pause = { stage: 0, epochs: 1, comparedBy: 'accuracy' };
 
   for (const isWrittenLate of [false, true]) {
-    it(`is suspended at the epoch where trials are compared, with a checkpoint written ${isWrittenLate ? 'late' : 'early'}`, () => {
+    it(`is suspended for comparison with other trials if the checkpoint is written ${isWrittenLate ? 'late' : 'early'}`, () => {
       const play = paused(pause);
       trainEpoch(play, isWrittenLate);
       assert.deepEqual([play.state.phase, scoreAtPause(play.state)?.epochs], ['Suspended', 1]);
     });
   }
 
-  it("shows its last epoch's validation metrics even though the checkpoint lacks them", () => {
+  it('still shows the latest validation metrics while suspended', () => {
     const play = paused(pause);
     trainEpoch(play);
     const judged = metricsBySplit(play.state, []);
@@ -130,7 +130,7 @@ describe('a sweep trial whose coordinator keeps running during a pause', () => {
     assert.equal(displayedState(play.state), play.state);
   });
 
-  it('keeps its score across a coordinator failover, then resumes until the next pause', () => {
+  it('keeps its score across a coordinator failover', () => {
     const play = paused(pause);
     trainEpoch(play);
     takeUp(play);
@@ -164,7 +164,7 @@ describe('a sweep trial whose coordinator keeps running during a pause', () => {
   });
 });
 
-describe('a sweep trial that finishes validation before its pause checkpoint is stored', () => {
+describe('a sweep trial that is about to pause and waits for a checkpoint', () => {
   const pause = { stage: 0, epochs: 1, comparedBy: 'accuracy' };
 
   /** Trains the epoch before the pause. Returns the members' checkpoint reports without delivering them. */
@@ -191,7 +191,7 @@ describe('a sweep trial that finishes validation before its pause checkpoint is 
   };
   const judgements = (play: JobDriver): number => play.kinds().filter((kind) => kind === 'epochEvaluated').length;
 
-  it('is suspended without the checkpoint if a coordinator failover made that checkpoint unusable', () => {
+  it('is suspended without the checkpoint if a coordinator failover invalidated it', () => {
     const play = paused(pause);
     const taken = trained(play);
     replaced(play);
@@ -200,7 +200,7 @@ describe('a sweep trial that finishes validation before its pause checkpoint is 
     assert.deepEqual([play.state.phase, scoreAtPause(play.state)?.epochs], ['Suspended', 1]);
   });
 
-  it('still gets its checkpoint written if a coordinator failover happened earlier in the epoch', () => {
+  it('writes the checkpoint even after a coordinator failover earlier in the epoch', () => {
     const play = paused(pause);
     replaced(play);
     const taken = trained(play);
@@ -217,14 +217,14 @@ describe('a sweep trial that finishes validation before its pause checkpoint is 
     assert.ok(isLostWithProcess(decodeState(encodeState(play.state))));
   });
 
-  it('waits for a checkpoint that is being written, even if a trainer was lost before the evaluation', () => {
+  it('keeps waiting for the checkpoint write even if a trainer is lost', () => {
     const play = paused(pause);
     for (const one of trained(play)) play.dispatch(one);
     judge(lose(play, 1));
     assertMatches([play.state.phase, play.state.reason], ['Storing', /checkpoint/]);
   });
 
-  it('stops waiting for the checkpoint only if a trainer is lost before reporting its part', () => {
+  it('stops waiting if a trainer is lost before contributing to the checkpoint', () => {
     const play = paused(pause);
     const taken = trained(play);
     judge(play);
@@ -261,7 +261,7 @@ describe('a sweep trial that is compared with other trials in its second stage',
     assert.deepEqual(displayedState(state).stages, state.stages);
   });
 
-  it('has a score only while it is suspended at the epoch where trials are compared', () => {
+  it('has no score unless it is suspended for that comparison', () => {
     const state = atPause();
     const others = [{ ...pause, stage: 0 }, { ...pause, epochs: 2 }, undefined].map((one) => withPause(state, one));
     for (const other of [{ ...state, suspended: null }, ...others]) {

@@ -29,7 +29,7 @@ describe('trainers that join while others train', () => {
     assert.equal(play.state.preparation, null);
   });
 
-  it("are told their future shard assignment and the epoch's step range in advance", () => {
+  it('are told in advance which data shards they will train on', () => {
     const play = growing(3).join(2, 1);
     const told = directiveFor(play.state, incarnationOf(2));
     play.prepared();
@@ -82,7 +82,7 @@ describe('trainers that join while others train', () => {
     assert.equal(play.kind(), 'halt');
   });
 
-  it('skip the cache warm-up if fewer than trainers.min trainers are still training', () => {
+  it('skip the feature cache warm-up if the job has too few active trainers to keep training', () => {
     const alone = growing(2).join(1, 1);
     alone.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
     assert.deepEqual([alone.kind(), trainersOf(alone), alone.state.preparation], ['halt', 1, null]);

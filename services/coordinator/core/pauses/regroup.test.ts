@@ -69,7 +69,7 @@ describe('losing a trainer during training', () => {
     assert.deepEqual([member, receiving, bytes], [1, [0], 300], 'trainer-2 is the second member');
   });
 
-  it('resends the same training command if no trainer has completed a step', () => {
+  it('restarts from the first step if no step was completed yet', () => {
     const play = training(2);
     const { train } = play.work('train');
     setSteps(lose(play, 0), { 1: 0 }).reportAll();
@@ -83,7 +83,7 @@ describe('losing a trainer during training', () => {
     assert.equal(play.kind(), 'evaluate');
   });
 
-  it("repeats a stage's optimizer reset only if the stage has not completed a step yet", () => {
+  it('does not reset the optimizer again once the stage has completed a step', () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, optimizerState: 'reset' })];
     for (const applied of [4, 5, 7]) {
       const play = training(3, { stages });
@@ -94,7 +94,7 @@ describe('losing a trainer during training', () => {
     }
   });
 
-  it('halts again if another trainer is lost during the halt or the state transfer', () => {
+  it('halts the others again if a second trainer is lost during the recovery', () => {
     const play = lose(training(4), 1);
     setSteps(play, { 0: 2, 2: 3, 3: 3 });
     lose(play, 3);
@@ -264,7 +264,7 @@ describe('a trainer that joins', () => {
     assert.deepEqual([member, receiving, play.work('train').train.firstStep], [0, [1], 4]);
   });
 
-  it('receives the training state even if it reports a later step than the other trainers', () => {
+  it("receives the other trainers' weights even if it claims to be a step ahead", () => {
     const play = lose(training(2), 1);
     setSteps(play, { 0: 2 }).reportAll();
     play.join(1, 5).prepared();
@@ -315,7 +315,7 @@ describe('a trainer that joins', () => {
   });
 });
 
-describe('a non-urgent membership change', () => {
+describe('a planned change in the number of trainers', () => {
   /** A job whose trainers have started to take steps. */
   function stepping(trainers: number): JobDriver {
     const play = training(trainers);
@@ -353,7 +353,7 @@ describe('a non-urgent membership change', () => {
     assert.equal(reasonsOf(play).at(-1), 'without trainer-2 (2 requested)');
   });
 
-  it('takes effect as soon as the remaining trainers have paused, without waiting for leaving ones', () => {
+  it('takes effect without waiting for the departing trainers to pause', () => {
     const play = stepping(3);
     play.dispatch({ kind: 'scale', replicas: 2 });
     assert.deepEqual(membersOf(endStep(play, 2, [0])), [0, 1, 2], 'one who stays is still at it');
@@ -362,7 +362,7 @@ describe('a non-urgent membership change', () => {
     assert.ok(play.effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(2)));
   });
 
-  it('keeps the same trainers if the scale request was reverted meanwhile', () => {
+  it('keeps the same trainers if the request is reverted before it takes effect', () => {
     const play = stepping(2);
     play.dispatch({ kind: 'scale', replicas: 1 });
     play.dispatch({ kind: 'scale', replicas: 2 });
@@ -371,7 +371,7 @@ describe('a non-urgent membership change', () => {
     assert.equal(reasonsOf(play).at(-1), 'with the same trainers');
   });
 
-  it('transfers the state to the joining trainers right after the agreed step', () => {
+  it('sends the current weights to new trainers after the running step has finished', () => {
     const play = stepping(1);
     play.dispatch({ kind: 'scale', replicas: 3 });
     play.join(2, 1).prepared();

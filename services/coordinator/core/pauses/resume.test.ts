@@ -131,7 +131,7 @@ function outcomeOf({ state }: JobDriver) {
 }
 
 describe('a job that is stopped and resumed', () => {
-  it('reaches the same result as an uninterrupted job, wherever it is stopped, once or twice', () => {
+  it('reaches the same result as an uninterrupted job, regardless of when it was stopped', () => {
     const whole = new JobDriver(plan).gather(2);
     playFor(whole, new Disk(), { events: Number.POSITIVE_INFINITY, snapshotAt: 2 });
     const expected = outcomeOf(whole);
@@ -163,7 +163,7 @@ describe('a job that is stopped and resumed', () => {
     );
   });
 
-  it('continues mid-epoch with the saved metric sums, and logs the number of repeated steps', () => {
+  it('continues mid-epoch from the step after the checkpoint', () => {
     const disk = new Disk();
     const play = new JobDriver(plan).gather(2);
     playFor(play, disk, { events: 4, snapshotAt: 2 });
@@ -265,14 +265,14 @@ describe('a job that is resumed', () => {
     return play;
   }
 
-  it('accumulates the repeated steps over resumes, counted from the furthest step reached', () => {
+  it('counts the total number of steps that had to be repeated across all resumes', () => {
     const play = training(1);
     for (const step of [3, 1]) play.dispatch({ kind: 'reached', step });
     takeUp(play).dispatch({ kind: 'reached', step: 2 });
     assert.deepEqual(takeUp(play).state.resumed, { times: 2, stepsRedone: 3 + 2, at: null });
   });
 
-  it('after a cancellation keeps its id and counters, but resets the rest of its state', () => {
+  it('after a cancellation keeps its job ID and continues the event numbering', () => {
     const play = training(1).reportAll().reportAll();
     play.dispatch({ kind: 'checkpointDue' });
     play.dispatch({ kind: 'scale', replicas: 3 });
@@ -296,7 +296,7 @@ describe('a job that is resumed', () => {
     assert.equal(takeUp(play, { isSameProcess: true }).state.reason, '1 of 3 trainers ready');
   });
 
-  it('before any trainer was ready does not look up cached stages', () => {
+  it('does not search the stage cache until a trainer is ready', () => {
     const play = takeUp(new JobDriver(plan).gather(0));
     assert.deepEqual([play.effects, logged(play, 'jobResumed').map((entry) => 'damaged' in entry)], [[], [false]]);
   });
@@ -317,7 +317,7 @@ describe('a job that is resumed', () => {
     assert.equal(takeUp(play).join(1, 5).kind(), 'train');
   });
 
-  it('counts the bad samples of its checkpoint by split, and lists the first 200', () => {
+  it('restores the count of unreadable samples per split from the checkpoint', () => {
     const badSamples = Array.from({ length: 203 }, (_, i) => ({
       split: i < 2 ? 'test' : 'train',
       id: `${i}`,

@@ -82,7 +82,7 @@ describe('a job that is suspended', () => {
     assert.equal(play.work('train').train.firstStep, 4);
   });
 
-  it('before training has started releases joining trainers until it is resumed', () => {
+  it('before training starts accepts no trainers until it is resumed', () => {
     const play = new JobDriver(aPlan({ replicas: 1 }));
     play.dispatch({ kind: 'started' });
     play.dispatch({ kind: 'suspend', reason: 'later' });
@@ -93,7 +93,7 @@ describe('a job that is suspended', () => {
     assert.equal(play.kind(), 'train');
   });
 
-  it('loses no step when an older checkpoint is stored while training halts', () => {
+  it('waits for a checkpoint of the latest step, even if an older checkpoint finishes first', () => {
     const play = training(2);
     const answers = [0, 1].map((member) => aCheckpointReport(play.state, { step: 2, member }));
     for (const [i, taken] of answers.entries())
@@ -107,13 +107,13 @@ describe('a job that is suspended', () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Suspended', 3]);
   });
 
-  it('before training has started does not load a checkpoint', () => {
+  it('before training starts does not load a checkpoint', () => {
     const play = new JobDriver(aPlan()).gather(0);
     assert.deepEqual(play.dispatch({ kind: 'suspend', reason: 'for the night' }), []);
     assertIgnored(play, { kind: 'suspend', reason: 'again' });
   });
 
-  it('ignores a resume request during training and a suspend request during a shutdown', () => {
+  it('ignores a resume request while training, and a suspend request while shutting down', () => {
     const play = training(1);
     assertIgnored(play, { kind: 'resume' });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });

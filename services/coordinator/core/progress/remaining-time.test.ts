@@ -30,13 +30,13 @@ describe('the estimated step time', () => {
   it('excludes the feature extraction time of the first epoch', () =>
     near(stepOf([stage({ epochs: [epoch(3620, 3600)] })]), 2));
 
-  it('is the median over the last three epochs, and carries over to the next stage', () => {
+  it('is the median over the last three epochs', () => {
     const ended = stage({ endedAt: 1, epochs: [1, 1, 80, 30, 900].map((seconds) => epoch(seconds)) });
     near(stepOf([ended]), 8);
     near(stepOf([ended, stage()]), 8);
   });
 
-  it('is measured on the most recent steps in the first epoch and in long epochs', () => {
+  it('comes from the most recent steps during the first epoch or a long epoch', () => {
     near(stepOf([stage({ epochs: [epoch(20)] })], 7), 7);
     near(stepOf([stage({ epochs: [epoch(3000), epoch(3000)] })], 7), 7);
     near(stepOf([stage({ epochs: [epoch(20), epoch(10)] })], 7), 1);
@@ -44,7 +44,7 @@ describe('the estimated step time', () => {
   });
 });
 
-describe("the remaining time from the plan's estimates", () => {
+describe('the estimated remaining time', () => {
   const stages = [aStage({ steps: 100, stepsPerEpoch: 100 }), aStage({ name: 'blocks', steps: 50, stepsPerEpoch: 50 })];
   /** One trainer computes nothing in a step of the head, and 2 s in one of the blocks. */
   const usualTimes = {
@@ -69,18 +69,18 @@ describe("the remaining time from the plan's estimates", () => {
     assertNear([features, test], [(60 + 8) / 2, 2 / 2]);
   });
 
-  it('of a GPU job scales the matmul time by the measured speed, but not the fixed overhead', () => {
+  it('on a GPU adjusts the matmul time to the measured speed, but leaves the fixed overhead unchanged', () => {
     const { usualTimes: _, ...gpuPlan } = { ...plan, engineTimes: { ...usualTimes, shardOverheadSeconds: 0.01 } };
     const seconds = training({ plan: gpuPlan, stages: [stage()] }, { computeSecondsPerRow: 50 });
     near(seconds, 150 * (0.02 + 4 * 0.01) + 0.2 + 50 * 100);
   });
 
-  it('does not inflate the download and decoding time when the GPU is slow', () => {
+  it('assumes the same download and decoding time however slow the GPU is', () => {
     const state = { plan: { ...plan, usualTimes: { ...usualTimes, inputSeconds: 1000 } }, stages: [] };
     assertNear([timesOf(state).features, timesOf(state, { computeSecondsPerRow: 50 }).features], [500, 3000]);
   });
 
-  it('is calibrated by the measured compute time of the frozen layers', () => {
+  it('grows if the frozen layers run slower than predicted', () => {
     near(training(unstarted, { computeSecondsPerRow: 1.5 }), 150 * 0.02 + 0.2 + 3 * 50);
     near(timesOf(unstarted, { computeSecondsPerRow: 1.5 }).test, 15);
   });
@@ -94,7 +94,7 @@ describe("the remaining time from the plan's estimates", () => {
     near(training(state, { stepSeconds: 3 }), 100 * 3 + 50 * 4 + 0.2);
   });
 
-  it('is lowered by a fast first step of a stage, but not raised by a slow one', () => {
+  it('drops after a fast first step, but does not rise after a slow first step', () => {
     const state = { plan, stages: [stage({ epochs: [epoch(0.2)], endedAt: 1 }), stage()] };
     const after = (firstStepSeconds: number) => training(state, { stepShare: 100 / 150, firstStepSeconds });
     assertNear([after(0), after(30), after(0.5)], [50 * 1.02 + 0.1, 50 * 1.02 + 0.1, 50 * 0.5 + 0.1]);
@@ -105,7 +105,7 @@ describe("the remaining time from the plan's estimates", () => {
     near(training({ plan, stages: [head] }, { stepShare: 20 / 150 }), 80 * 0.1 + 50 * 1.1 + 0.2);
   });
 
-  it('includes validation for each stage, using the measured time for the current stage', () => {
+  it('includes the validation time of every stage', () => {
     const validating = usualTimes.stages.map((times, i) => ({ ...times, validationSeconds: [2, 20][i] as number }));
     const state = { plan: { ...plan, usualTimes: { ...usualTimes, stages: validating } }, stages: [stage()] };
     near(training(state) - training(unstarted), 1 + 10);

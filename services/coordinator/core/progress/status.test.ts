@@ -124,7 +124,7 @@ it('the slowest trainer determines the phase and the step time', () => {
   assert.equal(jobProgress(training(2).state, [begun], 0).phaseRemainingSeconds, 0);
 });
 
-it('live training metrics come from up-to-date trainer heartbeats, or else from the last epoch', () => {
+it("the status shows the last epoch's training metrics if the trainers' live metrics are outdated", () => {
   const validating = training(1).reportAll().state;
   const { state } = training(1).reportAll().reportAll();
   const live = { step: 4, metrics: { loss: 0.25, accuracy: 0.75 }, learningRate: 0.125, samplesPerSecond: 9 };

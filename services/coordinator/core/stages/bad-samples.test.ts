@@ -6,7 +6,7 @@ import { encodeState, stateBytesMax } from '../state/stored-form.ts';
 
 const bad = (id: string) => ({ split: 'train', id, reason: 'cut short' });
 
-it('all bad samples are counted, but only as many are listed as fit into the stored job state', () => {
+it('all unreadable samples are counted, even if there are too many to list individually', () => {
   const plan = aPlan({ maxBadSamples: 1, samples: { train: 1000, validation: 20, test: 20 } });
   const play = new JobDriver(plan).gather(2);
   const samples = Array.from({ length: 500 }, (_, i) => bad(`${'folder/'.repeat(500)}${i}.png`));

@@ -4,7 +4,7 @@ import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { aPlan } from '../../testing/builders.ts';
 import { evaluatedModel } from './evaluated-model.ts';
 
-test("the retention split is evaluated as classification over the previous task's classes", () => {
+test("the dataset for measuring forgetting is evaluated with the pretrained model's classes", () => {
   const plan: JobPlan = aPlan({ classes: 3, retention: { classes: 1000, maxDrop: null, onExceed: 'stop' } });
   const outputsOf = (set: Parameters<typeof evaluatedModel>[1], given = plan) => {
     const { objective, outputs } = evaluatedModel(given, set);

@@ -17,7 +17,7 @@ const work: FeatureWork__Output = {
   diskHits: 4,
 };
 
-test('feature cache statistics are summed over trainers, with memory reported as the peak total', () => {
+test('feature cache statistics are summed over all trainers', () => {
   const first = addFeatureWork(noFeatureGain, [work, { ...work, memoryBytes: 300 }]);
   const both = addFeatureWork(first, [{ ...work, corrupt: 1 }]);
   assert.deepEqual(both, {
@@ -35,7 +35,7 @@ test('feature cache statistics are summed over trainers, with memory reported as
   });
 });
 
-test('feature cache statistics merge identical read-or-recompute decisions, averaging their timings', () => {
+test("feature cache statistics report the average time to read and to recompute each layer's features", () => {
   const reading = { level: 'pool', reads: true, otherBits: false, readSeconds: 1, computeSeconds: 10 };
   const computing = { ...reading, reads: false, readSeconds: 4 };
   const first = addFeatureWork(noFeatureGain, [

@@ -155,7 +155,7 @@ describe('the best epoch', () => {
     });
   }
 
-  it('can be an epoch whose improvement is below minDelta, although that epoch counts against patience', () => {
+  it('can be an epoch that improves the metric by less than the minDelta option', () => {
     const advanceOn = { metric: 'accuracy', mode: 'max', patience: 2, minDelta: 0.25 } as const;
     const epochs = [0.5, 0.625, 0.75].map((value) => withMetric('accuracy', value));
     const judgements = judged(aStage({ advanceOn, steps: 40 }), epochs, false);
@@ -189,7 +189,7 @@ describe('a new stage', () => {
     assert.equal(play.state.test?.epoch, 5);
   });
 
-  it("with restoreBest starts from the previous stage's best epoch, or the earlier epoch in a tie", () => {
+  it("starts from the previous stage's best epoch if the restoreBest option is set", () => {
     const play = new JobDriver(aPlan({ stages })).gather(2);
     while (play.state.cursor.stage === 0) play.reportAll(script);
     assert.equal(play.work('train').train.restoreDigest, `sha256:${(1).toString(16).padStart(64, 'e')}`);

@@ -44,7 +44,7 @@ describe('a stage that is cached with a different number of epochs', () => {
     ]);
   });
 
-  it('gets the same cache key as in a full run when it follows another stage', () => {
+  it('gets the same cache key as if all epochs had been trained in one run', () => {
     const second = (epochs: number) => aPlan({ replicas: 1, stages: [aStage(), ...planOf(epochs).stages] });
     const play = new JobDriver(second(3), new JobDriver(second(2)).gather(1).runToEnd().cachedStages()).gather(1);
     assert.equal(play.work('train').train.firstStep, 17);
@@ -110,7 +110,7 @@ it('a stage that continues from cached epochs inherits their early-stopping stat
   assert.deepEqual([plateau, startedAt], [{ best: 0.5, stale: 1 }, play.now - 5000]);
 });
 
-it('a job with a retention limit does not look up a shorter cached stage', () => {
+it('a job with the retention.maxDrop option does not continue from a stage cached with fewer epochs', () => {
   const plan = planOf(4);
   const retention = { classes: 2, maxDrop: 0.1, onExceed: 'rollback' } as const;
   const keys = [plan, { ...plan, retention }].map((one) => nextEpochsKey({ ...shorter.state, plan: one }, []));

@@ -32,7 +32,7 @@ function played(maxDrop: number | null, epochs: readonly (readonly [number, numb
   return play;
 }
 
-describe('the previous task (retention set)', () => {
+describe('the original task that is monitored for forgetting', () => {
   it('is evaluated before the first stage, and after each validation', () => {
     const play = new JobDriver(aWatchedPlan(null)).gather(2);
     assert.deepEqual([play.work('evaluate').split, play.state.stages.length], ['retention', 0]);
@@ -67,7 +67,7 @@ describe('the previous task (retention set)', () => {
     assert.ok(!play.state.outbox.some(({ entry }) => 'retention' in entry));
   });
 
-  it('is evaluated again even if all stages are cached, and their cached metrics are kept', () => {
+  it('is evaluated even if all training stages are cached', () => {
     const first = new JobDriver(aWatchedPlan(null)).gather(2).reportAll([9]).runToEnd([8]);
     const again = new JobDriver(aWatchedPlan(null), first.cachedStages()).gather(2);
     assert.equal(again.work('evaluate').split, 'retention');
@@ -76,7 +76,7 @@ describe('the previous task (retention set)', () => {
     assert.deepEqual(again.state.stages[0]?.epochs, first.state.stages[0]?.epochs);
   });
 
-  it('changes the stage cache key if its classifier changes', () => {
+  it('is part of the stage cache key, so a different classifier gives a different key', () => {
     const { state } = new JobDriver(aWatchedPlan(null)).gather(2);
     const { plan } = state;
     const other = { ...plan, artifacts: { ...plan.artifacts, previousGraph: `sha256:${'8'.repeat(64)}` } };

@@ -77,14 +77,14 @@ describe('rolling back a stage that forgets too much of the previous task', () =
     });
   }
 
-  it('a job that exports the last weights ends with the last weights of the previous stage', () => {
+  it("the previous stage's final weights are used if the job exports the last epoch instead of the best", () => {
     const ended = play([head, all], [...good, ...bad], { weights: 'last' });
     assert.equal(ended.work('evaluate').restoreDigest, stateOf(1));
     ended.reportAll([7]);
     assert.equal(ended.state.test?.epoch, 1);
   });
 
-  it('the stage after a rollback starts from the restored weights, but continues the step and epoch counts', () => {
+  it('the next stage starts from the restored weights without resetting the step counter', () => {
     for (const { next, restored } of [
       { next: { ...all, onEnter: 'restoreBest' as const }, restored: stateOf(0) },
       { next: all, restored: stateOf(0) },
@@ -115,7 +115,7 @@ describe('rolling back a stage that forgets too much of the previous task', () =
     }
   });
 
-  it('a rolled-back stage is reported with its metrics, and its states are deleted', () => {
+  it("the rolled-back stage's weights are deleted, but its metrics are still reported", () => {
     // The job is played to its end, because until then a checkpoint may still come that names the states.
     const ended = play([head, all], [...good, ...bad]).reportAll([7]);
     const [, undone] = ended.state.stages;
@@ -171,7 +171,7 @@ describe('a cached stage that was rolled back', () => {
     });
   }
 
-  it('also requires the best weights of the last stage that was not rolled back', () => {
+  it('can be reused only together with the best weights of an earlier stage', () => {
     const { latestState, record } = cached([head, all], [...good, ...bad])[1] as StageResult;
     assert.deepEqual([latestState.digest, record.best?.stored], [stateOf(1), null]);
     assert.deepEqual(statesAfter(cached([head, all], [...good, ...bad])), [stateOf(1), stateOf(0)]);
@@ -193,7 +193,7 @@ describe('a stage with onWorse: rollback', () => {
     return { test: one.state.test, undone: one.state.stages.map(({ rolledBack }) => rolledBack?.toEpoch) };
   };
 
-  it('is rolled back if it is worse than the previous stage, whose best epoch becomes the result', () => {
+  it('is rolled back if it scores worse than the previous stage', () => {
     const { test, undone } = tested([6, 8, 7, 7]);
     assert.deepEqual([test?.stage, test?.epoch, undone], [0, 1, [undefined, 1]]);
   });
@@ -228,7 +228,7 @@ describe('early stopping with the previous stage as its baseline', () => {
     });
   }
 
-  it('also counts epochs that were reused from the cache against patience', () => {
+  it('counts cached epochs without improvement toward the patience limit', () => {
     const validation = [6, 8, 5, 7, 8, 9, 9];
     const shorter = new JobDriver(planOf(baseline, 1)).gather(2).runToEnd(validation).cachedStages();
     const extended = new JobDriver(planOf(baseline), shorter).gather(2);
@@ -236,7 +236,7 @@ describe('early stopping with the previous stage as its baseline', () => {
   });
 });
 
-it('the pretrained weights are not saved for rollback if training starts from a cached stage', () => {
+it('a job that reuses a cached first stage starts training without saving the pretrained weights', () => {
   const again = new JobDriver(aRuledPlan([head, block]), cached([head], good)).gather(2).reportAll([9]);
   assert.equal(again.work('train').train.restoreDigest, stateOf(0));
 });

@@ -36,7 +36,7 @@ for (const [right, isServed] of [
   [8, true],
   [6, false],
 ] as const) {
-  it(`a new model with ${right} of 10 correct predictions is ${isServed ? '' : 'not '}promoted over a served model with 7`, () => {
+  it(`a new model with ${right}0% accuracy is ${isServed ? '' : 'not '}promoted over a served model with 70%`, () => {
     const play = tested(tested(atTest(), 7), right);
     assert.deepEqual([play.kind(), servingOf(play.state)?.isServed], ['finish', isServed]);
   });
@@ -47,7 +47,7 @@ it('testing the served model generates no completions', () => {
   assert.deepEqual(directiveMessage({ ...state, plan: { ...plan, prompts: [[1, 2]] } })?.evaluate?.prompts, []);
 });
 
-it("a run's serving decision appears in its status only after the run has succeeded", () => {
+it('the job status shows whether the new model will be served only after the run has succeeded', () => {
   const play = tested(atTest(), 7);
   assert.equal(servingOf(play.state), null);
   assert.equal(jobStatus(tested(play, 6).state, [], 0).serving, null);

@@ -141,7 +141,7 @@ describe("a stage's cache key", () => {
     });
   }
 
-  it('does not depend on the determinism checks of later stages', () => {
+  it('does not change with the determinism check results of later stages', () => {
     const ready = (probeDigest: string, ...stageProbeDigests: string[]) => aReady({ probeDigest, stageProbeDigests });
     const key = keyOf(plan, ready('whole', 'head', 'block', 'all'));
     assert.equal(keyOf(aPlan({ stages: stages.slice(0, 1) }), ready('other', 'head')), key);
@@ -169,7 +169,7 @@ describe('a job that uses the stage cache', () => {
     assert.equal(play.state.badSamples.counts.train, 0);
   });
 
-  it('keeps the cached stages while it waits for trainers, even if a trainer is lost', () => {
+  it('still reuses the cached stages if a trainer is lost before training starts', () => {
     const play = new JobDriver(plan, kept);
     play.dispatch({ kind: 'hello', hello: aHello(0) });
     play.dispatch({ kind: 'ready', from: incarnationOf(0), ready: aReady() });
@@ -180,7 +180,7 @@ describe('a job that uses the stage cache', () => {
     assert.equal(play.join(2, 1).state.stages.length, 3);
   });
 
-  it('repeats the cache lookup after a coordinator restart only if the result is still pending', () => {
+  it('repeats an unfinished cache lookup after a coordinator restart', () => {
     const play = new JobDriver(plan, null).gather(2);
     assert.deepEqual(play.dispatch({ kind: 'started' }), [{ kind: 'findStages' }]);
     play.dispatch({ kind: 'stagesFound', results: [], badSamples: [] });
@@ -212,7 +212,7 @@ describe('a job that uses the stage cache', () => {
     assert.deepEqual([event.samples.length, event.more], [200, 100]);
   });
 
-  it('caches a stage before any of its states is deleted', () => {
+  it('copies a finished stage to the cache before deleting unneeded weights', () => {
     const play = new JobDriver(aPlan({ stages: stages.slice(0, 1) })).gather(2).runToEnd([5, 6]);
     const kinds = play.effects.map(({ kind }) => kind).filter((kind) => kind === 'keepStage' || kind === 'discard');
     assert.deepEqual(kinds, ['keepStage', 'discard']);
@@ -247,7 +247,7 @@ it("a job's epoch and step counters continue from the end of the last reused sta
   assert.deepEqual(cursor, { stage: 2, epochInStage: 1, epoch: 5, step: 24, stageFirstStep: 17, epochStartedAt: 0 });
 });
 
-it('a cache lookup result that skips a stage is rejected', () => {
+it('a cache lookup that returns stages 1 and 3 without stage 2 is rejected', () => {
   const results = kept.filter((_, stage) => stage !== 1);
   const play = new JobDriver(plan, null).gather(2);
   assert.throws(() => play.dispatch({ kind: 'stagesFound', results, badSamples: [] }), /stage 1 does not follow/);

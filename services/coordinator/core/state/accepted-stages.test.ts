@@ -40,7 +40,7 @@ test('the next stage and the exported weights build on the last stage that was n
   assert.equal(inputAfter([aRecord(0, undone)], latestState).best, 'sha256:held');
 });
 
-test('the training states needed to reuse a cached stage are its last and its best, each listed once', () => {
+test("reusing a cached stage requires the weights of the stage's last and best epochs", () => {
   const result = (stage: number, latestState: string, given = {}) =>
     ({ record: aRecord(stage, given), latestState: stored(latestState, 1) }) as StageResult;
   assert.deepEqual(statesOf(result(1, 'held')), ['sha256:held', 'sha256:best1']);

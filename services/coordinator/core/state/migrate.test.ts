@@ -50,7 +50,7 @@ describe('migrating the field names of job state version 10 and checkpoint versi
   const [state, metrics] = [{ digest: 'sha256:a', bytes: 1, epoch: 0 }, { accuracy: 0.5 }];
   const transfer = { from: 'a', to: ['b'], done: [], bytes: 1 };
 
-  it("a job state's fields are renamed, but its unpublished events are unchanged", () => {
+  it('an old job state is read with the current field names', () => {
     const train = { soFar: sums, snapshotMember: 1, handOver: transfer };
     const outbox = [{ entry: { kind: 'oldTaskMeasured', oldTask: metrics } }];
     const { pending: _, ...found } = decoded({

@@ -133,7 +133,7 @@ describe('a job that unfreezes blocks by gradient-to-weight ratio', () => {
     ['restoreBest', 0],
     ['continue', 1],
   ] as const) {
-    it(`restores the next stage's starting weights after ranking the blocks, with onEnter: ${onEnter}`, () => {
+    it(`starts the next stage from the weights that the option onEnter: ${onEnter} selects`, () => {
       const [head, one] = stages as [(typeof stages)[0], (typeof stages)[0]];
       for (const script of [
         [6, 5],
@@ -200,7 +200,7 @@ describe('a job whose block unfreezing order was computed by an earlier run', ()
   const kept = fresh.cachedStages();
   const keysOf = ({ state }: JobDriver): string[] => state.stages.map(({ key }) => key);
 
-  it('reuses the first stage with its ranking, and the stages after it', () => {
+  it('reuses the cached stages together with the cached unfreezing order', () => {
     const again = new JobDriver(plan, kept).gather(2);
     assert.equal(again.work('evaluate').split, 'test');
     assert.equal(again.kinds().filter((kind) => kind === 'stageReused').length, 3);

@@ -71,7 +71,7 @@ for (const [what, holder, digests] of [
     'own held best',
   ],
 ] as const) {
-  it(`blobs referenced only by ${what} are deleted when that reference is dropped`, () => {
+  it(`blobs needed only for ${what} are deleted once no longer needed`, () => {
     const holding = { ...bare, ...holder } as unknown as JobState;
     const removed = discards(holding, bare).map((effect) => effect.kind === 'discard' && effect.digest);
     assert.deepEqual([removed.join(' '), discards(bare, holding)], [digests, []]);

@@ -38,7 +38,7 @@ test('a job state of exactly 512 KiB is encoded, and a larger one is rejected', 
   assert.throws(() => encodeState({ ...state, reason: `${reason}x` }), { message });
 });
 
-test('the job state is not rewritten if only pending reports or outgoing events have changed', () => {
+test('the job state is not saved again if only temporary data, such as queued events, has changed', () => {
   const { state } = training(1);
   const changes = [{ pending: { ...state.pending } }, { outbox: [] }, { reachedStep: 3 }];
   assert.deepEqual(
@@ -47,7 +47,7 @@ test('the job state is not rewritten if only pending reports or outgoing events 
   );
 });
 
-test('a job state that gains a field counts as changed', () => {
+test('adding a field to the job state counts as a change that must be saved', () => {
   const { state } = training(1);
   const { phase: _, ...without } = state;
   assert.equal(sameStored(without as typeof state, state), false);

@@ -60,7 +60,7 @@ test('the event list shows twelve events, and an "earlier events" note only if t
   assert.deepEqual([endOf(12), endOf(13)], [first, `1 earlier event ${first}`]);
 });
 
-test('the run log labels a stage as "1 of 3", and leaves epoch events to the charts', () => {
+test('the event list describes the first of three stages as "stage 1 of 3"', () => {
   const validation = { loss: 0.5, count: 8 };
   const made = log(
     {

@@ -217,7 +217,7 @@ test('parameters are sent to MLflow in batches of 100, with sanitized names and 
   ]);
 });
 
-test('logging step losses does not make a resumed run log its epochs again', async () => {
+test('a resumed run logs new batch losses to MLflow without repeating earlier epoch metrics', async () => {
   const server = new Server();
   for (const step of [7, 8]) {
     const tracker = await show(server, 'stepped');

@@ -32,7 +32,7 @@ const run = async (uid: string, news: RunUpdate): Promise<void> => {
   await board.close();
 };
 
-test('a resumed run writes only new points, to a later TensorBoard event file', async () => {
+test('a resumed run does not log the same epoch to TensorBoard twice', async () => {
   await run('A', epochs(0, 1));
   await run('A', epochs(0, 1, 2));
   assert.deepEqual(await curvesIn(path.join(folder, 'train')), {
@@ -72,7 +72,7 @@ function inner(message: Fields | undefined, ...fields: readonly number[]): Field
   return fields.reduce((outer, field) => messagesOf(outer(field))[0] as Fields, message as Fields);
 }
 
-test('a TensorBoard event file has one version record, followed by timestamped records per step', async (context) => {
+test('a TensorBoard event file starts with a version record, followed by timestamped steps', async (context) => {
   const own = await temporaryFolder(context);
   const board = await openTensorboard({ folder: own, uid: 'A', now: 5000, parameters: {} });
   for (const news of [epochs(1), epochs(1, 2)]) await board.add(news);
@@ -130,7 +130,7 @@ test('job parameters are written to TensorBoard at the start, as a text table an
   assert.deepEqual(typed, Object.entries(parameters));
 });
 
-test('each split is a separate TensorBoard run, and event files of other programs are kept', async (context) => {
+test('the metrics of each split are written to a separate TensorBoard folder', async (context) => {
   const own = await folderWith(context, { 'events.out.tfevents.1.laptop.v2': '' });
   const sets = ['validation', 'test', 'retention'] as const;
   const points = sets.map((set, i) => ({ set, epoch: 4, metrics: { loss: i + 1, accuracy: 0.5 } }));

@@ -82,7 +82,7 @@ const folders: readonly (readonly [TaskName, DatasetFiles])[] = [
 ];
 
 for (const [task, files] of folders) {
-  test(`${task}: the data.ignore patterns suggested for unknown files exclude no real sample`, async (context) => {
+  test(`${task}: applying the suggested data.ignore patterns silences the warnings and keeps all samples`, async (context) => {
     const clean = await indexFiles(context, task, { ...files, LICENSE: '' });
     assert.deepEqual(clean.warnings, []);
     const file = fc
@@ -133,7 +133,7 @@ test('tracking unused fields takes bounded memory, even if every record has a ne
   assert.ok(JSON.stringify([ledger.reading, unusedWarnings(ledger)]).length < 4000);
 });
 
-test('an unused metadata field is reported if its values look like sample content', () => {
+test('an unused field named source is reported if it contains a sentence', () => {
   const ledger = new InputLedger();
   for (const source of ['web', '今天下了一整天的雨我们没有出门', 'web'])
     ledger.useFields({ source }, { used: [] }, 'a:1');

@@ -12,7 +12,7 @@ const table = {
   ),
 };
 
-test("setting data.columns for class folders is an error if the dataset's only table is unrelated", async (context) => {
+test("the data.columns option is rejected if the dataset's only table does not list the images", async (context) => {
   const files = { ...mediaFiles(paths), 'notes.csv': csv('shot,kind', [['x', 'a']]) };
   await assert.rejects(indexFiles(context, 'imageClassification', files, { columns: { label: 'kind' } }), {
     code: 'DataInvalid',
@@ -20,7 +20,7 @@ test("setting data.columns for class folders is an error if the dataset's only t
   });
 });
 
-test('setting data.columns for class folders is only a warning if the dataset has no table', async (context) => {
+test('the data.columns option causes a warning if the dataset has no table', async (context) => {
   const { warnings } = await indexFiles(context, 'imageClassification', mediaFiles(paths), {
     columns: { label: 'kind' },
   });

@@ -172,7 +172,7 @@ test('ActivityNet subsets are not used as splits if any video has an unknown sub
   );
 });
 
-test('a table is rejected if more than half of its segments start after the end of their video', async () => {
+test('a table is rejected if most action segments start after the video ends', async () => {
   const startingAt = (...starts: readonly number[]) =>
     taken('late.csv', ['path,start,end,label', ...starts.map((start) => `a.mp4,${start},${start + 1},run`)].join('\n'));
   assert.deepEqual((await startingAt(1, 200.5)).lines, ['a.mp4 run 1-2']);
@@ -232,7 +232,7 @@ test("a video's duration can be read from a table column or from ActivityNet JSO
   }
 });
 
-test('a video in two groups, or listed in two splits of an ActivityNet database, is rejected', async () => {
+test('a video that is assigned to two groups or two splits is rejected', async () => {
   await writeFiles(folder, { 'teams.csv': 'path,start,end,label,team\na.mp4,1,2,run,red\na.mp4,3,4,run,blue' });
   await assert.rejects(
     loadSegments(path.join(folder, 'teams.csv'), { group: 'team' }),
@@ -244,7 +244,7 @@ test('a video in two groups, or listed in two splits of an ActivityNet database,
   );
 });
 
-test('BORIS event times are converted to times within each video of an observation', async () => {
+test('BORIS event times that run across several videos are converted to per-video times', async () => {
   const header = 'Source,Media duration (s),Time offset (s),Media file name,Behavior,Behavior type,Start (s),Stop (s)';
   const observation = 'player #1:/in/a.mp4;/in/b.mp4;/in/v_c.mp4|player #2:d.mp4,10.5;20;30|7,2';
   const events = ['a.mp4,run,STATE,3,4', 'b.mp4,run,STATE,13.5,15', 'v_c.mp4,run,STATE,33,34'];
@@ -329,7 +329,7 @@ test('an unlabeled validation subset in ActivityNet JSON is reported as unused',
   assert.deepEqual(column.lists, []);
 });
 
-test('in Label Studio JSON-MIN, an object with start and end is a segment only if it is inside an array', async () => {
+test('a Label Studio JSON-MIN metadata object with start and end fields is not read as a segment', async () => {
   const task = { video: 'a.mp4', meta: { start: 1, end: 2, labels: ['note'] }, tricks: [null, sound.value] };
   assert.deepEqual((await taken('min.json', [task])).lines, ['a.mp4 call 3-4']);
 });
@@ -346,7 +346,7 @@ test('a label cell with several actions yields one segment per action', async ()
   assert.deepEqual((await byEarlierRules('two.csv')).lines.slice(2), ['a.mp4 run|call 5-6']);
 });
 
-test('the error for times 60 times too large explains that a spreadsheet read minutes as hours', async () => {
+test('the error for segment times that are 60 times too large suggests a mix-up of hours and minutes', async () => {
   await assert.rejects(taken('hours.csv', 'path,start,end,label\na.mp4,00:50:00,01:10:00,run'), /hours and minutes/);
   await assert.rejects(taken('hours.csv', 'path,start,end,label\na.mp4,00:50:01,01:10:00,run'), /each file$/);
 });
@@ -361,7 +361,7 @@ test('a BORIS state event that spans several videos yields a segment in each', a
   assert.equal((await byEarlierRules('long.csv')).column.misplaced.length, 1);
 });
 
-test('a BORIS 7 observation is rejected if its video durations do not add up to its total length', async () => {
+test('a BORIS 7 export is rejected if the Total length column differs from the sum of video durations', async () => {
   const header = 'Observation id,Total length,Media file,Behavior,Behavior type,Start (s),Stop (s)';
   const events = ['b.mp4,sit,STATE,110,120', 'a.mp4,sit,STATE,1,2'];
   const lasting = (total: number, rows = events) =>

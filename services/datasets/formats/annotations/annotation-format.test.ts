@@ -49,7 +49,7 @@ for (const [what, position, needed] of [
   });
 }
 
-test('a detection dataset is recognized as also having instance masks if any object has polygons or RLE', async () => {
+test('instance masks are detected in a COCO dataset if any object has a polygon or an RLE mask', async () => {
   const box = { image_id: 1, category_id: 1, bbox: [1, 1, 2, 2] };
   const besideWith = async (segmentation: object) => {
     const list = {

@@ -40,7 +40,7 @@ test('COCO: numbers may be strings, and bbox_mode and ignore are honored', async
   await assert.rejects(loadImages(await cocoWith({ ignore: 1 })), /all marked as crowd/);
 });
 
-test("COCO: RLE counts may be the str() of Python's bytes or list", async () => {
+test('COCO: RLE counts saved as a stringified Python bytes object or list are parsed', async () => {
   const regionsOf = async (counts: unknown) =>
     (await loadImages(await cocoWith(rle(counts)), 'outlines')).taken[0]?.regions;
   const escaped = encodeCocoRle(runs).replaceAll('\\', '\\\\');

@@ -81,7 +81,7 @@ test('64-bit ids that differ only in their last digits identify different images
   assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg dog 2 3 8 5']);
 });
 
-test('runs of older releases get a different dataset digest for Pascal VOC boxes with a rotation', async (context) => {
+test('a dataset with rotated Pascal VOC boxes has a different digest than in older releases', async (context) => {
   const root = await temporaryFolder(context);
   const names = Array.from({ length: 12 }, (_, i) => `${i}`);
   const files = names.flatMap((name) => [

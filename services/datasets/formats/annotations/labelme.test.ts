@@ -125,7 +125,7 @@ test('a malformed LabelMe shape is rejected', async (context) => {
   await assert.rejects(loadImages(root), { code: 'DataInvalid', message: /a\.json: shapes\.0\.points\.0/ });
 });
 
-test('a mask that is not an image is rejected with the number of its shape', async (context) => {
+test('a LabelMe mask that is not a valid PNG is rejected with the index of the shape', async (context) => {
   const root = await temporaryFolder(context);
   const shapes = [square('cat', 0, 2), square('dog', 2, 4, { shape_type: 'mask', mask: 'AAAA' })];
   await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': image });
@@ -173,7 +173,7 @@ test('if two LabelMe files describe the same image, the first file is used', asy
   assert.match(found.warnings.join(), /^not used: the file 2\.json; .*another label file.*settings\.json/);
 });
 
-test('the bounding box of a mask shape encloses its foreground pixels, not its whole bitmap', async (context) => {
+test('the bounding box of a LabelMe mask encloses only the foreground pixels', async (context) => {
   const root = await temporaryFolder(context);
   const png = await sharp(Buffer.of(0, 255, 0, 0, 0, 0), { raw: { width: 3, height: 2, channels: 1 } })
     .png()

@@ -22,7 +22,7 @@ for (const [image, labels, isPair] of cases) {
   });
 }
 
-test('a label file whose name matches several images is paired with the image in the same-named subfolder', () => {
+test('labels/b/1.txt is paired with images/b/1.jpg, not with images/a/1.jpg', () => {
   const images = ['images/a/1.jpg', 'images/b/1.jpg', 'images/c/1.jpg'];
   const { labelled, lost } = pairFiles(images, ['labels/b/1.txt', 'labels/d/1.txt', 'labels/b/2.txt']);
   assert.deepEqual(labelled, [{ image: 'images/b/1.jpg', labels: 'labels/b/1.txt' }]);
@@ -45,7 +45,7 @@ test('the split of an annotated image is inferred from words such as train or va
   assert.deepEqual(found, ['train', 'validation', 'test', undefined, undefined]);
 });
 
-test('generic folder names such as images or labels are ignored in pairing, and are not classes', () => {
+test('generic folder names such as images or labels are ignored when matching labels to images', () => {
   const folders = [
     ...'Images image imgs img photos pictures labels label masks mask annotations annotation annots annot'.split(' '),
     ...'anns GT json jsons xml xmls txt obj data SegmentationClassPNG groundtruth ground_truth img_dir ann_dir'.split(

@@ -37,7 +37,7 @@ const cases: readonly (readonly [what: string, list: string, found: string | Reg
 ];
 
 for (const [what, list, expected, warned] of cases) {
-  test(`an EXIF-rotated image is checked against labels made ${what}`, async (context) => {
+  test(`annotations of an EXIF-rotated image are validated against the image size (annotated ${what})`, async (context) => {
     const root = await folderWith(context, { 'result.json': list, 'a.jpg': turned });
     if (typeof expected !== 'string') {
       await assert.rejects(loadImages(root), { code: 'DataInvalid', message: expected });
@@ -73,7 +73,7 @@ function meantIn(width: number, height: number, ...boxes: readonly Edges[]): num
   return [meant.width, meant.height, mistakes.countOf('scaled'), mistakes.countOf('otherSize')];
 }
 
-test("the image size in an annotation file is trusted only if its aspect ratio is within 1% of the image's", () => {
+test('boxes are rescaled only if the annotated and actual image aspect ratios differ by at most 1%', () => {
   const [small, large] = [
     [0, 0, 9, 9],
     [0, 0, 300, 9],

@@ -50,7 +50,7 @@ it('conversations whose prompts contain the same document are grouped for splitt
     assert.deepEqual(groupsOf(fieldsOf), whole, where);
 });
 
-it('conversations are not grouped by a short instruction, boilerplate or an answer', () => {
+it('conversations that share only a short instruction, boilerplate or an answer are not grouped', () => {
   const alone = Array.from({ length: 40 }, () => undefined);
   assert.deepEqual(
     groupsOf((_, i) => ({ instruction: short, input: `Word ${i}`, output: 'a' })),
@@ -66,7 +66,7 @@ it('conversations are not grouped by a short instruction, boilerplate or an answ
   );
 });
 
-it('a group formed by shared paragraphs covers at most a fifth of the dataset', () => {
+it('conversations are not grouped by a paragraph that occurs in over a fifth of the dataset', () => {
   const groups = groupsOf((text, i) => messages(i, `${prompt}${i >> 3}\n${text}`, `What of ${i}?`));
   assert.deepEqual(
     groups,
@@ -77,7 +77,7 @@ it('a group formed by shared paragraphs covers at most a fifth of the dataset', 
   assert.deepEqual(torn, whole);
 });
 
-it('explicit groups from the file are kept, however large they are', () => {
+it('conversations with the same explicit group stay together, even if they are most of the dataset', () => {
   const named = Array.from({ length: 9 }, (_, i) => ({ group: i < 6 ? 'a' : undefined, paragraphs: i > 6 ? [1] : [] }));
   assert.deepEqual(conversationGroups(named), [0, 0, 0, 0, 0, 0, undefined, 7, 7]);
 });
@@ -90,7 +90,7 @@ it('a shared paragraph needs at least 100 characters to be used for grouping con
   assert.deepEqual(keysOf(`${line}\r\rWhat?`), keysOf(line));
 });
 
-it('when the group size limit applies, conversations are grouped by their rarest shared paragraph', () => {
+it('conversations are grouped by their rarest shared paragraph to avoid oversized groups', () => {
   const chain = [[1], [1], [1, 2], [2]];
   const groups = conversationGroups(Array.from({ length: 15 }, (_, i) => ({ paragraphs: chain[i] ?? [] })));
   assert.deepEqual(groups.slice(0, 5), [undefined, undefined, 2, 2, undefined]);

@@ -54,7 +54,7 @@ test('conversations with the same value in the group field are assigned to the s
   });
 });
 
-test('a group that dominates the dataset is broken up with a warning', async (context) => {
+test('a group that holds 90% of the conversations is spread over several splits, with a warning', async (context) => {
   const { warnings } = await divided(context, { 'chat.jsonl': lines(40, (i) => ({ group: i < 36 ? 'a' : 'b' })) });
   assert.match(warnings, /^2 of 2 groups .*several splits \(".*chat\.jsonl:1"\)/);
 });
@@ -151,7 +151,7 @@ test('conversations are read from a CSV file as message lists or as prompt and a
   }
 });
 
-test('the split of grouped conversations does not depend on their folder', async (context) => {
+test('moving a dataset to another folder does not change how conversations are split', async (context) => {
   const list = lines(80, (i) => ({ group: i >> 1 }));
   assert.deepEqual(await tested(context, list), await tested(context, list));
 });

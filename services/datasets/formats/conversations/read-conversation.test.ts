@@ -101,7 +101,7 @@ it('plain conversations are parsed to exactly the same JSON as in older releases
     assert.equal(JSON.stringify(parseConversation(record)), JSON.stringify(earlierConversation(record)));
 });
 
-it('the context is added to the prompt, and non-string values are serialized as JSON', () => {
+it('the context field of a chat record is appended to the prompt', () => {
   for (const [record, ...texts] of [
     [{ instruction: 'Who?', context: 'Ada came.', response: 'Ada.' }, 'Who?\n\nAda came.', 'Ada.'],
     [{ question: 'Who?', context: ['A.', 'B.'], answer: { a: 1 } }, 'Who?\n\nA.\n\nB.', '{"a":1}'],
@@ -129,7 +129,7 @@ it('a message flag such as weight: 0 or loss: false excludes that message from t
   assert.equal(parseConversation({ messages: [{ role: 'developer', content: 'Hm' }, asked, said] })[0]?.role, 'system');
 });
 
-it('undesirable and rejected answers are excluded from training and reported', () => {
+it('answers marked as undesirable or rejected in preference data are not trained on', () => {
   assert.deepEqual(read({ messages: [asked, said], label: 'False' }), { turns: [], reported: ['undesirable'] });
   assert.deepEqual(read({ messages: [asked, said], label: 0 }).reported, ['label']);
   for (const record of [
@@ -193,7 +193,7 @@ it('an assistant message keeps its reasoning trace unless data.ignore lists that
   });
 });
 
-it('an opening greeting, a masked turn or a null output does not count as an answer', () => {
+it('a conversation has no training target if the assistant only greets, is masked or outputs null', () => {
   const lists = [[asked], [said, asked], [said], [asked, { ...said, weight: 0 }]];
   for (const record of [...lists.map((messages) => ({ messages })), { instruction: 'Who?', output: null }])
     assert.equal(parseConversation(record).some(isLearned), false);

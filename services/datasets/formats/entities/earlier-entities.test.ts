@@ -24,7 +24,7 @@ test('the legacy CoNLL reader ends a sentence at an empty line or at -DOCSTART-'
   assert.throws(() => [...readEarlierConll('Ada B-PER\n\nRome\n')], refusedIn(3));
 });
 
-test('an I-, E- or L- tag continues an entity of the same class, unless an O tag comes between', () => {
+test('the legacy NER reader joins consecutive tags such as B-X E-X into one entity', () => {
   for (const [tags, names] of [
     ['B-X E-X B-X', 'X a bb, X c'],
     ['I-X L-X O', 'X a bb'],

@@ -125,7 +125,7 @@ test('the unit of entity offsets (code points, UTF-16, graphemes) is inferred fr
   }
 });
 
-test('an entity whose text does not occur at its offsets in any unit is skipped', async (context) => {
+test("a NER record is skipped if an entity's offsets do not match the entity's text", async (context) => {
   const text = '🙂🙂 Ann\nLee went';
   const lists = [[3, 10, 'Ann\\nLee'], [5, 12, 'Ann\nLee'], [4, 11, 'Ann Lee'], [6, 99, 'Ann'], [2, 3, undefined]] as const; // biome-ignore format: a table
   const { names, misplaced, warnings } = await named(
@@ -167,7 +167,7 @@ test('CoNLL lines may use any common tagging scheme', async (context) => {
   assert.deepEqual(names, [['LOC 北京'], ['ORG IBM', 'ORG IBM']]);
 });
 
-test('NER tables may have one row per word, or one row per sentence with pandas-style lists', async (context) => {
+test('a NER table may have one row per word or one row per sentence', async (context) => {
   const forms = [
     'Sentence #,Word,POS,Tag\nSentence: 1,Ada,NNP,B-PER\n,Lovelace,NNP,I-PER\n,saw,VB,O\n,Rome,NNP,B-LOC\nSentence: 2,"""",X,O\n',
     `tokens,tags\n"['Ada', ""Lovelace"", 'saw', 'Rome']","['B-PER', 'I-PER', 'O', 'B-LOC']"\n['a'],['O']\n`,
@@ -233,7 +233,7 @@ test('texts that were rejected or ignored in Prodigy are skipped', async (contex
   assertMessages(warnings, [/^not used: 2 unlabeled rows /]);
 });
 
-test('E- tags and class-less B/I tags are converted to entities', async (context) => {
+test('NER tags such as E-X, or B and I without a class, are converted to entities', async (context) => {
   const tagged = ['E-X I-X I-X', 'B I B', 'X - X'].map((tags) => [{ tokens: ['a', 'b', 'c'], tags: tags.split(' ') }]);
   const found = await Promise.all(tagged.map(async (list) => (await named(context, list)).names[0]));
   assert.deepEqual(found, [
@@ -243,7 +243,7 @@ test('E- tags and class-less B/I tags are converted to entities', async (context
   ]);
 });
 
-test('CoNLL lines may start with a per-sentence word number, and have other columns before the tag', async (context) => {
+test('CoNLL lines may have extra columns, such as a word number and a part-of-speech tag', async (context) => {
   const list = '1 Ada NNP B-PER\n2 saw VB O\n\n1 Rome NNP B-LOC\n';
   assert.deepEqual((await named(context, list, { file: 'a.txt' })).names, [['PER Ada'], ['LOC Rome']]);
 });

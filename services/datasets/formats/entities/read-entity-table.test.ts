@@ -8,7 +8,7 @@ function read(header: string, ...lines: readonly string[]) {
   return [...readEntityTable({ header: header.split(';'), rows }, 'a.csv')];
 }
 
-test('the header distinguishes NER tables, CoNLL-style lines and other tables', () => {
+test('the layout of a NER table is detected from the header row', () => {
   for (const [header, expected] of [
     ['Sentence #,Word,Tag', 'rows'],
     ['sent_id|token|ner', 'rows'],

@@ -26,7 +26,7 @@ for (const [what, text, ...sentences] of [
   test(`CoNLL lines are read with ${what}`, () => assert.deepEqual([isTagged(text), read(text)], [true, sentences]));
 }
 
-test('a tab-separated CoNLL file may use spaces as the delimiter after its first hundred lines', () => {
+test('a space-separated line near the end of a tab-separated CoNLL file is parsed', () => {
   const sentences = read(`${'a\tO\n'.repeat(99)}\nNew York\tB-LOC\nsleeps O`);
   assert.equal(sentences[1], '101: New York/B-LOC,sleeps/O');
 });
@@ -38,4 +38,5 @@ test('a malformed CoNLL line is rejected, quoting its first 40 characters', () =
   }
 });
 
-test('a tag without a word is not detected as CoNLL', () => assert.equal(isTagged('O\nAda B-PER'), false));
+test('a file that starts with a tag but no word is not detected as CoNLL', () =>
+  assert.equal(isTagged('O\nAda B-PER'), false));

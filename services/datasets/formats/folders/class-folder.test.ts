@@ -161,7 +161,7 @@ test('train, val and test folders are read as splits, not as classes', async (co
   }
 });
 
-test('a test/ folder next to the class folders is a split if it contains class folders itself', async (context) => {
+test('a test/ folder that contains class subfolders is read as the test set, not as a class', async (context) => {
   const root = await folderWith(context, {
     'cat/1.png': '',
     'dog/1.png': '',
@@ -191,7 +191,7 @@ test('a test/ folder next to the class folders is a split if it contains class f
   assert.match(mixed.warnings, /^the folder test .*as a class/);
 });
 
-test('a retention dataset (spec.retention.source) is rejected if it contains train and val folders', async (context) => {
+test('a folder with train/ and val/ splits is rejected as the spec.retention.source option', async (context) => {
   const root = await folderWith(context, {
     'train/a/1.png': '',
     'train/b/1.png': '',
@@ -250,7 +250,7 @@ test('the dataset summary names the folder that each split was read from', async
   assertMessages(await warned(), [/\["old\/1\.png", "test\/a\/2\.tga"\]$/]);
 });
 
-test('in a retention dataset (spec.retention.source), a test/ folder is read as a class, not as a split', async (context) => {
+test('a test/ folder is read as a class in the dataset given by the spec.retention.source option', async (context) => {
   const root = await folderWith(context, { 'cat/1.png': '', 'test/cat/2.png': '' });
   const samples = await listed(root, 'spec.retention.source');
   assert.deepEqual(

@@ -33,7 +33,7 @@ test('each folder of frames is read as one video clip', async (context) => {
   await requireFileContent(sampleFile(manifest, root, { set: 'train', index: 0 }));
 });
 
-test('extra frame sequences such as optical flow are reported with a data.ignore pattern', async (context) => {
+test('optical flow images next to video frames are reported as unused files', async (context) => {
   const files = { ...dataset(inFolders), ...dataset((...at) => inFolders(...at).replace('img', 'flow_x')) };
   const { reading, manifest } = await indexFiles(context, 'videoClassification', files);
   assert.deepEqual(
@@ -75,7 +75,7 @@ for (const name of [inFolders, inNames]) {
   });
 }
 
-test('numbered images that look like video frames cause a warning, unless the job groups by path', async (context) => {
+test('numbered images that look like video frames cause a warning in image classification', async (context) => {
   const warningsOf = async (name: Naming, data = {}) =>
     (await indexFiles(context, 'imageClassification', dataset(name), data)).warnings;
   const flat: Naming = (kind, video, frame) => `${kind}/video${video}_000${frame}.jpg`;

@@ -37,7 +37,7 @@ test('train/test folders are recognized by their names and by having class subfo
   );
 });
 
-test('the error for train/test folders that cannot be used as given suggests the job setting to change', () => {
+test('the error for unexpected train/ and test/ folders suggests the job option to set', () => {
   const refuse =
     (...folders: readonly string[]) =>
     () =>
@@ -54,7 +54,7 @@ test('the error for train/test folders that cannot be used as given suggests the
   assert.throws(refuse('test', 'val'), /such as "file:\/d\/test";/);
 });
 
-test('a folder such as test_images is a split if all its subfolders are known classes', () => {
+test('a test_images folder is read as the test set if all its subfolders are known classes', () => {
   const beside = (...ids: readonly string[]) =>
     [...siblingSplits(['cat', 'test_images', 'val'], ['val/cat/1', ...ids])].join(' ');
   assert.equal(beside('test_images/cat/1'), 'test_images,test val,validation');

@@ -39,7 +39,7 @@ test('a table next to class folders provides the labels only if the job names it
   assert.deepEqual(manifest.classes, ['left', 'right']);
 });
 
-test('table rows are matched to numbered images by the id column rather than by the row index column', async (context) => {
+test('table rows are matched to numbered images by the ID column, not by the index column', async (context) => {
   const files = {
     ...flat,
     'all.csv': csv(
@@ -71,7 +71,7 @@ for (const [what, first, name, text, classes] of [
   });
 }
 
-test('a CSV source takes its class names from classes.txt only if the model has those classes', async (context) => {
+test('numeric labels in a CSV file are mapped through classes.txt only if the model uses those names', async (context) => {
   const folder = await folderWith(context, { ...coded(0), 'classes.txt': 'cat\ndog\n' });
   const found = await findData(await DataPath.at(folder, 'DATA'), { of: imageModality });
   assert.ok([...(await found.files())].includes(path.join(folder, 'classes.txt')));

@@ -49,7 +49,7 @@ test('Kinetics labels come from class folders, or from the tables if a split has
   assert.deepEqual([manifest.classes, counts], [actions, [12, 6, 4]]);
 });
 
-test('Something-Something is read with its caption templates as the classes', async (context) => {
+test('the Something-Something dataset uses the template field as the class label', async (context) => {
   const templates = ['Holding [something]', 'Lifting [something], then letting it drop'];
   const names = templates.map((one) => one.replace(/[[\]]/g, ''));
   const records = (from: number, count: number) =>
@@ -94,7 +94,7 @@ for (const [where, folder] of [
   ['in a subfolder', 'UCF-101/'],
   ['next to the lists', ''],
 ]) {
-  test(`UCF101 with its class folders ${where} uses the first official split that is not ignored`, async (context) => {
+  test(`UCF101 uses official split 1 by default (class folders ${where})`, async (context) => {
     const files = { ...mediaFiles(ucfClips.map((clip) => folder + clip)), ...ucfLists(1, 10), ...ucfLists(2, 14) };
     const named = { ...files, 'ucfTrainTestlist/classInd.txt': '1 Archery\r\n2 Bowling\r\n' };
     assert.equal((await guessFiles(context, named)).task, 'videoClassification');
@@ -105,7 +105,7 @@ for (const [where, folder] of [
   });
 }
 
-test('HMDB51 videos are assigned to splits by their flags, and videos with flag 0 are excluded', async (context) => {
+test('HMDB51 videos are assigned to splits by the official split files', async (context) => {
   const classes = ['brush_hair', 'clap'];
   const list = (name: string, tested: number) =>
     range(24)
@@ -223,7 +223,7 @@ test('among headerless train, validation and test CSVs, an unlabeled test CSV is
   assert.match(guessed.warnings.join('\n'), /v1-test\.csv; a test set needs labels/);
 });
 
-test('a label table in a separate folder is read even if class folders give the same labels', async (context) => {
+test('a CSV of labels is checked for missing videos even if the videos are in class folders', async (context) => {
   const kind = (i: number) => (i % 2 ? 'air drumming' : 'archery');
   const guessed = await guessFiles(context, {
     ...mediaFiles(range(40).map((i) => `train/${kind(i).replace(' ', '_')}/clip${i}.mp4`)),

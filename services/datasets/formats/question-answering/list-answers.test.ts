@@ -44,7 +44,7 @@ test('questions in a table that share a context are grouped for splitting', asyn
   );
 });
 
-test('a question keeps the answers that occur in its context, and is skipped if none does', async (context) => {
+test("answers that do not occur in the question's context are dropped", async (context) => {
   const list = asked('Ada', 'Bob') + asked('x'.repeat(41), 'Bob') + asked({ text: ' ', answer_start: 3 });
   const { lines, column } = await listed(context, { 'a.jsonl': list });
   assert.deepEqual(lines, ['a.jsonl:1 Ada Bob', 'a.jsonl:2 Bob']);

@@ -73,7 +73,7 @@ test('each configuration in a dataset card applies its own class names to its fi
   assert.deepEqual(await named('train.csv'), { label: 0, mood: 'yes' });
 });
 
-test('class names of a nested feature in a dataset card apply only to that feature', async (context) => {
+test('a Hugging Face dataset card supplies the class names of a nested field such as objects.category', async (context) => {
   const root = await temporaryFolder(context);
   const fields = [
     { name: 'id', dtype: 'int64' },

@@ -33,7 +33,7 @@ for (const [what, files, listed, expected] of [
 ] as const)
   test(what, async (context) => assert.equal((await search(context, files, listed)).found, expected));
 
-test('if two paths in a table match the same file by base name, both are treated as missing', async (context) => {
+test('the listed paths 1/a.mp4 and 2/a.mp4 are both treated as missing if only a.mp4 exists', async (context) => {
   const listed = ['1/a.mp4', '2/a.mp4'];
   const searched = 'ROOT and its subfolders, where 1/a.mp4 and 2/a.mp4 both match ROOT/a.mp4';
   assert.deepEqual(await search(context, 'a.mp4', listed), { found: '- -', searched });

@@ -14,7 +14,7 @@ for (const [names, expected] of [
   ['train.csv more.csv', '- -'],
   ['contest.csv latest.csv', '- -'],
 ] as const) {
-  test(`the splits of ${names} are ${expected}`, () => {
+  test(`the files ${names} are assigned to the splits ${expected}`, () => {
     const splits = splitsOfFiles(names.split(' '));
     assert.equal(
       names.replace(/\S+/g, (name) => splits?.get(name) ?? '-'),

@@ -30,7 +30,7 @@ for (const [what, text, ...expected] of [
   test(`a table is read with ${what}`, async () => assert.deepEqual(await read(text), expected));
 }
 
-test('formula-escaping apostrophes and repeated CSV headers are removed, except in runs of older releases', async () => {
+test('repeated header rows and spreadsheet escape apostrophes are removed from a CSV file', async () => {
   const text = "text,label\n'=1,a\ntext,label";
   assert.deepEqual(await read(text), ['text/label', '2: =1/a']);
   assert.deepEqual(await read(text, { dataRules: 3 }), ['text/label', "2: '=1/a", '3: text/label']);

@@ -16,7 +16,7 @@ const speech = [
   'Bob cried.,angry',
 ];
 
-test('CSV rows stay separate if a quotation in the text opens in one row and closes in a later row', () => {
+test('stray quotation marks in two different CSV rows do not merge the rows', () => {
   const tabs = speech.map((line) => line.replace(/,(?=\w+$)/, '\t')).join('\n');
   const expected = [
     [1, 'text', 'label'],
@@ -35,13 +35,13 @@ test('CSV rows stay separate if a quotation in the text opens in one row and clo
   );
 });
 
-test('a quoted multi-line text stays one value even if its lines have as many commas as a row', () => {
+test('a quoted multi-line CSV value with commas in its lines is read as one value', () => {
   const letter = 'Dear Ann, how are you?\nWell, I hope.\nBob';
   const text = `text,label\nHello,ham\n"${letter}",ham\nWin now,spam\n`;
   assert.deepEqual(rowsOf(text, ',')[2], [3, letter, 'ham']);
 });
 
-test('unescaped CSV quotes are read as literal text only if the table has at most 1,000 distinct labels', () => {
+test('the CSV reader repairs stray quotes only in tables with at most 1,000 distinct labels', () => {
   const lastOf = (values: number) => {
     const others = Array.from({ length: values }, (_, i) => `${i},Hello`);
     return rowsOf(['label,text', ...others, '1,"Go', '2,away"'].join('\n'), ',').slice(values + 1);

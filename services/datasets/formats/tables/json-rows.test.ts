@@ -4,7 +4,7 @@ import { objectsOf } from '../records/json-objects.ts';
 import { objectRows, structureText } from './json-rows.ts';
 import { taskColumns } from './label-studio-tasks.ts';
 
-test('JSON objects are read after blank lines, including empty and all-null objects', () => {
+test('the JSON reader returns empty and all-null objects with correct line numbers', () => {
   for (const text of ['\n {"a": null}\n{}', '\n [{"a": null},\n{}]']) {
     assert.deepEqual(
       [...objectsOf(text, 'a')],
@@ -44,7 +44,7 @@ test('Label Studio tasks are detected in JSON, except in runs of older releases'
   assert.deepEqual(objectRows(text, { file: 'a', dataRules: 3 }).header, ['data', 'annotations']);
 });
 
-test('the label of a Label Studio task comes only from a choices, rating or number result', () => {
+test("a Label Studio annotation of type choices, rating or number becomes the sample's label", () => {
   const others = [
     null,
     { from_name: 'note', type: 'textarea', value: { textarea: 'a' } },

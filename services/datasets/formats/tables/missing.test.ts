@@ -91,7 +91,7 @@ test('missing samples are skipped up to the allowed fraction', () => {
   assert.deepEqual(missingWarnings({ length: 0, missing: [], lacking: [] }), []);
 });
 
-test('misaligned answers are skipped up to the bad sample limit', () => {
+test('answers that do not match their context cause a warning, or an error if there are too many', () => {
   const misplaced = [{ id: '7', reason: 'has "Ada" elsewhere' }];
   assert.match(
     misplacedWarnings({ length: 10, misplaced }, { missingMax: 0.1 })[0] ?? '',

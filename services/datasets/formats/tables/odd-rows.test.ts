@@ -52,7 +52,7 @@ test('exact duplicate rows in a table are dropped and counted as unused', async 
   assert.equal(repeated.reading.unused.find(({ name }) => name === 'repeated')?.count, 2);
 });
 
-test('a row that gives an already listed file a different label is skipped as a bad sample', async (context) => {
+test('a file that is listed twice with different labels keeps the first label', async (context) => {
   const files = table([3, 'v/3.mp4', 'jump']);
   const { manifest, missing } = await indexFiles(context, 'videoClassification', files);
   assert.deepEqual([labelsByFile(manifest)['v/3.mp4'], missing], ['run', ['all.csv:42']]);

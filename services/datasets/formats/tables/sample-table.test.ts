@@ -262,7 +262,7 @@ for (const [what, text, message] of [
   });
 }
 
-test('if table rows share an id, their file paths become the sample ids and the shared id their group', async (context) => {
+test('table rows with a duplicate ID are identified by file path instead', async (context) => {
   const named = async (text: string, of: SampleFiles) =>
     (await listed(context, text, undefined, of)).samples.map(({ id, likelyGroup }) => `${id} of ${likelyGroup}`);
   assert.deepEqual(await named('id,path,label\n7,in/a.png,cat\n7,b.png,dog\n', imageModality), [
@@ -275,7 +275,7 @@ test('if table rows share an id, their file paths become the sample ids and the 
   ]);
 });
 
-test('a table with shared ids still reports its missing files and unlabeled rows', async (context) => {
+test('missing files and unlabeled rows are reported in a table with duplicate IDs', async (context) => {
   const folder = await temporaryFolder(context);
   const list = 'id,path,label\n7,a.png,cat\n7,b.png,dog\n8,gone.png,cat\n9,c.png,\n';
   await writeFiles(folder, { 'a.png': '', 'b.png': '', 'set.csv': list });
@@ -306,7 +306,7 @@ test('a table with an end column but no start column is rejected', async (contex
   );
 });
 
-test('runs of older releases keep their original handling of JSON arrays and column names', async (context) => {
+test('runs of older releases still reject array labels and nonstandard column names', async (context) => {
   const folder = await folderWith(context, {
     'a.jsonl': '{"path": "a.png", "label": 1}\n{"path": "b.png", "label": ["cat"]}',
     'a.csv': 'file,class\na.png,cat',
@@ -342,7 +342,7 @@ test('a Windows-style path in a table is resolved to its file', async (context) 
   );
 });
 
-test('the error for an array-valued cell suggests a multi-label task only if the cell is the label', async (context) => {
+test('the error for an array in the label column suggests a multi-label task', async (context) => {
   for (const [fields, message] of [
     [{ label: ['a', 'b'] }, /one value; .*imageTagging/],
     [{ label: { a: 1 } }, /"label" contains an object with a; expected one value$/],
@@ -360,7 +360,7 @@ test('video durations are read for a local table, but not for a remote table', a
   assert.deepEqual(asked, ['A.MP4']);
 });
 
-test("a group column for splitting is auto-detected only in the job's main dataset (spec.data.source)", async (context) => {
+test("a patient column is used for grouped splitting only in the job's main dataset", async (context) => {
   const files = {
     'set.csv': ['path,label,patient', ...Array.from({ length: 12 }, (_, i) => `${i}.png,${i % 2},${i >> 2}`)].join(
       '\n',
@@ -392,7 +392,7 @@ test('runs of older releases merge the rows between two stray quotation marks in
   assert.deepEqual((await readBeside(context, files, { of: textModality, dataRules: 3 })).samples.labels, ['spam']);
 });
 
-test('the error for a space-separated video list explains which list format was found', async (context) => {
+test('an unsupported space-separated video list is rejected with a description of the format found', async (context) => {
   for (const [line, message] of [
     [' a.mp4 1 3 ', /found "a\.mp4 1 3", a path with 2 labels;/],
     [' run/a 60 0 ', /found "run\/a 60 0", .*folder of frames; .* a\.mp4 run/],

@@ -25,7 +25,7 @@ test('texts with a duplicate id are identified by their line numbers instead', (
   assert.deepEqual([named.groupColumn, named.annotationClasses], ['group', ['calm']]);
 });
 
-test('no grouping is reported for texts whose group column is empty', () => {
+test('texts with an empty group column are not reported as grouped', () => {
   const samples = new SampleList(
     '/d',
     ['a', 'b'].map((id) => ({ id, file: '/d/a.csv', label: '' })),

@@ -94,7 +94,7 @@ for (const [what, columns, how] of others) {
   });
 }
 
-test('of two nested grouping columns, such as session and athlete, the coarser is used for splitting', async () => {
+test('a table with session and athlete columns is split by athlete if each athlete has several sessions', async () => {
   const inOrder = await listWith({ session: film, athlete: (i) => `A${Math.floor(i / 14)}` });
   assert.deepEqual([inOrder.samples.groupColumn, inOrder.warnings], ['athlete', []]);
   const crossing = await listWith({ match: (i) => `M${Math.floor(i / 14)}`, player: (i) => `P${mixed(i, 23)}` });
@@ -108,12 +108,12 @@ test('a column that might identify a subject causes a leakage warning, but is no
   assert.match(warnings.join(), /^samples with the same "Reiterin" .*several splits/);
 });
 
-test('a column of video file names defines groups, even with few videos in any order', async () => {
+test('a column of source video file names is used for grouped splitting', async () => {
   const { samples } = await listWith({ Vorlage: (i) => `${mixed(i, 7)}.mp4` });
   assert.equal(samples.groupColumn, 'Vorlage');
 });
 
-test('an unknown column with repeated values is used for grouped splitting only as a last resort', async () => {
+test('a column with an unrecognized name is used for grouped splitting if there is no better candidate', async () => {
   const Ort = (i: number): string => `O${mixed(i, 23)}`;
   const split = (i: number): string => (i < 120 ? 'train' : 'test');
   for (const [columns, expected] of [
@@ -171,7 +171,7 @@ test('a text table is grouped for splitting only by well-known columns such as p
   );
 });
 
-test('a column is not used for grouped splitting if each value covers the clips of only one video file', () => {
+test('a session column is not used for grouped splitting if each session is a single video file', () => {
   const timeRange = { start: 2, end: 3, isCertain: true };
   assert.deepEqual(
     [2, 4].map((ofFile) => isGroup('session', { timeRange }, ofFile)),

@@ -64,7 +64,7 @@ test('two label columns are rejected, unless the job chooses one', async (contex
   });
 });
 
-test('if the configured column names are optional and absent, the default path and label columns are used', async (context) => {
+test('a table that lacks the optional custom columns is read from the path and label columns', async (context) => {
   const options = { columns: { path: 'clip', label: 'kind' }, mayLackNamed: true };
   const own = 'kind,class,clip\nrun,1,a.mp4\n';
   assert.deepEqual(listed(await read(context, own, options)), [['a.mp4', 'run']]);

@@ -169,7 +169,7 @@ test('a label column with nearly all-distinct, fractional or constant values is 
   );
 });
 
-test('splits come from the split field for NER data, and from file names for language modeling', async (context) => {
+test('NER and language modeling datasets keep their predefined splits', async (context) => {
   const records = rows(30, (i) => ({
     tokens: ['Ada', `${i}`],
     tags: ['B-PER', 'O'],
@@ -248,7 +248,7 @@ test('the value -1 is rejected in indicator columns and in multi-hot vectors', a
   );
 });
 
-test('each text keeps its own digest when the tables of the splits are merged', async (context) => {
+test("a text's content hash is correct when train.csv, val.csv and test.csv are read together", async (context) => {
   const tableOf = (split: string, count: number) =>
     ['text,label', ...Array.from({ length: count }, (_, i) => `${split} text ${i},${i % 2}`)].join('\n');
   const files = { 'test.csv': tableOf('test', 4), 'train.csv': tableOf('train', 8), 'val.csv': tableOf('val', 4) };

@@ -56,7 +56,7 @@ test('text pair columns that the job configures explicitly are read without a wa
   await assert.rejects(read(context, 'text,b,label', { columns: { textPair: 'c' } }), /expected a column "c"/);
 });
 
-test('an ignored text column causes a warning, but columns of names and numbers do not', async (context) => {
+test('an unused column causes a warning only if it contains free text', async (context) => {
   const { written, warnings } = await read(context, 'text,summary,label');
   assert.deepEqual(written, firsts);
   assertMessages(warnings, [/^not used: .*"summary".*\{text: "text", textPair: "summary"\};/]);
@@ -71,7 +71,7 @@ test('runs of older releases read only one text from a table of text pairs', asy
   assert.deepEqual([written, arePairs], [seconds, false]);
 });
 
-test('tables for a trained model are read with as many texts per row as the model takes', async (context) => {
+test('a table for inference is read as text pairs only if the model was trained on pairs', async (context) => {
   const asked = { labels: 'none', mayLackNamed: true } as const;
   const pairs = { ...asked, hasPairs: true, columns: { text: 'a', textPair: 'b' } };
   assert.deepEqual((await read(context, 'a,b,c', pairs, 'x.csv')).written, both);
@@ -94,7 +94,7 @@ test('a text pair whose second text is an array is rejected, naming the column',
   });
 });
 
-test('a job that names only the second text column uses the default first column', async (context) => {
+test('the first text column of a pair is detected if the job names only the second', async (context) => {
   assert.deepEqual(
     (await read(context, 'premise,hypothesis,label', { columns: { textPair: 'hypothesis' } })).written,
     both,

@@ -16,7 +16,7 @@ test('a time range must start before it ends, and may have an open end', () => {
   }
 });
 
-test('a file that ends before the middle of its time range is treated as already trimmed', async () => {
+test('a video is assumed to be pre-trimmed if half of the listed time range is past the end of the file', async () => {
   const columns = { path: 0, timeRange: { start: 1, end: 2, isCertain: false } } as never;
   const timeRanges = (seconds: number | null, ...rows: readonly (readonly string[])[]) =>
     areRangesInFiles(
@@ -30,7 +30,7 @@ test('a file that ends before the middle of its time range is treated as already
   assert.equal(await timeRanges(1, ['a', '10', '20'], ['a', '20', '30']), true);
 });
 
-test('eight evenly spaced videos are probed to decide whether the files are already trimmed', async () => {
+test('the check for already trimmed videos probes only eight evenly spaced files', async () => {
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: ['2', '1', String(line)], line }));
   const asked: string[] = [];
   const columns = { path: 2, timeRange: { start: 0, end: 1, isCertain: false } } as never;
@@ -38,7 +38,7 @@ test('eight evenly spaced videos are probed to decide whether the files are alre
   assert.equal(asked.join(), '0,2,5,7,10,12,15,17');
 });
 
-test('a single outlier row does not change the detection of already trimmed videos', async () => {
+test("one atypical row does not change whether a table's videos are treated as already trimmed", async () => {
   const columns = { path: 0, timeRange: { start: 1, end: 2, isCertain: false } } as never;
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: [`${line}.mp4`, '30', '40'], line }));
   const repeated = [...rows, { values: ['3.mp4', '50', '60'], line: 20 }];

@@ -123,7 +123,7 @@ for (const [what, list, encoding] of [
     'latin1',
   ],
 ] as const) {
-  test(`runs of older releases get a different dataset digest for ${what}`, async (context) => {
+  test(`the dataset digest differs from that of older releases for ${what}`, async (context) => {
     const folder = await folderWith(context, { 'list.tsv': list });
     const spec = { source: 'file:list.tsv', encoding, split, of: modalityOf('textClassification') };
     const digestBy = async (dataRules?: EarlierRules): Promise<string> => {

@@ -63,7 +63,7 @@ describe('multiple labels per sample are read from', () => {
   }
 });
 
-it('rows with the same time range merge into one sample, and other time ranges stay separate', async (context) => {
+it('rows with the same video and time range are merged into one multi-label sample', async (context) => {
   const rows = ['a.mp4,0,2,run', 'a.mp4,0,2,jump', 'a.mp4,2,4,run', 'a.mp4,0,4,sit', 'a.mp4,3,4,sit'];
   const { labels, said } = await read(context, ['path,start,end,label', ...rows].join('\n'), {
     of: clipModality as unknown as Modality,
@@ -122,7 +122,7 @@ it('spaces separate multiple labels only if the labels are numbers', async (cont
   assert.match((await read(context, 'path,label\na.png,run\n')).said, /^no sample .*than one label$/);
 });
 
-it('labels may have escaped quotation marks, or be JSON choices', async (context) => {
+it('labels are read from a Python list with escaped quotes, or from a JSON choices object', async (context) => {
   assert.deepEqual((await read(context, `path,label\na.png,"['it\\'s', 'b']"\n`)).labels, { 'a.png': "b it's" });
   const choices = '{"path": "a.png", "label": {"choices": ["run", 7]}}';
   assert.deepEqual((await read(context, choices)).labels, { 'a.png': '7 run' });

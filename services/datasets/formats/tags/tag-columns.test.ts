@@ -35,7 +35,7 @@ const flags: readonly (readonly [what: string, list: CsvRows, labels: string, wi
 ]; // biome-ignore format: a table
 
 for (const [what, list, labels, options] of flags) {
-  test(`indicator column detection ${what}`, () => {
+  test(`detection of 0/1 label columns ${what}`, () => {
     const { header } = withLabelColumn(list, { file, ...options });
     assert.equal(list.header.filter((name) => !header.includes(name)).join(' '), labels);
   });
@@ -73,7 +73,7 @@ test('the dataset summary lists the 0/1 indicator columns that are used as label
   assert.match(ledger.reading.labels ?? '', /columns a, b, c, d, e$/);
 });
 
-test('a plural column name such as genres is the label column, unless there is another candidate', () => {
+test('a column named genres or categories is detected as the label column', () => {
   const labelOf = (header: string, columns = {}) => withLabelColumn(listOf(header), { file, columns }).columns?.label;
   assert.deepEqual([labelOf('path,Categories'), labelOf('path,genres')], ['Categories', 'genres']);
   for (const other of [labelOf('tags,genres'), labelOf('tags,class'), labelOf('tags,own', { label: 'own' })])

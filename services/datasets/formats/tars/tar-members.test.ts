@@ -98,7 +98,7 @@ test('the tar reader does not accept corrupt headers or malformed pax records', 
   assert.deepEqual([...readPaxRecords(Buffer.from('6 a=1\n\0\0\x006 b=2\n'))], [['a', '1']]);
 });
 
-test('small tar members are read in batches, and for large members little more than the header is read', async () => {
+test('listing a tar skips over the contents of large files', async () => {
   const entries = (bytes: number) => ['a', 'b', 'c', 'd', 'e'].map((name) => tarEntry(name, 'x'.repeat(bytes)));
   assert.deepEqual((await membersOf(entries(512))).reads, [4096, 4096]);
   assert.deepEqual((await membersOf([...entries(512), ...entries(512), ...entries(512)])).reads, Array(4).fill(4096));

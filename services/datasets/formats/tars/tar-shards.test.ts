@@ -34,7 +34,7 @@ async function listed(location: string, options: Partial<SampleReadOptions> = {}
 
 const refused = (message: RegExp) => ({ code: 'DataInvalid', message });
 
-test('tar members that share a name up to the first dot form one labeled sample', async (context) => {
+test('files such as a.jpg and a.cls in a tar form one labeled sample', async (context) => {
   const root = await written(context, {
     '1.tar': { '0/a.jpg': 'picture a', '0/a.cls': 'cat\n', 'b.cls': 'dog', 'b.txt': 'a caption', 'b.PNG': 'picture b' },
     '0.tar': { 'a.jpg': 'another', 'a.seg.jpg': 'mask', 'a.cls': '7' },
@@ -48,7 +48,7 @@ test('tar members that share a name up to the first dot form one labeled sample'
   }
 });
 
-test('labels come from .cls, .txt, JSON, folder names, or the source that the job specifies', async (context) => {
+test('labels in a tar can come from text files, JSON fields or folder names', async (context) => {
   const json = JSON.stringify({ caption: 'A cat.', Label: 3, animal: 'cat' });
   const root = await written(context, {
     'text.tar': { 'a.jpg': '', 'a.txt': 'cat' },
@@ -168,7 +168,7 @@ test('the files to upload are exactly the tars and their class list', async (con
   assert.deepEqual(await found?.files(), [path.join(root, '0.tar'), path.join(root, 'classes.txt')]);
 });
 
-test('classes.txt is not applied to tar labels that are regression targets or already class names', async (context) => {
+test('classes.txt is not applied to regression targets or string labels in a tar', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.cls': '1' }, 'classes.txt': 'tench\ngoldfish' });
   assert.deepEqual((await listed(root, { labels: 'classes' })).lines, ['0.tar/a.jpg goldfish']);
   assert.deepEqual((await listed(root, { labels: 'numbers' })).lines, ['0.tar/a.jpg 1']);
@@ -178,7 +178,7 @@ test('classes.txt is not applied to tar labels that are regression targets or al
   assert.deepEqual((await listed(root)).lines, ['0.tar/a.jpg 1', '1.tar/a.jpg cat']);
 });
 
-test('labels in a tar come from the field named label, even if other JSON fields are more frequent', async (context) => {
+test('the JSON field label takes precedence over the field class in a tar', async (context) => {
   const fields = { a: '{"class": "cat"}', b: '{"class": "x", "label": true}', c: '{"class": "dog"}', d: 'null' };
   const files = Object.entries(fields).flatMap(([name, json]) => [
     [`${name}.jpg`, ''],
@@ -193,7 +193,7 @@ test("a sample's .txt and .json files are not parsed if it has a .cls label", as
   assert.deepEqual((await listed(await written(context, { '0.tar': tar }))).lines, ['0.tar/a.jpg cat']);
 });
 
-test('tars without labels do not affect how the labels of other tars are detected', async (context) => {
+test('labels are detected even if only one of several tars has label files', async (context) => {
   const root = await written(context, {
     '0.tar': { 'notes.txt': 'Pets' },
     '1.tar': { 'a.jpg': '' },
@@ -205,13 +205,13 @@ test('tars without labels do not affect how the labels of other tars are detecte
   assert.deepEqual([samples.map(({ file }) => file), lacking], [[`${root}/2.tar`], ['1.tar/a.jpg', '3.tar/a.jpg']]);
 });
 
-test('a README, license or class list next to tars of texts is not mistaken for extracted samples', async (context) => {
+test('a tar of texts is read even if a README, license or class list is next to it', async (context) => {
   const beside = { 'classes.txt': 'ham', 'README.md': 'Mails', 'license.txt': 'Free' };
   const root = await written(context, { '0.tar': { 'a.txt': 'Hi', 'a.cls': '0' }, ...beside });
   assert.deepEqual((await listed(root, { of: textModality })).lines, ['0.tar/a.txt ham']);
 });
 
-test("a tar's index is not cached until two seconds after the file's ctime", async (context) => {
+test('the index of a tar that changed in the last two seconds is not cached', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.cls': 'cat' } });
   const [tar, cacheDirectory] = [path.join(root, '0.tar'), path.join(root, 'cache')];
   await utimes(tar, 1, 1);

@@ -87,7 +87,7 @@ test('one large text is split losslessly into parts of whole paragraphs', async 
   assert.equal(Object.values(other).join('').length, whole.length);
 });
 
-test('a folder with a single text file is split into parts, like the file itself', async (context) => {
+test('the only text file in a folder is split into several samples', async (context) => {
   const whole = 'A paragraph of some words.\n\n'.repeat(400);
   const data = await indexed(context, { 'set/book.txt': whole }, { labels: 'none' });
   assert.ok(countOf(data.manifest) > 3);
@@ -105,7 +105,7 @@ test('a text that is in two splits is reported', async (context) => {
   assert.match(warnings.join(), /^1 text .*across splits.*: test a\.csv:3 = train a\.csv:2$/);
 });
 
-test('end-of-text tokens split one file into the same texts as separate files', async (context) => {
+test('a text file is split into one sample per document at end-of-text tokens', async (context) => {
   const texts = Array.from({ length: 30 }, (_, i) => `Letter ${i}, in a line.\n`);
   const spec = { source: 'file:all.txt', labels: 'none' } as const;
   for (const [mark, endMark] of [['<|endoftext|>'], ['\n<|endoftext|>\n'], ['</s>', '</s>']] as const) {
@@ -126,7 +126,7 @@ test('runs of older releases do not split text files at end-of-text tokens', asy
   assert.match(data.warnings.join(), /paragraph.*2\.0 kB/);
 });
 
-test('in a small folder of texts, only the files that contain end-of-text tokens are split', async (context) => {
+test('in a folder of texts, a long file without end-of-text tokens stays one sample', async (context) => {
   const long = 'A paragraph of some words.\n\n'.repeat(1000);
   const files = {
     'set/a.txt': 'One.<|endoftext|>Two.<|endoftext|>',
@@ -172,7 +172,7 @@ test('a text without paragraphs is split at the ends of lines', async (context) 
   );
 });
 
-test('a whitespace-only text is rejected, and so is a non-UTF-8 text unless the job sets its encoding', async (context) => {
+test('a text file that is blank or has the wrong encoding is rejected', async (context) => {
   const spec = { source: 'file:a.txt', labels: 'none' } as const;
   await assert.rejects(indexed(context, { 'a.txt': ' \n\n' }, spec), {
     code: 'DataInvalid',

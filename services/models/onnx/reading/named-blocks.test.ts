@@ -40,13 +40,13 @@ for (const [name, marked] of Object.entries(networks)) {
   });
 }
 
-test('ONNX module names without a repeated multi-layer structure are not grouped into blocks', () => {
+test('ONNX import finds no blocks to unfreeze in a model without repeated multi-layer modules', () => {
   for (const modules of ['layers.0.0 layers.0.1', 'layers.0.conv layers.1.conv', 'conv.a conv.b conv2.a conv2.b']) {
     assert.deepEqual(new Set(blocksOf(modules)), new Set([undefined]), modules);
   }
 });
 
-test('the PyTorch module of an ONNX node is recovered from the naming scheme of each exporter', () => {
+test('the PyTorch module name of an ONNX node is recognized in files from different exporters', () => {
   const plain: OnnxNode = {
     name: '',
     opType: 'Conv',
@@ -73,7 +73,7 @@ test('the PyTorch module of an ONNX node is recovered from the naming scheme of 
   for (const [node, module] of nodes) assert.equal(moduleOf({ ...plain, ...node }), module);
 });
 
-test('only layers with weights and a known module are assigned to a block', () => {
+test('the blocks of an imported ONNX model contain only layers with weights and a PyTorch module name', () => {
   const graph = layerChain(
     [2],
     ['a.0.fc1', 'Dense', { units: 2 }],

@@ -80,7 +80,7 @@ test('an ONNX classifier is imported as standard layers, with the backbone endin
   assert.deepEqual(defaultFormats(graph), ['onnx', 'safetensors']);
 });
 
-test('a re-exported ONNX model keeps its input, node and weight names, and its weight shapes', async (context) => {
+test('ONNX import and re-export preserves input, node and weight names, and weight shapes', async (context) => {
   const { graph, weights } = await opened(context, classifier);
   const model = { graph, weights, task: 'regression', preprocessing: { channelOrder: 'rgb' }, temperature: 1 } as const;
   const [source, written] = [anOnnxFile(classifier), Buffer.concat(onnxFile(onnxProgram(model), {}))].map((file) => {
@@ -107,7 +107,7 @@ test('the token output of an ONNX model without a classifier is reshaped into a 
   assert.throws(() => inflate(graph, new Map(), 4), { code: 'NotSupported', message: /\(Reduction\) .*inflated/ });
 });
 
-test('ONNX initializers used as per-channel scales or position embeddings are trainable, unlike other constants', async (context) => {
+test('per-channel scales and position embeddings of an imported ONNX model are trainable', async (context) => {
   const nodes = [
     ['/scaled/Mul', 'Mul', 'x gamma'],
     ['/placed/Add', 'Add', '/scaled/Mul places'],
@@ -141,7 +141,7 @@ test('the input size comes from the job, else the ONNX file, else preprocessor_c
   assert.deepEqual(Object((await opened(context, open, { files })).preprocessing).mean, [0.5, 0.5, 0.5]);
 });
 
-test('a channels-last file is imported and exported without transposing its input', async (context) => {
+test('a channels-last ONNX model stays channels-last through import and export', async (context) => {
   const nodes = [['y', 'MatMul', 'x kernel']] satisfies FileOptions['nodes'];
   const { graph, weights } = await opened(context, { nodes, weights: { kernel: [3, 2] }, input: [0, 4, 6, 3] });
   assert.deepEqual(
@@ -153,7 +153,7 @@ test('a channels-last file is imported and exported without transposing its inpu
   assert.deepEqual(inputs[0]?.shape, [null, 4, 6, 3]);
 });
 
-test("ONNX import fuses an Add into a convolution's bias unless another node uses the convolution's output", async (context) => {
+test('ONNX import fuses a Conv and a bias Add unless another node uses the Conv output', async (context) => {
   const product = ['product', 'Conv', 'x kernel'] as const;
   const weights = { kernel: [2, 3, 1, 1], bias: [2, 1, 1], row: [8] };
   const kinds = async (...nodes: FileOptions['nodes']) =>
@@ -220,7 +220,7 @@ test('ONNX import errors name the file and the problem', async (context) => {
   }
 });
 
-test('external data is read from disk and over HTTP, and is listed among the files to upload', async (context) => {
+test('an ONNX model with an external data file loads from disk and over HTTP', async (context) => {
   const files = { 'net.onnx': anOnnxFile(withDataFile), 'net.onnx.data': data };
   const { digest } = await opened(context, classifier);
   assert.equal((await opened(context, withDataFile, { files })).digest, digest);

@@ -59,7 +59,7 @@ test('each kind of image model layer survives two rounds of ONNX export and impo
   }
 });
 
-test('an export records its preprocessing in the channel order of its input', async (context) => {
+test('a model trained on BGR images is exported to ONNX with equivalent RGB preprocessing', async (context) => {
   const graph = smallGraph();
   const preprocessing = { ...smallPreprocessing, ...pixelPresets.caffe };
   const read = await readBack(context, { ...plain, graph, weights: randomWeights(graph), preprocessing });
@@ -71,7 +71,7 @@ test('an export records its preprocessing in the channel order of its input', as
   assert.ok(relativeDistance(await outputOf(read, rgb), expected) <= tolerance);
 });
 
-test('a model imported from ONNX keeps its weighted layers through export and import', async (context) => {
+test('convolution layers keep their names through two rounds of ONNX export and import', async (context) => {
   const graph = smallGraph();
   const once = await readBack(context, { ...plain, graph, weights: randomWeights(graph) });
   const head = [{ kind: 'dense', units: 2, activation: 'linear', useBias: true }] as const;

@@ -30,7 +30,7 @@ test("an ONNX model's image processor config may use any interpolation, but must
   await assert.rejects(factsOf('pytorch', {}, path.join(folder, 'damaged')), { code: 'ModelInvalid' });
 });
 
-test('ONNX import warns about and ignores an image processor config with model-specific steps or defaults', async (context) => {
+test('ONNX import ignores a model-specific image processor config, with a warning', async (context) => {
   const folder = await temporaryFolder(context);
   for (const [fields, name] of [
     [{ image_processor_type: 'MobileViTImageProcessor' }, 'MobileViT'],

@@ -24,7 +24,7 @@ function kindsOf(...nodes: readonly NodeRow[]): string[] {
   return layers.map(({ kind }) => kind);
 }
 
-test('an ONNX Add is fused as a bias only if it adds per-channel values to a layer without a bias', () => {
+test('ONNX import fuses an Add into a Conv only if it is per-channel and the Conv has no bias yet', () => {
   for (const [inputs, added, kinds] of [
     ['x kernel', 'channels', ['Conv2D']],
     ['x kernel', 'vector', ['Conv2D', 'Arithmetic']],
@@ -45,7 +45,7 @@ test('an optional node input with an empty name is treated as absent', () => {
   assert.deepEqual(kindsOf(['y', 'Clip', ['x', '', 'high'].join(' ')]), ['Clip']);
 });
 
-test('ONNX import drops a layer and its weights if only the shape of its output is used', () => {
+test("ONNX import drops a layer if the model uses only the size of that layer's output", () => {
   const { graph, weights: kept } = networkOf(
     modelOf(['y', 'Conv', 'x kernel'], ['size', 'Size', 'y'], ['scaled', 'Mul', 'x size']),
   );
@@ -65,7 +65,7 @@ test('an ONNX import error identifies an unnamed node by the name of its output'
   }
 });
 
-test('an Add is fused as the bias of a MatMul or Gemm, but not of a Conv whose output is used elsewhere', () => {
+test('ONNX import fuses a bias Add into a MatMul or Gemm, but not into a Conv with a second consumer', () => {
   const flat: NodeRow[] = [
     ['y', 'Conv', 'x kernel'],
     ['mean', 'GlobalAveragePool', 'y'],

@@ -10,7 +10,7 @@ const tiny = 'swin_tiny_patch4_window7_224';
 const config = { model_type: 'swin', embed_dim: 4, depths: [1], num_heads: [1], window_size: 3 };
 const ofTransformers = readTorchConfig(config, 'it').build({ height: 24, width: 24 });
 
-test('Swin shifts and pads a feature map only along its width if the map is one window high', () => {
+test('Swin shifts its windows only horizontally if the feature map is one window high', () => {
   const { layers } = timmGraph(tiny)({ height: 4 * 7, width: 4 * 8 });
   const configOf = (name: string) => layers.find(({ path }) => path === `backbone/block_1_${name}`)?.config;
   assert.deepEqual(configOf('roll')?.shift, [0, -3]);
@@ -51,7 +51,7 @@ test("the MAC count of Swin's window attention covers two matmuls per window", (
   assert.deepEqual(products, [2 * windows * places * places * width]);
 });
 
-test('a transformers Swin shrinks its window to the shorter side of a small feature map, without shifting', () => {
+test('a Swin model from transformers shrinks its attention window to fit a small feature map', () => {
   const { build } = readTorchConfig({ ...config, depths: [2] }, 'it');
   for (const [rows, columns, side] of [
     [2, 6, 2],

@@ -23,7 +23,7 @@ for (const [name, file, expected] of [
     rows(10, 20, 30, 40, 50, 1),
   ],
 ] as const) {
-  test(`the class and register tokens of ${name} round-trip as the first rows of its position embeddings`, () => {
+  test(`the class token, any register tokens and position embeddings of ${name} can be loaded and saved`, () => {
     const { stored } = timmModel(name)({ height: 16, width: 16 });
     const { tensors, read, write } = stored.get('backbone/places/embeddings') as StoredWeight;
     assert.deepEqual(

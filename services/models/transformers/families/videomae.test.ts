@@ -23,7 +23,7 @@ function folded(tensors: Tensors): Tensors {
   return tensors;
 }
 
-test('VideoMAE applies its final layer normalization after mean pooling, or per patch without pooling', () => {
+test("VideoMAE's use_mean_pooling setting adds pooling before the final layer normalization", () => {
   const endOf = (changes: object): string[] => {
     const { layers } = networkOf(changes).graph;
     const last = layers.slice(layers.findIndex(({ path }) => path === 'backbone/block_0_add2') + 1);
@@ -40,7 +40,7 @@ test("VideoMAE's position embeddings are sinusoids of the patch index", () => {
   assertNear(folded(new Map()).get('videomae.embeddings.position_embeddings.weight')?.data ?? [], waves);
 });
 
-test('older VideoMAE files load their q_bias and v_bias, and get a zero key bias', () => {
+test('attention biases load from older VideoMAE files, which store only q_bias and v_bias', () => {
   const within = 'videomae.encoder.layer.0.attention.attention';
   const filled = (value: number) => ({ shape: [4], data: new Float32Array(4).fill(value) });
   const tensors = folded(new Map().set(`${within}.q_bias`, filled(1)).set(`${within}.v_bias`, filled(2)));

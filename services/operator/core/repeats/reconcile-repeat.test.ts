@@ -183,7 +183,7 @@ it('a recurring job accepts the longest name that fits with a timestamp suffix',
   assert.equal(nights.look('01T12:00:00').begin?.length, 40);
 });
 
-it('runs are owned by their recurring job and inherit only its Kueue labels', () => {
+it('the runs of a recurring job inherit its Kueue labels but no other labels', () => {
   const queueing = { 'kueue.x-k8s.io/queue-name': 'night', 'kueue.x-k8s.io/priority-class': 'low' };
   const nights = new Nights();
   nights.change({}, { labels: { ...queueing, 'app.kubernetes.io/managed-by': 'Helm' } });
@@ -216,7 +216,7 @@ it('a limit removed from a recurring job is also removed from its active run', (
   });
 });
 
-it('cancelling a recurring job cancels its active run once, without marking the job Degraded', () => {
+it('cancelling a recurring job during a run does not mark the job Degraded', () => {
   const nights = new Nights();
   nights.look('01T12:00:00');
   const cancelled = { 'thaw.dev/cancelled': '' };
@@ -267,7 +267,7 @@ it('between runs, a recurring job reports why its last run failed', () => {
   );
 });
 
-it('a recurring job clears status.result if the served model was not trained by any of its existing runs', () => {
+it('a recurring job reports no training result if the run that trained the served model is gone', () => {
   const nights = afterFirstNight();
   nights.look('02T01:00:00');
   nights.say({ state: 'Succeeded', serving: { isServed: false, reason: 'worse', before: 'digits-251231-010000' } });

@@ -146,7 +146,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual(cluster.states(), { 'rates-1': lost, 'rates-2': lost, 'rates-3': 'Trained', 'rates-4': lost });
   });
 
-  it('evaluates every trial on the test set with testAll, and reports mean and standard deviation', async () => {
+  it('evaluates every trial on the test set if the testAll option is set', async () => {
     const cluster = new Cluster(aSweep({ testAll: true }), (number) => 0.5 + number / 10);
     const status = await cluster.play();
     assert.deepEqual(cluster.done.toSorted(), ['rates-1@test', 'rates-2@test', 'rates-3@test', 'rates-4@test']);
@@ -154,7 +154,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual([status.best?.job, status.trials[0]?.test], ['rates-4', { loss: 1, accuracy: 0.6 }]);
   });
 
-  it('with successive halving compares trials at each rung and continues only the best', async () => {
+  it('stops the worse trials early if successive halving is enabled', async () => {
     const cluster = new Cluster(aSweep({ halving: { factor: 2, epochs: 2 }, atOnce: 2 }));
     const status = await cluster.play();
     assert.equal(status.best?.job, 'rates-4');
@@ -166,7 +166,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual(cluster.done.slice(-2), ['rates-4@end', 'rates-4@test']);
   });
 
-  it('starts no further trial while a trial waits for cluster capacity, unless spec.atOnce is set', async () => {
+  it('by default starts no new trial while another trial is waiting for cluster capacity', async () => {
     const cluster = new Cluster(aSweep(), undefined, 0);
     for (let i = 0; i < 5; i++) await cluster.look();
     assert.equal(cluster.jobs.size, 1);
@@ -191,7 +191,7 @@ describe('a sweep on a cluster', () => {
     assert.match(failures[0] ?? '', /^\[JobInvalid\] data\.views: 2: found 2 without augment/);
   });
 
-  it('skips an invalid parameter combination even if the sweep status lists its trial as running', async () => {
+  it('completes even if a trial with invalid parameters was recorded as running', async () => {
     const parameters = { 'data.views': { values: [1, 2] }, 'data.augment': { values: [[{ flip: {} }], []] } };
     const { begunWith, trials = [], ...status } = await new Cluster(aSweep({ parameters })).play();
     const before = trials.map(({ failure: _why, ...trial }) => ({
@@ -283,7 +283,7 @@ describe('a running sweep', () => {
     assert.equal((await cluster.play()).state, 'Complete');
   });
 
-  it('continues after an operator upgrade from release 0.2.0, unless its spec had changed', async () => {
+  it('continues after the operator is upgraded from release 0.2.0', async () => {
     const cluster = new Cluster(aSweep({ atOnce: 1 }));
     const started = { ...(await cluster.look()).status, begunWith: `sha256:${'0'.repeat(64)}` };
     cluster.sweep = aSweep({ atOnce: 1 }, { ...started, reason: 'Changed' });

@@ -45,7 +45,7 @@ function jobWith(conditions: readonly Partial<Condition>[], paused?: object): Fi
   return { ...aJob(), status: { conditions, ...(paused && { paused }) } as never };
 }
 
-test("a trial's score is recorded only once its job is fully suspended at the requested epoch", () => {
+test("a sweep records a trial's score only once the trial has paused at the requested epoch", () => {
   const at = pauseText(plan, nextPause(plan, trial));
   const suspended = [{ type: 'Suspended', status: 'True' }] as const;
   const paused = { at, epochs: 3, value: 0.75, loss: 0.5, isTrained: false };
@@ -67,7 +67,7 @@ test("a trial's score is recorded only once its job is fully suspended at the re
   assert.deepEqual(after(undefined), ['running', 0, undefined]);
 });
 
-test('with testAll, a completed trial is scored by its last validation result', () => {
+test('with the testAll option, a sweep still scores trials by their validation metric', () => {
   const testing = { ...plan, rules: { ...plan.rules, testAll: true } };
   const after = (metrics: object) => {
     const status = { conditions: [{ type: 'Complete', status: 'True' }], progress: { metrics } };
@@ -82,7 +82,7 @@ test('with testAll, a completed trial is scored by its last validation result', 
   assertMatches(after({}).failure, /no validation/);
 });
 
-test("a trial's pause annotation names the metric by which the sweep compares trials", () => {
+test("a sweep's request to pause a trial includes the metric used to compare trials", () => {
   assert.equal(pauseText(plan, { stage: 1, epochs: 3 }), '{"stage":1,"epochs":3,"comparedBy":"accuracy"}');
   const record = { number: 2, state: 'running', settings: 'seed 7, l2 0.5', standings: [] };
   assert.deepEqual(recordOf({ ...trial, places: {} }), record);

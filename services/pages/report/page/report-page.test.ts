@@ -187,7 +187,7 @@ describe('the report page', () => {
     assert.deepEqual(shown, [[true, false], [false, true]]); // biome-ignore format: a matrix
   });
 
-  it('marks stages reused from an earlier run, and excludes their time from this run', () => {
+  it('marks stages that were reused from an earlier run', () => {
     const { report } = someData();
     const reused = { job: 'earlier', uid: '01OLD', trainedAt: '2026-01-04T10:00:00.000Z' };
     const withReused = (count: number): string => {
@@ -215,7 +215,7 @@ describe('the report page', () => {
     ['restoreBest', [8, 5, 7, 6], '80.0 % → 70.0 % −10.0 points validation accuracy'],
   ] as const;
   for (const [onEnter, script, said] of brought) {
-    it(`shows a stage's gain over its initial weights (${onEnter}, ${script})`, () => {
+    it(`shows the accuracy before and after a stage (onEnter option: ${onEnter}, scores per epoch: ${script})`, () => {
       const { job, ...data } = someData({ script });
       const page = reportPage({ ...data, job: { ...job, stages: job.stages.map((stage) => ({ ...stage, onEnter })) } });
       const cards = [...page.matchAll(/<p class="stat">(.*?)<\/p>/g)].map(([, text]) => text?.replace(/<[^>]*>/g, ''));
@@ -248,7 +248,7 @@ it("the test loss tile names the job's loss function", () => {
   assert.equal(tile({ kind: 'mse' }), 'mean squared error');
 });
 
-it('the confusion matrix shades correct cells linearly and error cells on a square-root scale', () => {
+it('the confusion matrix shades a cell even for a 1% error rate, but leaves empty cells blank', () => {
   const cells = [
     heatClass(0, 9, true),
     heatClass(5, 10, true),

@@ -125,7 +125,7 @@ it("annotations are drawn on an image's thumbnail", async () => {
   assert.notDeepEqual(drawn.jpeg, plain.jpeg);
 });
 
-it("a thumbnail renderer receives a file path if it opens files itself, and the file's bytes otherwise", async () => {
+it("a thumbnail decoder receives either the file's bytes or the file's path, whichever it needs", async () => {
   await writeFile(path.join(folder, 'any'), 'abc');
   const given: unknown[] = [];
   const thumbnail = async (sample: unknown) => {
@@ -144,7 +144,7 @@ it("a thumbnail renderer receives a file path if it opens files itself, and the 
   assert.deepEqual(given, ['abc cat', path.join(folder, 'any')]);
 });
 
-it('a text preview keeps 600 characters untruncated, even if they are surrogate pairs', async () => {
+it('a text preview of 600 emoji is not truncated, because each emoji counts as one character', async () => {
   await writeFile(path.join(folder, 'row'), 'a');
   const text = '😀'.repeat(600);
   const modality = { ...textModality, quote: async () => text };

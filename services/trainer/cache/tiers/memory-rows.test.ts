@@ -47,7 +47,7 @@ describe("a four-entry memory cache that holds three entries of one layer's feat
   }
 });
 
-it("the memory cache's size excludes unreadable samples and the features of layers no longer in use", () => {
+it('the memory cache frees the features of layers that are no longer needed', () => {
   const rows = memoryRows(2.5 * rowBytes);
   const [bad, good] = refs(2) as [SampleRef, SampleRef];
   const row = new Uint8Array(rowBytes).fill(1);

@@ -33,7 +33,7 @@ function beforeTheSum() {
 const refusals = (effects: readonly Effect[]) =>
   effects.map((effect) => (effect.kind === 'refused' ? effect.refusal.refused : effect.kind));
 
-test('an all-reduce keeps waiting for a gradient chunk that it could not read from shared memory', () => {
+test('an all-reduce recovers from a failed read of a gradient chunk in shared memory', () => {
   const { exchange, lent } = beforeTheSum();
   const gone: Borrowed = { chunk: () => ({ refused: 'unreadable', message: 'gone' }), isStillValid: () => true };
   assert.deepEqual(refusals(exchange.receive(lent, () => gone)), ['unreadable']);
@@ -141,11 +141,11 @@ for (const [frame, message] of strays) {
   });
 }
 
-test('an all-reduce member sends all-zero gradients only if a peer is on another machine', () => {
+test('an all-reduce skips sending all-zero gradients if all members are on one machine', () => {
   assert.deepEqual([amongOthers(zeros, {}, {}).gives, amongOthers(zeros, {}, { machine: 2n }).gives], [false, true]);
 });
 
-test('a peer can request a gradient chunk ahead of its turn only if the sender alone has non-zero gradients', () => {
+test('requests for gradient chunks bypass flow control only if a single member has non-zero gradients', () => {
   const answered = (other: Partial<Announcement>): number[] => {
     const { exchange, lent } = amongOthers({}, other);
     exchange.quantized(1, 2);
@@ -197,7 +197,7 @@ test("a step's result sums the sample counts, weights, losses and statistics of 
   assert.deepEqual(effects.at(-1), { kind: 'done', outcome });
 });
 
-test("an all-reduce member sends the first step's metadata to each peer, and broadcasts that of later steps", () => {
+test('all-reduce metadata is sent point-to-point in the first step and broadcast in later steps', () => {
   const { exchange, lent, effects } = amongOthers(zeros, zeros, zeros);
   const receivers = (some: readonly Effect[]) => some.flatMap((effect) => (effect.kind === 'send' ? [effect.to] : []));
   const hear = (step: number) => exchange.receive({ ...lent, isLent: false, step, ...announcing(zeros) });
@@ -205,7 +205,7 @@ test("an all-reduce member sends the first step's metadata to each peer, and bro
   assert.deepEqual([receivers(exchange.begin(2, announcement, buffers())), hear(2)], [['everyone'], []]);
 });
 
-test('NACKs are sent only after a quiet period, which each received chunk restarts', () => {
+test('an all-reduce asks about missing chunks only after a period in which no chunk arrives', () => {
   const { exchange, lent } = amongOthers({}, {});
   exchange.quantized(1, 12);
   const request = (chunk: number) => {
@@ -218,7 +218,7 @@ test('NACKs are sent only after a quiet period, which each received chunk restar
   assert.deepEqual([525, 774, 775].map(exchange.tick), [[], [], request(1)]);
 });
 
-test("a member quantizes gradients ahead of flow control only if all other members' gradients are zero", () => {
+test('quantization runs ahead of sending only if a single all-reduce member has non-zero gradients', () => {
   const isDue = (other: Partial<Announcement>): boolean => {
     const { exchange } = amongOthers({}, other);
     exchange.quantized(1, 1);
@@ -227,7 +227,7 @@ test("a member quantizes gradients ahead of flow control only if all other membe
   assert.deepEqual([isDue({}), isDue(zeros)], [false, true]);
 });
 
-test('a missing chunk is requested again only after its sender confirms having sent it', () => {
+test('a retransmission is requested only after the sender confirms that the missing chunk was sent', () => {
   const { exchange, lent } = amongOthers({}, {});
   const replies = (kind: number, chunk: number) =>
     exchange

@@ -31,11 +31,11 @@ test('stochastic rounding rounds 0.25 up for about a quarter of the elements', (
 const threePairs = tensorLayout(['a', 'b', 'c'].map((name) => ({ name, shape: [2] })));
 const twoShards = [Float32Array.of(8, 1, 2, -3, 1, 0), Float32Array.of(0, 2, 1, 1, -2, 1)];
 
-test('the maximum used to quantize a gradient tensor is its largest absolute value over all shards', () => {
+test("each gradient tensor's largest absolute value is computed across all shards", () => {
   assert.deepEqual([...new Float32Array(maximaOf(threePairs, twoShards).buffer)], [8, 3, 2]);
 });
 
-test("quantizing part of a gradient vector uses each tensor's own scale and writes only that part", () => {
+test('quantizing a range of a gradient vector gives the same values as quantizing the whole vector', () => {
   const exponents = Int32Array.of(0, 1, 2);
   for (const [gradients, whole] of [
     [twoShards, [8, 3, 6, -4, -4, 4]],

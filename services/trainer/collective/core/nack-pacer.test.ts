@@ -83,7 +83,7 @@ test("a tensor's quantization scale is derived from its largest magnitude on any
   assert.deepEqual([exponents[0], exponents[2], nonFinite], [28, 0, [1]]);
 });
 
-test('a gradient vector larger than one frame is split into at most one slice per member', () => {
+test('the work of summing a large gradient vector is divided among the all-reduce members', () => {
   const slices = (elements: number, members: number) => {
     return geometryOf(elements, members).slices.map(({ owners, start, end }) => [owners.join(), start, end]);
   };
@@ -111,7 +111,7 @@ test("unacknowledged all-reduce data never exceeds a quarter of the broker's per
   assert.equal(geometryOf(2 ** 24, 3).windowChunks, 8);
 });
 
-test('as an all-reduce gains members, its flow-control window and then its frame size shrink, down to 4 KiB', () => {
+test('an all-reduce with more members keeps less unacknowledged data in flight per peer', () => {
   const cutFor = (members: number): string => {
     const { chunkElements, windowChunks } = geometryOf(1, members);
     return `${windowChunks} x ${(4 * chunkElements) / 1024} KiB`;
@@ -119,7 +119,7 @@ test('as an all-reduce gains members, its flow-control window and then its frame
   assert.deepEqual([4, 9, 10, 4097].map(cutFor), ['5 x 512 KiB', '2 x 512 KiB', '3 x 256 KiB', '1 x 4 KiB']);
 });
 
-test('a member sends chunks round-robin over the gradient slices, ending with its own slice', () => {
+test('an all-reduce member sends gradient chunks to its peers in round-robin order', () => {
   const options = { ...geometryDefaults, sliceBytesMin: 8, frameBytes: 8 };
   const order = sendOrder(geometryOf(12, 3, options), 1).map(({ slice, chunk, start, end }) => [
     slice,
@@ -137,7 +137,7 @@ test('a member sends chunks round-robin over the gradient slices, ending with it
   ]);
 });
 
-test('the round-robin send order skips a gradient slice that has no chunks left', () => {
+test('the all-reduce sends every gradient chunk once, even if the chunks divide unevenly among members', () => {
   const order = sendOrder(geometryOf(10, 3, { ...geometryDefaults, sliceBytesMin: 8, frameBytes: 8 }), 0);
   assert.deepEqual(
     order.map(({ start, end }) => `${start}-${end}`),

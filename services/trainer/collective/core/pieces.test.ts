@@ -5,7 +5,7 @@ import { pieceSchedule } from './pieces.ts';
 
 const cut = { sliceBytesMin: 16, frameBytes: 16, windowChunks: 2, maxPendingBytes: 2 ** 20 };
 
-test('the parts of a gradient vector are prepared in the order in which the all-reduce sends them', () => {
+test('the parts of a gradient vector are computed in the order in which they will be sent', () => {
   const chunks = sendOrder(geometryOf(24, 3, cut), 0);
   const startsOf = (some: typeof chunks) => some.map(({ start }) => start);
   assert.deepEqual(startsOf(chunks), [8, 16, 0, 12, 20, 4]);

@@ -35,7 +35,7 @@ test('a NACK requests missing step metadata before missing gradient chunks', () 
   assert.deepEqual(asked(record), []);
 });
 
-test('after two unanswered NACKs, an all-reduce member requests a missing summed chunk from other peers', () => {
+test('an all-reduce member asks another peer for a missing result after two unanswered requests', () => {
   const record = recordOf(0);
   record.contributions.fill(3);
   record.sent[1] = 1;

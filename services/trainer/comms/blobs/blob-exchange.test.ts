@@ -210,7 +210,7 @@ test('peers keep their partial download if the trainer they download from discon
   assert.deepEqual([two.dropped, three.dropped], [['trainer-1: lost'], []]);
 });
 
-test('a connection cut at any byte resumes from the last complete piece', async (context) => {
+test('an interrupted blob download resumes without fetching completed pieces again', async (context) => {
   const bytes = someBytes(6);
   const { address, digest } = await coordinatorWith(context, bytes);
   for (const seed of [1, 2]) {

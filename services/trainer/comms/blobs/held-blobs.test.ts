@@ -47,7 +47,7 @@ test('a cached blob is served to peers only after this trainer has verified it',
   await assert.rejects(client.fetch({ digest: other }).toArray(), { code: status.NOT_FOUND });
 });
 
-test('a trainer advertises its blobs every ten seconds once it has any, and stops when closed', async (context) => {
+test('a trainer tells the coordinator every ten seconds which blobs the trainer can serve', async (context) => {
   context.mock.timers.enable({ apis: ['setInterval'] });
   const { exchange, said, digests } = await aTrainer(context, 1);
   const saidAfter = (milliseconds: number): number => {

@@ -7,7 +7,7 @@ import { type LockTiming, onePerHost } from './one-per-host.ts';
 
 const patience: LockTiming = { pollMilliseconds: 5, staleMilliseconds: 250 };
 
-test("the per-host lock runs one caller's task at a time, and the next caller retries a failed task", async (context) => {
+test('the per-host lock lets one caller run a shared task, and another caller retry if the task fails', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'lock');
   let [done, atOnce, calls] = [false, 0, 0];
@@ -26,7 +26,7 @@ test("the per-host lock runs one caller's task at a time, and the next caller re
   assert.deepEqual(await readdir(folder), []);
 });
 
-test("a caller waits while the lock's owner refreshes it, but takes over a stale lock", async (context) => {
+test('the per-host lock is taken over from a dead owner, but not from a slow one', async (context) => {
   const file = path.join(await temporaryFolder(context), 'lock');
   let [done, calls] = [false, 0];
   const isDone = async (): Promise<boolean> => done;

@@ -8,7 +8,7 @@ import type { Library } from './library.ts';
 
 const skip = await skipWithoutTensorflow();
 
-it('tf.fill returns the right value for each call despite operation caching, including -0 and infinities', {
+it('repeated tf.fill calls each return the requested value, including -0 and infinities', {
   skip,
 }, async () => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
@@ -39,7 +39,7 @@ it('the backend accepts a tensor created by another engine', { skip }, async () 
   made.dispose();
 });
 
-it('the backend caches 512 operations and closes the least recently used', () => {
+it("the backend's operation cache evicts the least recently used entry beyond 512 entries", () => {
   const [types, closed] = [[] as string[], [] as unknown[]];
   // A library that computes nothing. A session is known by the type of its operation.
   const functions: Partial<Record<string | symbol, unknown>> = {

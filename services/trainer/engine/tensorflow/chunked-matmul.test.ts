@@ -41,7 +41,7 @@ for (const isTransposed of [false, true]) {
   });
 }
 
-test('chunk widths are multiples of 64, and only large 16-bit matrices are chunked', {
+test('a matmul is split into column chunks only for a large 16-bit matrix', {
   skip,
 }, async (context) => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

@@ -21,7 +21,7 @@ const columns = 2 ** 14;
 const drawn = (length: number): Float32Array =>
   new Float32Array(length).map((_, i) => ((i * 7919) % 1013) / 1013 - 0.5);
 
-test('a large matmul is split into the smallest row chunks allowed for its shape', () => {
+test('the matmul over a large vocabulary is split into the expected chunk sizes for GPT-2, Gemma and Qwen', () => {
   const cases = [
     ['GPT-2', 1024, 50_257, 768, 528],
     ['GPT-2, long texts', 8192, 50_257, 768, 528],

@@ -11,7 +11,7 @@ const skip = await skipWithoutTensorflow();
 const size = 5000;
 
 for (const isBrief of [false, true]) {
-  it(`a ${isBrief ? 'short-lived' : 'long-lived'} compiled graph keeps its large constants until it is disposed`, {
+  it(`a ${isBrief ? 'short-lived' : 'long-lived'} compiled graph still runs after the caller disposes of a weight tensor that the graph uses`, {
     skip,
   }, async () => {
     await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
@@ -40,9 +40,7 @@ it('running a compiled graph leaves no POSIX signals blocked on the calling thre
   assert.equal(BigInt(`0x${blocked}`), 0n);
 });
 
-it('a compiled graph frees its tensors after each run and trims the heap after the first', { skip }, async ({
-  mock,
-}) => {
+it("running a compiled graph frees the run's input and output tensors", { skip }, async ({ mock }) => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const backend = tensorflowBackend();
   const givenBack = mock.method(backend.library, 'trimHeap', () => undefined).mock;

@@ -50,7 +50,7 @@ it("the CUDA compiler's folder is quoted in XLA_FLAGS", () => {
   assert.equal(env.XLA_FLAGS, '--xla_gpu_enable_command_buffer= --xla_gpu_cuda_data_dir="/a b/\\"c\\"\\\\d"');
 });
 
-it('TensorFlow logging is silenced by default, and cuBLAS, cuDNN and allocator settings are kept', () => {
+it("TensorFlow logging is silenced by default, while the user's CUDA library variables are preserved", () => {
   const own = { TF_GPU_ALLOCATOR: 'cuda_malloc_async', CUBLAS_LOGINFO_DBG: '1', CUDNN_LOGLEVEL_DBG: '3' };
   const env: NodeJS.ProcessEnv = { ...own };
   setEnvironment(env, { threads: 2, gpus: 0 });

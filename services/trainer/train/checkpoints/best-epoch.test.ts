@@ -45,7 +45,7 @@ function aMember() {
 
 const reportOf = (epoch: number, revision: number) => ({ revision, epoch, step: 10 * epoch, ...blobOf(epoch) });
 
-test("the chosen trainer uploads the best epoch's checkpoint while training continues", async () => {
+test("the best epoch's checkpoint is uploaded in the background while training continues", async () => {
   const { best, train, follow, finish, sent } = aMember();
   await follow({ member: rank });
   train(2);
@@ -55,7 +55,7 @@ test("the chosen trainer uploads the best epoch's checkpoint while training cont
   assert.deepEqual(sent, [reportOf(1, 1)]);
 });
 
-test('a trainer reports a finished upload of the best checkpoint again if the coordinator repeats its request', async () => {
+test('a repeated request for the best checkpoint is acknowledged without a second upload', async () => {
   const { best, follow, finish, sent, seen } = aMember();
   await follow({ member: rank });
   await follow({ member: rank });
@@ -95,7 +95,7 @@ test("the best epoch's weights are kept only if the test evaluation needs them",
   assert.equal(best.weights(), null);
 });
 
-test('an outdated best checkpoint is skipped unless its upload has already started', async () => {
+test('a queued upload of the best checkpoint is skipped when a later epoch becomes the best', async () => {
   const { train, follow, finish, sent } = aMember();
   for (const epoch of [1, 2, 3]) {
     train(epoch);

@@ -83,7 +83,7 @@ test('only one checkpoint is taken if a checkpoint request coincides with the en
   );
 });
 
-test('a new large checkpoint replaces a queued one instead of delaying training', async () => {
+test('when uploads of large checkpoints fall behind, only the newest waiting checkpoint is uploaded', async () => {
   const { after, finish, sent, seen } = aTrainer();
   for (const step of [1, 2, 3, 4]) await after(step, { endStoredBy: 1 });
   for (const _ of [1, 2, 3]) await finish();
@@ -94,7 +94,7 @@ test('a new large checkpoint replaces a queued one instead of delaying training'
   );
 });
 
-test('training pauses only when three small checkpoints are waiting to be stored', async () => {
+test('training pauses if a fourth small checkpoint is due while three are still waiting for upload', async () => {
   const { after, finish, seen } = aTrainer('small');
   for (const step of [1, 2, 3]) await after(step, { endStoredBy: 1 });
   const fourth = after(4, { endStoredBy: 1 });
@@ -113,7 +113,7 @@ test('a failed checkpoint upload is reported without waiting for the next checkp
   assert.deepEqual([failures, sent], [[full], []]);
 });
 
-test('store() uploads the current state, not an earlier checkpoint', async () => {
+test('an on-demand checkpoint contains the current training state, not an earlier one', async () => {
   const { checkpoints, after, finish, seen } = aTrainer();
   const storedNow = async () => (await Promise.all([checkpoints.store(), finish()]))[0];
   await after(1, { endStoredBy: 1 });
@@ -124,7 +124,7 @@ test('store() uploads the current state, not an earlier checkpoint', async () =>
   assert.deepEqual([await storedNow(), seen.started], [blobOf(3), [1, 2, 3]]);
 });
 
-test('store() uploads an unchanged checkpoint again only if the coordinator has lost it', async () => {
+test('an on-demand checkpoint of an unchanged state is uploaded only if the stored copy was lost', async () => {
   const { checkpoints, after, finish, state, seen, sent } = aTrainer();
   for (const step of [1, 2]) await after(step, { endStoredBy: 1 });
   const stored = checkpoints.store();
@@ -135,7 +135,7 @@ test('store() uploads an unchanged checkpoint again only if the coordinator has 
   assert.deepEqual(seen.started, [1, 2, 2]);
 });
 
-test('store() drops a queued periodic checkpoint but keeps the queued checkpoint of the best epoch', async () => {
+test('an on-demand checkpoint cancels a queued periodic upload, but not the upload of the best epoch', async () => {
   const { checkpoints, uploads, after, finish, state, seen } = aTrainer();
   for (const step of [1, 2]) await after(step, { endStoredBy: 1 });
   state.changes = 3;
@@ -150,7 +150,7 @@ for (const [size, started, disposed] of [
   [undefined, [2], [1]],
   ['small', [1, 2], []],
 ] as const) {
-  test(`store() ${size ? 'keeps a small' : 'skips a large'} earlier checkpoint that is still being copied from the GPU`, async () => {
+  test(`an on-demand save ${size ? 'keeps a small' : 'skips a large'} earlier checkpoint that is still being copied from the GPU`, async () => {
     const { checkpoints, after, finish, state, seen } = aTrainer(size);
     state.downloaded = turn();
     await after(1, { endStoredBy: 1 });
@@ -178,7 +178,7 @@ test('a request to halt training takes effect only once all trainers have acknow
   assert.deepEqual([seen.copied, sent], [[], []]);
 });
 
-test('a trainer reports only a state hash for a checkpoint request that a newer request has superseded', async () => {
+test('a trainer acknowledges a superseded checkpoint request without saving a checkpoint', async () => {
   const { after, open, halt, seen, sent } = aTrainer();
   open(2, 1);
   await after(1, { acknowledgedSyncPoint: 1 });

@@ -23,7 +23,7 @@ test('checkpoints are uploaded one at a time, in the order in which they were ta
   assert.deepEqual(await Promise.all(copies.map((copy) => copy.upload())), [1, 2, 3].map(blobOf));
 });
 
-test('copies of the same training state share memory until the last copy is released', async () => {
+test('two checkpoints of an unchanged training state share one copy in memory', async () => {
   const { uploads, seen } = slowUploads();
   const [one, other] = [await uploads.copy(), await uploads.copy()];
   one.release();

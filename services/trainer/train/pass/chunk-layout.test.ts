@@ -6,7 +6,7 @@ import { fc } from '../../../../test/support/fast-check.ts';
 import { packBlocks } from '../../cache/block-positions.ts';
 import { chunkLayout } from './chunk-layout.ts';
 
-test("feature extraction chunks partition the samples and keep each file's samples together", () => {
+test('feature extraction puts all samples from one file into the same work unit', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(30), { maxLength: 80 }), fc.integer({ min: 1, max: 20 }), (files, chunks) => {
       const fileOf = (sample: number): string => String(files[sample]);
@@ -17,12 +17,12 @@ test("feature extraction chunks partition the samples and keep each file's sampl
   );
 });
 
-test('a file with more samples than the limit is split across chunks', () => {
+test('feature extraction splits a file with too many samples into several work units', () => {
   const layout = chunkLayout([0, 1, 2, 3, 4], { chunks: 3, fileOf: () => 'long.mp4', blockSize: 2, fileSamplesMax: 4 });
   assert.deepEqual(layout, [[0, 1], [2, 3], [4]]);
 });
 
-test('feature extraction chunks are balanced and keep GPU batches at least 90% full', () => {
+test('feature extraction divides the samples into work units of nearly equal size, with little padding', () => {
   const samples = [...permutation(keyedStream(1, 'order'), 4000)];
   const blocks = { blockSize: 8, positionOf: (sample: number) => sample % 8 };
   const layout = chunkLayout(samples, { ...blocks, chunks: chunkCount(4000, 8), fileOf: String, fileSamplesMax: 1 });

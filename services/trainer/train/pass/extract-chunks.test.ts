@@ -42,13 +42,13 @@ test("the next chunk's features are extracted while the previous chunk is still 
   assert.deepEqual(reports.at(-1), [0, 2]);
 });
 
-test('a reassigned chunk whose features are already stored is reported as done without recomputation', async () => {
+test('a trainer reports assigned samples as done, without recomputing, if the features are already stored', async () => {
   const { reports, extracted, assign } = aPass();
   await assign([0]);
   assert.deepEqual([reports, extracted], [[[0], [0]], []]);
 });
 
-test('chunk assignments from an earlier feature extraction are ignored', async () => {
+test('a trainer ignores work that was assigned in an earlier feature extraction run', async () => {
   const { inbox, extracted, ended, assign } = aPass();
   await assign([1], 7);
   inbox.receive({ kind: 'directive', directive: { revision: 8 } as never });

@@ -33,7 +33,7 @@ for (const [what, featureOf] of Object.entries(dependencies)) {
   });
 }
 
-test("with fixed batch positions, a sample's features may depend on its position but not on other samples", () => {
+test('the determinism check allows position-dependent features if each sample has a fixed batch position', () => {
   assert.deepEqual(
     verified((_, row) => row, true),
     [...input.keys()],
@@ -49,7 +49,7 @@ test("the determinism check fails if a batch's features differ between two runs"
   assert.throws(() => verified(() => rows++, true), { message: /prefix differs/ });
 });
 
-test('one forward pass checks the features of all layers on the path to the deepest frozen layer', () => {
+test('the determinism check gets the features of several consecutive frozen layers from one forward pass', () => {
   const passes: string[] = [];
   const prefixProgram = ({ targets }: PrefixPass) => {
     passes.push(targets.map(({ boundary }) => boundary).join());

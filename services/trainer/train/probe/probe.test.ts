@@ -136,7 +136,7 @@ const measuring: readonly Stage[] = [
   { select: ['**'], microBatch: 4, batchNorm: 'train' },
 ];
 
-test('the determinism check runs once per distinct set of trainable tensors and micro-batch size', async () => {
+test('the determinism check runs only once for stages with the same trainable tensors and micro-batch size', async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const probe = await runProbe({ model, context: aContext(headThenAll), loadBlock, tick: () => {} });
@@ -177,7 +177,7 @@ const unfreezing: readonly Stage[] = [
   { select: ['head/**'], microBatch: 2 },
 ];
 
-test('two forward passes suffice to check the frozen features of all stages for determinism', async () => {
+test('the determinism check runs the frozen layers only twice for a whole multi-stage job', async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const { stageDigests } = await runProbe({ model, context: aContext(unfreezing), loadBlock, tick: () => {} });
@@ -224,7 +224,7 @@ test('a determinism check is skipped if and only if its result is cached', async
   }
 });
 
-test('the determinism check gives the same results with separate or shared forward passes', async () => {
+test('the determinism check gives the same results whether stages are checked together or separately', async () => {
   const { model, seen } = aModel();
   const apart = { ...model, canPass: () => false };
   const context = aContext(unfreezing.slice(0, 3));
@@ -329,7 +329,7 @@ for (const { what, said, spoil } of unstable) {
   });
 }
 
-test('a numerical difference in any stage changes the hash of the determinism check', async () => {
+test("the determinism check's hash changes if a feature, loss or gradient differs slightly", async () => {
   const digestOf = async (spoil?: (program: StageProgram) => Partial<StageProgram>) =>
     (await runProbe({ model: aModel(spoil).model, context: aContext(headThenAll), loadBlock, tick: () => {} })).digest;
   const honest = await digestOf();
@@ -350,7 +350,7 @@ test('a numerical difference in any stage changes the hash of the determinism ch
   assert.equal(new Set(digests).size, digests.length);
 });
 
-test('the determinism check covers both updated and adapted batch norm statistics', async () => {
+test("the determinism check's hash changes if batch norm statistics differ slightly", async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const { digest } = await runProbe({ model, context: aContext(measuring), loadBlock, tick: () => {} });
@@ -387,7 +387,7 @@ test('the determinism check covers both updated and adapted batch norm statistic
   assert.equal(new Set(digests).size, 3);
 });
 
-test('the determinism check builds multi-window video inputs by concatenating consecutive samples of its batch', () => {
+test('the determinism check builds long video inputs by concatenating short clips', () => {
   const rows = Float32Array.of(1, 10, 2, 20, 3, 30);
   assert.deepEqual([...withWindows(rows, { blockSize: 3, windows: 2 })], [1, 10, 2, 20, 2, 20, 3, 30, 3, 30, 1, 10]);
 });
@@ -421,7 +421,7 @@ test('a cached determinism check is keyed by samples, labels, model and training
   );
 });
 
-test('a cached determinism check result is found by content hashes and augmentation, without reading samples', async (t) => {
+test('a cached determinism check reads no samples unless the data or the augmentation has changed', async (t) => {
   const proofs = new Map<string, string>();
   const cache = { keyOf: JSON.stringify, find: proofs.get.bind(proofs), keep: proofs.set.bind(proofs) };
   const context = aContext(headThenAll);
@@ -446,7 +446,7 @@ test('a cached determinism check result is found by content hashes and augmentat
     assert.equal((await probed(other)).reads, 1, JSON.stringify(other));
 });
 
-test('the determinism check uses the first batch of the first shard, repeating samples to fill it', () => {
+test('the determinism check repeats samples to fill a batch if the first shard is too small', () => {
   const rows = Uint32Array.of(4, 5, 6, 7, 8);
   const order = epochOrder({ seed: 1, epoch: 0, shard: 0, rows });
   assert.deepEqual(

@@ -17,7 +17,7 @@ const decodingTo = (value: number) => async (refs: readonly SampleRef[]) => ({
   present: refs.map(() => true),
 });
 
-test('the runtime check decodes one sample of each file format missing from the first batch', () => {
+test('the decoder check adds samples so that every file format in the dataset is covered', () => {
   const ids = ['a.jpg', 'b.JPG', 'c.webp', 'd.webp', 'e.mp4#3', 'row 7', 'version 1.25'];
   assert.deepEqual(
     samplesOfOtherFormats(aContext(ids)).map(({ index }) => ids[index]),

@@ -168,7 +168,7 @@ for (const optimizer of [
   { ...adam, kind: 'adamw', weightDecay: 2 },
   { kind: 'rmsprop', rho: 0.9, epsilon: 1e-7, momentum: 0.5 },
 ] as const) {
-  test(`local steps with ${optimizer.kind} match a reference that averages weights and second moments`, async () => {
+  test(`local SGD with the ${optimizer.kind} optimizer matches a reference implementation`, async () => {
     const options = { optimizer, steps: 14, localSteps: 4 };
     const [{ tensor }, expected] = [await trained(options), expectedElements(options)];
     const distance = relativeDistance(changeOf(tensor.value), changeOf(expected.map(({ w }) => w)));
@@ -202,7 +202,7 @@ for (const optimizer of [adam, { kind: 'rmsprop', rho: 0.9, epsilon: 1e-7, momen
   }
 }
 
-test('unnormalized local-step rounds are bitwise identical to those of release 0.3.0', async () => {
+test('local SGD with the defaults of release 0.3.0 gives results bitwise identical to that release', async () => {
   const { tensor } = await trained({ optimizer: adam, steps: 14, localSteps: 4 });
   assert.equal(
     stateDigest(new Map([['kernel', tensor]])),
@@ -210,7 +210,7 @@ test('unnormalized local-step rounds are bitwise identical to those of release 0
   );
 });
 
-test("the weight EMA's decay is compounded over the steps of a local-step round", async () => {
+test('with local SGD, the weight EMA decays once per local step, not once per synchronization', async () => {
   const after = async (steps: number) =>
     (await trained({ optimizer: adam, steps, localSteps: 4, emaDecay: 0.5 })).tensor;
   const [first, second] = [await after(4), await after(7)];

@@ -106,7 +106,7 @@ test("a text's features do not depend on the texts that are computed with it", {
   }
 });
 
-test("caching a later stage's features does not evict the current stage's features in any length bucket", {
+test('a nearly full cache keeps the text features that the current training stage needs', {
   skip,
 }, async (t) => {
   const train = { schedule: { stages: [stageOf('head'), stageOf('last', 'last(1)')] } };

@@ -61,7 +61,7 @@ const filled = (value: number, length: number): Tensor => ({
   data: new Float32Array(length).fill(value),
 });
 
-test("a job's optional inputs, such as a shared cache folder, are absent unless the coordinator sends them", async (context) => {
+test("a trainer loads a job's model, dataset and shards, and leaves omitted optional inputs unset", async (context) => {
   const { source, manifest, shards, ...rest } = await fetched(context, new Map());
   assert.deepEqual(rest, { job, graph: JSON.parse(JSON.stringify(graph)), dataRoot: '/data', stageGpuBytes: [] });
   assert.deepEqual(
@@ -77,7 +77,7 @@ test("a job that monitors forgetting is rejected if the original classifier's we
   });
 });
 
-test('large frozen tensors stay memory-mapped and keep the digest of their values', async (context) => {
+test('a trainer memory-maps large frozen tensors without changing the values', async (context) => {
   const more = {
     small: filled(1, smallFloatsMax),
     one: filled(2, smallFloatsMax + 1),
@@ -90,13 +90,13 @@ test('large frozen tensors stay memory-mapped and keep the digest of their value
     assert.equal(tensorDigest(source.get(name) as Tensor), tensorDigest(more[name]));
 });
 
-test("a stage is compiled with the job's seed, loss and maximum number of supervised tokens", () => {
+test("a training stage is compiled with the job's seed, task and loss settings", () => {
   const ofStage = { trainable: ['head/output/bias'], microBatch: 4 };
   const expected = { ...ofStage, seed: 5, blockSize: 32, task: job.task, loss, lossPositionsMax: 7 };
   assert.deepEqual(programOptions({ job, graph, lossPositionsMax: 7 } as never, ofStage), expected);
 });
 
-test("a chat job's context has the typical and maximum number of supervised tokens", async (context) => {
+test('a trainer derives the typical and maximum reply length from a chat dataset', async (context) => {
   const { usualWeight, lossPositionsMax } = await fetched(context, new Map(), {
     jobDigest: 'chat',
     manifestDigest: 'replies',

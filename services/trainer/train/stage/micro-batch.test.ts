@@ -16,7 +16,7 @@ test('samples get their class weights, and padding and unreadable samples get ze
   assert.deepEqual([...microBatchOf(context, rows).weights], [1, 0, 1, 0]);
 });
 
-test('a chat reply is weighted by its number of supervised tokens, relative to a typical reply', () => {
+test("a chat sample's loss weight is the reply length divided by the typical reply length", () => {
   const weightOf = weightsOf({ job: { ...context.job, task: 'chat' }, usualWeight: 4 });
   assert.equal(weightOf({ kind: 'mask', width: 5, height: 1, classes: Uint8Array.of(0, 1, 1, 0, 1) }), 3 / 4);
 });

@@ -4,7 +4,7 @@ import type { Graph } from '@thaw/common/model/graph.ts';
 import { smallGraph } from '../../testing/small-model.ts';
 import { openPreviousTask } from './previous-task.ts';
 
-test("the forgetting check evaluates the previous task with that task's own graph and loss", () => {
+test('forgetting is measured with the original classifier head and loss, not those of the new task', () => {
   const old = smallGraph();
   const graph = { ...old, layers: old.layers.filter(({ path }) => path !== old.output) };
   const context = { graph, job: { task: 'regression', train: { seed: 5, loss: { kind: 'huber' } } } };

@@ -22,7 +22,7 @@ test('a large tensor stays memory-mapped only if no stage can train it', async (
   assert.deepEqual(['last(1)', '**', 'ranked(1)'].map(staysWith), [true, false, false]);
 });
 
-test('pretrained tensors that are copied into memory are read from the file, not from its memory mapping', async (context) => {
+test('a small pretrained tensor is loaded with a regular file read instead of through mmap', async (context) => {
   const file = path.join(await temporaryFolder(context), 'blob');
   const tensors = new Map([['backbone/block1_conv/bias', { shape: [1], data: Float32Array.of(7) }]]);
   await writeFile(file, writeSafetensors(tensors));
@@ -31,7 +31,7 @@ test('pretrained tensors that are copied into memory are read from the file, not
   assert.deepEqual(sourceWeightsIn(file, { job, graph: smallGraph(), log: { warn: () => undefined }, map }), tensors);
 });
 
-test('a frozen matrix of 2^15 values is memory-mapped, while a vector of the same size is copied', async (context) => {
+test('a large frozen matrix is memory-mapped, while a vector of the same size is copied into memory', async (context) => {
   const file = path.join(await temporaryFolder(context), 'blob');
   const data = new Float32Array(2 ** 15);
   const tensors = { kernel: { shape: [2, 2 ** 14], data }, vector: { shape: [2 ** 15], data } };

@@ -149,7 +149,7 @@ for (const [what, stages, given, passes] of routes) {
   });
 }
 
-test('caching features as float16 leaves the cached features of earlier layers in float32', async () => {
+test("storing one layer's cached features as float16 does not lower the precision of earlier layers", async () => {
   const plain = smallGraph();
   const layers = plain.layers.map((one) =>
     one.path === 'head/pool' ? { ...one, config: { ...one.config, stored_as: 'float16' } } : one,
@@ -162,13 +162,13 @@ test('caching features as float16 leaves the cached features of earlier layers i
   );
 });
 
-test("on a GPU, computing one sample's features reads no other samples", async () => {
+test('on a GPU, computing the features of one sample loads only that sample', async () => {
   for (const boundary of ['pool', 'input'] as const) {
     assert.deepEqual(new Set((await through([boundary], { device: 'GPU' })).loaded), new Set([sample]));
   }
 });
 
-test("a video's features are computed per window, under a cache key independent of the window count", async () => {
+test('the feature cache key of a video does not depend on the number of time windows per sample', async () => {
   const inWindows = (windows: number) => {
     const preprocessing = { frames: 4, framesPerSecond: 2, windows };
     return through(['pool'], { job: { task: 'actionDetection', model: { preprocessing } } });
@@ -188,7 +188,7 @@ const keyed: readonly (readonly [what: string, one: Given, other: Given, changed
 ];
 
 for (const [what, one, other, changed] of keyed) {
-  test(`with ${what}, the layers whose feature cache key changes are: ${changed.join() || 'nothing'}`, async () => {
+  test(`switching to ${what} changes the feature cache key of ${changed.join() || 'nothing'}`, async () => {
     const [before, after] = [await through(['pool'], one), await through(['pool'], other)];
     assert.deepEqual(
       after.levels.filter(({ key }, i) => key !== before.levels[i]?.key).map(({ name }) => name),

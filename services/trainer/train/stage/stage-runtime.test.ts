@@ -184,7 +184,7 @@ test('the frozen-weight check passes after a training step but detects a modifie
   assert.throws(() => stages.assertFrozenIntact(), { name: 'ThawError(FrozenChanged)', message: new RegExp(name) });
 });
 
-test('restoring an earlier state resets tensors trained later to their pretrained values', async () => {
+test('restoring a checkpoint from before the backbone was unfrozen restores the pretrained backbone', async () => {
   const { model, stages } = await theStages();
   apply(stages.enter(0, { resetOptimizer: false, revision: 1 }), 1);
   const [bytes, digest] = [encodeState(stages.current()), stages.digest()];
@@ -270,7 +270,7 @@ for (const { order, later } of [
   // The first set begins at the pixels, which are its features.
   { order: ['block1', 'block3', 'block2'], later: [] },
 ]) {
-  test(`successive stages unfreeze layers by their ranking (${order.join(', ')}) without using stale features`, async () => {
+  test(`unfreezing blocks in the order ${order.join(', ')} never uses stale cached features`, async () => {
     const ranked = [1, 2].map((count) => aStage(`ranked-${count}`, ['head/**', `ranked(${count})`]));
     const { stages, counts } = await theStages([aStage('head', ['head/**']), ...ranked]);
     const work = async (index: number): Promise<readonly string[]> => {
@@ -348,7 +348,7 @@ test('adapting batch norm statistics invalidates the cached features', async () 
   await assertFresh(stages.enter(1, { resetOptimizer: false, revision: 3 }));
 });
 
-test('assertFrozenIntact() detects a stray change of updated or adapted running statistics', async () => {
+test('the frozen-weight check detects an unexpected change to batch norm running statistics', async () => {
   for (const batchNorm of ['train', 'adapt'] as const) {
     const { model, stages } = await theStages([aStage('a', ['head/**', 'last(1)'], batchNorm)]);
     const { adapted } = stages.enter(0, { resetOptimizer: false, revision: 1 }).statistics;
@@ -391,7 +391,7 @@ const withMomentum = headThenWhole.map((stage): ResolvedStage => {
   return { ...stage, optimizer: { kind: 'momentum', momentum: 0.5, nesterov: false } };
 });
 
-test('re-entering the current stage reuses its runtime, unless the optimizer is reset', async () => {
+test("restarting the current stage keeps the optimizer's momentum unless a reset is requested", async () => {
   const { model, stages } = await theStages(withMomentum);
   const runtime = stages.enter(0, entering);
   apply(runtime, 1);
@@ -412,7 +412,7 @@ for (const [sent, open] of [
   [0, 1],
   [1, 0],
 ] as const) {
-  test(`a peer's stage-${sent} training state replaces the whole state of a trainer in stage ${open}`, async () => {
+  test(`a trainer in stage ${open} ends up with the same weights as a stage-${sent} peer after a state transfer`, async () => {
     const [sender, taker] = [await theStages(withMomentum), await theStages(withMomentum)];
     apply(sender.stages.enter(sent, entering), 1);
     const runtime = taker.stages.enter(open, entering);
@@ -427,7 +427,7 @@ for (const [sent, open] of [
   });
 }
 
-test('a received state discards tensors that the receiver had trained in another stage', async () => {
+test('a state transfer also overwrites tensors that only the receiving trainer had trained', async () => {
   const [sender, taker] = [await theStages(), await theStages()];
   sender.stages.enter(0, entering);
   for (const index of [1, 0]) apply(taker.stages.enter(index, entering), 1);
@@ -435,7 +435,7 @@ test('a received state discards tensors that the receiver had trained in another
   assert.equal(taker.stages.digest(), sender.stages.digest());
 });
 
-test("an update, bit flip or restore changes the engine's weights and increments the state version", async () => {
+test('a weight update, a bit flip and a checkpoint restore each mark the training state as changed', async () => {
   const { model, stages } = await theStages([aStage('a', ['head/output'])]);
   const runtime = stages.enter(0, entering);
   const start = encodeState(stages.current());
@@ -453,7 +453,7 @@ test("an update, bit flip or restore changes the engine's weights and increments
   }
 });
 
-test("the training state's version increases on a stage change or a state transfer, but not on a warm-up run", async () => {
+test('an optimizer reset or a state transfer marks the training state as changed, but a warm-up does not', async () => {
   const { stages } = await theStages(withMomentum);
   const runtime = stages.enter(0, entering);
   apply(runtime, 1);
@@ -467,7 +467,7 @@ test("the training state's version increases on a stage change or a state transf
   }
 });
 
-test('a stage derives its step counts, feature map shapes and batch norm layout from the job', async ({ mock }) => {
+test("a stage's step counts, feature map shapes and batch norm settings follow from the job", async ({ mock }) => {
   const stage = aStage('a', ['head/**', 'last(1)'], 'train');
   const { model, stages } = await theStages([{ ...stage, length: { kind: 'epochs', epochs: 2 } }]);
   const opened = mock.method(model, 'stageProgram').mock;
@@ -482,9 +482,7 @@ test('a stage derives its step counts, feature map shapes and batch norm layout 
   assert.deepEqual(measure(runtime, moments, 3), shardStatistics(rule, moments, 3));
 });
 
-test('feature computation in a re-entered stage is canceled based on the latest coordinator command', async ({
-  mock,
-}) => {
+test('after a stage restarts, feature computation can still be canceled by the coordinator', async ({ mock }) => {
   const { stages, link } = await theStages([aStage('whole', ['**'])]);
   mock.method(link, 'check', (revision: number) => assert.fail(`${revision} is superseded`));
   stages.enter(0, entering);

@@ -28,7 +28,7 @@ test('with flips as the only augmentation, a sample has at most two distinct vie
   assert.equal(distinctViews(data.job), 2);
 });
 
-test('with an augmentation other than flips, every view is distinct', () => {
+test('with brightness augmentation, no two augmented views of a sample are treated as duplicates', () => {
   const data = aJob([...flipped, { kind: 'brightness', amount: 0.1 }]);
   assert.deepEqual(
     trainRefs(data)(rows.subarray(0, 2), 5),

@@ -50,7 +50,7 @@ const scale = fc.constantFrom(1e-4, 1, 300);
 const sample = fc.array(fc.double({ min: -1, max: 1, noNaN: true }), { minLength: 3, maxLength: 3 });
 const shards = fc.array(fc.array(sample, { minLength: 1, maxLength: 8 }), { minLength: 1, maxLength: 8 });
 
-test('batch statistics pooled over shards match those of all values, for any sharding and scale', () => {
+test('the mean and variance combined from shards match those computed over the whole batch', () => {
   fc.assert(
     fc.property(shards, scale, fc.double({ min: -2, max: 2, noNaN: true }), (drawn, size, shift) => {
       const values = drawn.map((samples) => samples.flat().map((value) => (value + shift) * size));
@@ -115,7 +115,7 @@ test('batch norm running statistics can be updated with momentum or overwritten 
   assert.deepEqual([...(source.get('bn/moving_mean')?.data ?? [])], [1, 2]);
 });
 
-test('fixed-point statistics use 30 bits per channel, scaled by a power of two near its standard deviation', () => {
+test('batch norm statistics are converted to fixed point with a separate scale for each channel', () => {
   const reference = new Map([
     ['bn/moving_mean', { shape: [2], data: Float32Array.of(1, 0) }],
     ['bn/moving_variance', { shape: [2], data: Float32Array.of(1.5, 20) }],

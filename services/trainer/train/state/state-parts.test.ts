@@ -43,7 +43,7 @@ test('a training state sent to a peer in parts arrives intact for any part size'
   }
 });
 
-test('receiving a state reuses existing buffers of the right length', () => {
+test("a state transfer writes into the receiver's existing buffers where the sizes match", () => {
   const [fitting, short] = [bits(0), bits(0)];
   const tensor = (value: Float32Array): TensorState => ({ shape: [1], value, slots: new Map(), updates: 0 });
   const { received } = transferred(100, new Map(Object.entries({ a: tensor(short), b: tensor(fitting) })));
@@ -51,11 +51,11 @@ test('receiving a state reuses existing buffers of the right length', () => {
   assert.equal(received.get('b')?.value, fitting);
 });
 
-test('a transfer message shrinks to fit a training state smaller than the part size', () => {
+test('a small training state is sent in a message that is not padded to the maximum size', () => {
   const lengths = [1000, 9].map((bytes) => partLayout({ bytes, partBytes: 16 }).length);
   assert.deepEqual(lengths, [2 + 4, 2 + 3]);
 });
 
-test('a training state transfer fails if the list of tensors does not fit in the first message', () => {
+test('a training state transfer fails if the header is larger than one message', () => {
   assert.throws(() => transferred(outlineWords - 1), /outline .* 4\d bytes.* 44/);
 });

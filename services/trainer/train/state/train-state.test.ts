@@ -40,7 +40,7 @@ function trainedKernel(optimizer: Optimizer): TrainState {
   return state;
 }
 
-test('a stage initializes trainable tensors from a copy of the source weights, with zero optimizer slots', () => {
+test('a newly trainable tensor starts with a copy of the pretrained values and zeroed optimizer state', () => {
   const state: TrainState = new Map();
   enterStage(state, [kernel, bias], { optimizer: adam, reset: false, source });
   const tensor = state.get(kernel.name) as TensorState;
@@ -140,7 +140,7 @@ test('loading a training state fails, naming the file, if its version or file ki
   }
 });
 
-test('a training state matches a stage only if its tensors, optimizer slots and EMA all belong to that stage', () => {
+test('a training state does not match a stage with other trainable tensors, optimizer state or EMA', () => {
   const state = trainedKernel(adam);
   const isEnteredWith = (specs: WeightSpec[], optimizer: Optimizer, stage = 1) => isEntered(state, specs, { optimizer, stage }); // biome-ignore format: one line
   assert.deepEqual(
@@ -160,7 +160,7 @@ test('a training state matches a stage only if its tensors, optimizer slots and 
   assert.equal(isEnteredWith([kernel, bias], adam), false, 'one tensor has the slots of another optimizer');
 });
 
-test('EMA weights and their stage index are part of the stored state and of its hash', () => {
+test('EMA weights survive saving and loading, and affect the hash of the training state', () => {
   const averaged = (stage: number, ...values: number[]): TrainState => {
     const state = trainedKernel(adam);
     (state.get(kernel.name) as TensorState).average = { stage, values: Float32Array.from(values) };
@@ -180,7 +180,7 @@ test("a state's bytes and digest do not depend on the insertion order of tensors
   assert.deepEqual([stateDigest(reversed), encodeState(reversed)], [stateDigest(state), encodeState(state)]);
 });
 
-test('adding batch norm statistics to a training state does not overwrite existing tensors', () => {
+test('adding batch norm statistics to a training state leaves already trained values unchanged', () => {
   const state = trainedKernel(sgd);
   holdStatistics(state, [kernel.name, bias.name], source);
   assert.deepEqual(Array.from(state.values(), ({ value, updates }) => [...value, updates]), [[7, 7, 5], [3, 0]]); // biome-ignore format: one tensor a row

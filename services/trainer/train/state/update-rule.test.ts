@@ -121,7 +121,7 @@ test('gradient clipping uses the global norm over all tensors, including penalti
   }
 });
 
-test('a tensor larger than one kernel block is fully measured and updated, even at an odd gradient offset', () => {
+test('the gradient norm and the weight update cover every element of a large tensor', () => {
   const value = Array.from({ length: 4096 + 5 }, (_, i) => i % 7);
   const [gradient, anchor] = [value.map((_, i) => i % 5), value.map((_, i) => i % 3)];
   const given: Readonly<Record<string, Named>> = {
@@ -212,7 +212,7 @@ test('neither L2 nor weight decay applies to normalization layers', () => {
   }
 });
 
-test('the weight EMA is initialized from the weights after the first update and records its stage', () => {
+test('the weight EMA equals the weights after the first update', () => {
   const { state } = update({ rule: { emaDecay: 0.5 } });
   assert.deepEqual(state.get('head/b/kernel')?.average, { stage: 1, values: Float32Array.of(2, 3) });
 });

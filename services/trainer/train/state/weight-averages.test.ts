@@ -78,7 +78,7 @@ test('the EMA weights replace the trained weights only when the next stage begin
   assert.equal(settleAverages(state, 3).size, 0);
 });
 
-test('re-entering a stage keeps its EMA', () => {
+test('restarting a training stage does not reset the weight EMA', () => {
   const state = averagedState();
   enterStage(state, [spec], { optimizer, reset: true, source: new Map() });
   assert.equal(averagesOf(state).get(spec.name)?.data[0], 2);

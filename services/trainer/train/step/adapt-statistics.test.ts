@@ -84,7 +84,7 @@ test('adapted batch norm statistics cover only the readable samples of all shard
   assert.deepEqual(await adaptedTo([null, null], [0, 3, 3]), [2, 2]);
 });
 
-test('batch norm adaptation reads every augmented view of each shard in evenly sized batches', async () => {
+test('batch norm statistics are re-estimated from every augmented view of every training sample', async () => {
   const { found, did, loaded, shards } = adapting([[null, ...zeros(34)], zeros(3)], { views: 2 });
   await found;
   const expected = shards.flatMap((rows, shard) => {

@@ -70,7 +70,7 @@ test("a micro-batch contains its step's samples with the current epoch's augment
   assert.deepEqual(await make(12, 2), { shard: 2, batch, count: 3 });
 });
 
-test('feature-level mixup uses the ratio and partners drawn for the step and shard', async () => {
+test('mixup on features blends each sample with a partner that is reproducible from the seed, step and shard', async () => {
   const rules = { seed, mixup: { alpha: 5, at: 'boundary' }, cutmix: null } as const;
   for (const place of [1, 2].map((shard) => ({ step: 12, shard }))) {
     const taken = takenAt(place.step, place.shard);

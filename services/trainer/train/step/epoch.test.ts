@@ -32,7 +32,7 @@ test('an epoch halted by agreement of all trainers can be resumed and completed'
   assert.deepEqual([appliedStep, sums.count], [perEpoch, 19]);
 });
 
-test('gradients computed ahead while training is paused for a membership change are reused on resume', async () => {
+test('gradients computed during a pause in training are reused when training resumes', async () => {
   const gradients = noGradients();
   const halted = anEpoch({ gradients, plan: () => haltingPlan });
   const { appliedStep, computeNext } = await halted.trained;
@@ -49,7 +49,7 @@ test('gradients computed ahead while training is paused for a membership change 
   assert.deepEqual(rest.asked, ['fill', '0 then 7', '7 then 0']);
 });
 
-test("a trainer is assigned to store the end-of-epoch checkpoint only at the epoch's last step", async () => {
+test('the end-of-epoch checkpoint is requested only after the last step of the epoch', async () => {
   const { trained, done } = anEpoch({ plan: (step) => (step < 2 ? 0 : 4) });
   await trained;
   assert.deepEqual(
@@ -116,7 +116,7 @@ for (const steps of [1, 2]) {
   });
 }
 
-test('a stage first caches the features of the validation set and of all augmented views it will use', async () => {
+test('features of the training and validation samples are cached at the start of a stage', async () => {
   const { trained, seen } = anEpoch({ views: 3, stageEpochs: 2, validation: ['a', 'b'] });
   await trained;
   // Epoch 5 uses view 2, epoch 6 view 0; view 1 is left to later stages.
@@ -124,7 +124,7 @@ test('a stage first caches the features of the validation set and of all augment
   assert.equal(seen.order.length, 19 + 2 + 19);
 });
 
-test('a bad sample keeps its row with weight 0 and is excluded from all counts', async () => {
+test('an unreadable sample stays in the batch with weight 0 and is not counted', async () => {
   const [bad = -1] = samplesOf(1);
   const { trained, seen, contributed } = anEpoch({ bad: [bad] });
   const { count } = (await trained).sums;
@@ -198,7 +198,7 @@ test('with pixel-level mixing, each sample is decoded exactly once per epoch', a
   );
 });
 
-test('a micro-batch with only bad samples contributes zero and is not computed', async () => {
+test('a micro-batch with only unreadable samples is skipped and adds nothing to the loss or gradient', async () => {
   const bad = samplesOf(1).slice(0, 3);
   const { trained, seen, contributed } = anEpoch({ bad });
   assert.equal((await trained).sums.count, 16);
@@ -221,7 +221,7 @@ const normalization: StatisticsLayout = {
   length: 2,
 };
 
-test('every shard contributes its metrics and statistics, or zeros if it has no samples', async () => {
+test('a shard without readable samples reports zeros for its metrics and statistics', async () => {
   const { trained, contributed } = anEpoch({ moved: normalization, bad: samplesOf(1).slice(0, 3) });
   await trained;
   assert.deepEqual(
@@ -315,11 +315,11 @@ test('an epoch fails if all of its samples are unreadable', async () => {
   });
 });
 
-test('halting an epoch after a step with only unreadable samples is not a failure', async () => {
+test('an epoch that is paused early does not fail, even if all samples so far were unreadable', async () => {
   assert.equal((await anEpoch({ bad: samplesOf(1), plan: () => haltingPlan }).trained).appliedStep, 1);
 });
 
-test('a loss sum too large for exact fixed-point addition fails as divergence', async () => {
+test('an extremely large but finite loss fails the epoch with a NonFinite error', async () => {
   const { trained } = anEpoch({ agreed: () => ({ loss: 2 ** 28 }) });
   await assert.rejects(trained, {
     code: 'NonFinite',

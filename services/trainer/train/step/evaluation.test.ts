@@ -126,7 +126,7 @@ test('evaluation totals match a per-sample reference, however the data is divide
   }
 });
 
-test('test-set evaluation reports the validation metrics plus confidence counts and the worst predictions', async () => {
+test('evaluation on the test set also reports confidence histograms and misclassified samples', async () => {
   const program = await aProgram();
   const own = [...parts.keys()];
   const [tested, validated] = [await evaluate(program, own, { set: 'test' }), await evaluate(program, own)];
@@ -150,7 +150,7 @@ test('test-set evaluation reports the validation metrics plus confidence counts 
   );
 });
 
-test('evaluation reports separate results for each partition of the samples, sorted by partition index', async () => {
+test('evaluation reports a separate sample count and loss for each dataset partition, in order', async () => {
   const asked: number[] = [];
   // A sample's only feature is its number, and so is its loss.
   const features = {
@@ -215,7 +215,7 @@ for (const [loss, message] of spoilt) {
   });
 }
 
-test('with several test views, the loss and confusion matrix use the mean probabilities', async () => {
+test('test-time augmentation computes the loss and confusion matrix from the averaged probabilities', async () => {
   const program = await aProgram();
   const views = { clips: 2, crops: 3 };
   for (const { part, count, badSamples, sums, counts } of (await evaluate(program, [0, 1, 2], { views })).parts) {

@@ -10,7 +10,7 @@ function wordsOf(width: number, sample: readonly number[]): BigInt64Array {
 }
 
 for (const scale of [1e-5, 1, 1e6]) {
-  test(`the mean and variance of features of scale ${scale} are pooled over shards, with a variance floor`, () => {
+  test(`feature means and variances are combined correctly across shards for values of magnitude ${scale}`, () => {
     const shards = [
       [-2, 7, -4, 7],
       [0, 7, 2, 7],

@@ -112,7 +112,7 @@ test("CutMix's label ratio equals the share of the area outside the pasted box",
   );
 });
 
-test('a centered CutMix box has the sampled area', () => {
+test('a CutMix box in the center of an image covers the area that the mixing ratio specifies', () => {
   const side = 200;
   const grid = { offset: 0, height: side, width: side, channels: 1 };
   for (const share of [0, 0.25, 0.5, 0.9, 1]) {
@@ -123,7 +123,7 @@ test('a centered CutMix box has the sampled area', () => {
   }
 });
 
-test('a CutMix box is placed around its center, clipped to the grid, and covers all channels', () => {
+test('a CutMix box that extends past the edge of the image is clipped', () => {
   const rows = Uint8Array.from({ length: 2 * 32 }, (_, i) => Number(i >= 32));
   const mix: Mix = { at: 'pixels', share: 0.75, cut: { x: 0.75, y: 0 } };
   const grid = { offset: 0, height: 4, width: 4, channels: 2 };
@@ -158,7 +158,7 @@ test('the center and edges of a CutMix box are rounded down to the grid', () => 
   assert.deepEqual(lines, ['0000000', '0000000', '0111000', '0111000', '0000000']);
 });
 
-test('mixup and CutMix each use their own alpha, and CutMix boxes fall in all quadrants', () => {
+test('mixup and CutMix draw mixing ratios with separate alpha settings', () => {
   const both = { seed: 3, mixup: { alpha: 1000, at: 'boundary' }, cutmix: { alpha: 0.1, at: 'pixels' } } as const;
   const drawn = Array.from({ length: 100 }, (_, step) => mixOf(both, { step, shard: 0 }) as Mix);
   const farFromHalf = drawn.filter(({ share }) => Math.abs(share - 0.5) > 0.1);

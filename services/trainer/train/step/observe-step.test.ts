@@ -61,7 +61,7 @@ test('training progress shows the loss including regularization, the accuracy an
   assert.deepEqual([observation.samples, observation.reducedBytes, observation.steps], [4, 42, 1]);
 });
 
-test('the measured time of a round of local steps is divided by its number of steps', () => {
+test('with local SGD, the displayed step time is per local step, not per synchronization', () => {
   const { board, observed, steps } = aTrainer();
   steps(4, { round: { first: 1, last: 4 } });
   steps(8, { round: { first: 5, last: 8 } });
@@ -75,7 +75,7 @@ test('the measured time of a round of local steps is divided by its number of st
   assert.deepEqual([observation.steps, observation.seconds.compute], [4, 0.25]);
 });
 
-test('with local steps, a trainer displays its own metrics only until the weights are first averaged', () => {
+test('with local SGD, the displayed loss is local before the first synchronization and global afterward', () => {
   const { board, steps, begin, clock } = aTrainer();
   const shown = () =>
     (['step', 'loss', 'gradientNorm', 'samplesPerSecond', 'ownSeconds'] as const).map((field) => board.get(field));

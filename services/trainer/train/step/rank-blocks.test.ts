@@ -205,7 +205,7 @@ test("layer ranking reads each shard's samples in the order of the first epoch",
   );
 });
 
-test('a new coordinator command interrupts a layer ranking that is waiting for samples', async () => {
+test('the coordinator can interrupt layer ranking while samples are still loading', async () => {
   const link = {
     board: progressBoard(newBoardBuffer()),
     interruptible: () => Promise.reject(new Superseded()),

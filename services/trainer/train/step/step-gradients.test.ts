@@ -38,7 +38,7 @@ test('precomputed gradients are discarded if the step, the stage or the training
   }
 });
 
-test('a shard without a gradient uses no gradient buffer', () => {
+test('no gradient buffer is allocated for a shard with no samples', () => {
   const { gradients, compute } = someGradients();
   gradients.begin(stage, 7, [0, 1]);
   const nothing: ShardContribution = { shard: 0, gradient: null, count: 0, weight: 0, loss: 0 };

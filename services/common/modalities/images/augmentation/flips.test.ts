@@ -11,7 +11,7 @@ const [across, upright] = [
   augmentationOf({ flip: { axis: 'vertical' } }),
 ];
 
-test('augmented copies of an image that got the same flips are recognized as duplicates of the first copy', () => {
+test('augmented copies of an image with identical flips are detected as duplicates', () => {
   for (const augment of [[across], [across, upright], [across, upright, across]]) {
     const alike = duplicateViews({ ...job, data: { augment, views: 8 } });
     const mirrored = (id: string, view: number): string => {

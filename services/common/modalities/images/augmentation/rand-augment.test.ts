@@ -141,14 +141,14 @@ test('brightness, posterize, solarize and autocontrast give the expected pixel v
   }
 });
 
-test('equalize maps the cumulative histogram with a half-step offset, as Pillow does', () => {
+test('histogram equalization rounds pixel values as Pillow does', () => {
   // Without the brightest level there are 3 x 255 pixels, so that a step has three.
   const levels = [10, 20, ...Array<number>(763).fill(30), 40, 40];
   const even = apply('equalize', 0, { pixels: Uint8Array.from(levels.flatMap((level) => [level, level, level])) });
   assert.deepEqual([even[0], even[3], even[6], even.at(-1)], [0, 0, 1, 255]);
 });
 
-test('histogram equalization computes its step size without the brightest gray level', () => {
+test('histogram equalization maps an image with three gray levels to 0, 128 and 255', () => {
   const pixels = Uint8Array.from({ length: 3 * 1110 }, (_, i) => 10 * Math.min(3, 1 + Math.floor(i / (3 * 255))));
   assert.deepEqual([...new Set(apply('equalize', 0, { pixels }))], [0, 128, 255]);
 });

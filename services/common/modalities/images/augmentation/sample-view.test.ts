@@ -12,7 +12,7 @@ function drawing(...shares: number[]): RandomStream {
   return { uniform, below, uint32: () => below(2 ** 32) };
 }
 
-test("augmentation draws the crop's random values first, then those of the other steps in job file order", () => {
+test('image augmentation computes the expected crop, flips and color changes from a fixed random sequence', () => {
   const augment = [
     augmentationOf({ flip: { axis: 'horizontal' } }),
     augmentationOf({ rotate: { degrees: 30 } }),

@@ -64,7 +64,7 @@ test('the BMP decoder reads the short OS/2 header, whose palette has three bytes
   assert.deepEqual([width, height, ...pixels], [1, 2, 255, 0, 0, 0, 0, 255]);
 });
 
-test('the BMP decoder reads a two-pixel row correctly in the 4-bit, 24-bit and 32-bit bitfield formats', () => {
+test('the BMP decoder reads 4-bit, 24-bit and 32-bit images', () => {
   const masks = [0, 0, 0, 0xff, 0, 0, 0xff, 0, 0, 0xff, 0, 0];
   for (const kind of [
     { bits: 4, between: [3, 2, 1, 0, 6, 5, 4, 0], rows: [[0x01]] },
@@ -89,7 +89,7 @@ test('the BMP decoder reads rows that are longer than four bytes', () => {
   assert.equal(redsOf({ bits: 16, width: 3, rows: words }), '255 0 132 0 8 255');
 });
 
-test('a BMP channel uses the bits of its mask, and is zero without a mask', () => {
+test('the BMP decoder extracts color channels using the bit masks in the header', () => {
   const [redMask, greenMask, blueMask] = [[0, 0x0f, 0, 0], [0, 0, 0, 0], [0x03, 0, 0, 0]]; // biome-ignore format: a table
   const file = bitmapFile({
     bits: 16,

@@ -106,7 +106,7 @@ test('a 16-bit image that uses only 12 bits is rejected as too dark, but an all-
   await assert.rejects(requireRange(await rgba.png().toBuffer()), /to 4095, .*white is 65535: .*black/);
 });
 
-test('an image whose value range would decode as black is a bad sample and causes a warning', async () => {
+test('a 16-bit image with only very dark values is reported as a bad sample, with a warning', async () => {
   const twelve = tiff({ values: Uint16Array.from(ramp, (share) => share * 4000) });
   const reason = /from 0 to 4000, .*white is 65535: .*black/;
   const geometry = { height: 4, width: 4, resize: 'squash' } as const;
@@ -116,7 +116,7 @@ test('an image whose value range would decode as black is a bad sample and cause
   assert.match((await imageWarnings('train', [{ id: 'a.tif', read: async () => twelve }])).join(), reason);
 });
 
-test('a float TIFF is rejected if its values would be clearly clipped or almost black on a 0-255 scale', async () => {
+test('a floating-point grayscale TIFF is rejected if its values are far outside 0-255 or all near black', async () => {
   const between = (least: number, most: number) =>
     requireRange(tiff({ values: Float32Array.from(ramp, (share) => least + share * (most - least)) }));
   await between(-15, 270);
@@ -139,7 +139,7 @@ test('a floating-point grayscale image with all values below 1 is a bad sample, 
   await assert.doesNotReject(between(0, 0));
 });
 
-test('a float RGB TIFF is expected to have values from 0 to 1 across all its channels', async () => {
+test('a floating-point RGB TIFF is rejected if any channel has values far outside 0 to 1', async () => {
   const upTo = (...colour: number[]) => {
     const values = Float32Array.from(ramp.flatMap((share) => colour.map((level) => share * level)));
     return requireRange(tiff({ values, channels: 3, colours: 2 }));

@@ -42,7 +42,7 @@ test('the error about classes missing from the training set lists at most five o
   assert.deepEqual(annotatedClasses(list, ['train', 'validation'], { ...asked, labels: 'answers' }), [...'abcdefg']);
 });
 
-test('the error for a dataset without annotations names what the task needs', () => {
+test('the error for a dataset without annotations names the expected annotation type', () => {
   const classesOf = (labels: LabelKind) => annotatedClasses(listed([], [[]]), ['train'], { ...asked, labels });
   for (const [labels, expected] of [
     ['boxes', 'bounding boxes'],

@@ -44,7 +44,7 @@ test('a COCO file with 150,000 missing images is read', async (context) => {
   assert.match(warnings.join(), /not used: 150000 orphaned annotations/);
 });
 
-test('semantic masks built from COCO label crowd regions with their class and the rest as background', async (context) => {
+test('COCO crowd annotations keep their class when converted to a semantic segmentation mask', async (context) => {
   const root = await temporaryFolder(context);
   const crowd = { image_id: 0, category_id: 3, iscrowd: 1, segmentation: { size: [6, 8], counts: [0, 1, 47] } };
   const files = { 'images/a.jpg': image, 'images/b.jpg': image };
@@ -119,7 +119,7 @@ test('a Roboflow COCO export keeps its train, valid and test folders as splits',
   assert.deepEqual(warnings, ['1 class never occurs: cat']);
 });
 
-test('COCO train and valid folders define the splits only if no images lie outside them', async (context) => {
+test('COCO train and valid folders are not used as splits if a third folder also has images', async (context) => {
   const root = await temporaryFolder(context);
   const setsOf = async (): Promise<unknown> => (await loadImages(root)).taken.map(({ set }) => set);
   for (const set of ['train', 'valid', 'more']) {
@@ -288,7 +288,7 @@ test("a COCO file named after a split, such as instances_val.json, uses the imag
   ]);
 });
 
-test('a COCO category may have a string id and be its own supercategory', async (context) => {
+test('a COCO file may use strings as image and category IDs', async (context) => {
   const root = await temporaryFolder(context);
   const text = list({
     images: [{ id: 'first', file_name: 'a.jpg' }],
@@ -305,7 +305,7 @@ test('two COCO exports in one dataset each use the images in their own folder', 
   assert.deepEqual(boxLines(await loadImages(root)), ['one/images/a.jpg dog 1 2 4 4', 'two/images/a.jpg dog 1 2 4 4']);
 });
 
-test('two COCO files that define no splits may annotate the same image', async (context) => {
+test('annotations of the same image in two COCO files are merged', async (context) => {
   const root = await temporaryFolder(context);
   const cats = list({ annotations: [{ ...dog, category_id: 3 }] });
   await writeFiles(root, { 'instances_more.json': cats, 'instances_train.json': list(), 'a.jpg': image });

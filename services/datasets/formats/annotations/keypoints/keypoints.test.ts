@@ -148,7 +148,7 @@ test('left and right keypoints are paired by name, in any common spelling of the
   assert.deepEqual(resolveSkeleton([names]).mirrored, [1, 0, 3, 2, 5, 4, 6, 7, 8]);
 });
 
-test('a COCO person skeleton is recognized by keypoint names or flip pairs, and gets the COCO sigmas', () => {
+test('the standard COCO person skeleton is recognized and gets the COCO OKS sigmas', () => {
   const { mirrored, sigmas } = resolveSkeleton([named(...cocoPerson.names)]);
   assert.deepEqual(sigmas, cocoPerson.sigmas);
   assert.deepEqual(resolveSkeleton([{ location: 'a', count: 17, mirrored }]), { ...cocoPerson, mirrored });

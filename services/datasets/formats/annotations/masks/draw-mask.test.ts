@@ -79,7 +79,7 @@ test('the smaller object is drawn in front for any mix of polygons, boxes and sc
       assert.deepEqual([...drawMask({ width: 5, height: 1 }, [small, large], 0).classes], [1, 1, 1, 2, 0]);
 });
 
-test('a large RLE object is drawn behind a small box, also in a tall image', () => {
+test('a small box is drawn on top of a larger RLE mask in a non-square image', () => {
   const large = { value: 1, runs: { width: 1, height: 4, counts: [0, 3, 1] } };
   const small = { value: 2, edges: [0, 1, 1, 2] as const };
   assert.deepEqual([...drawMask({ width: 1, height: 4 }, [small, large], 0).classes], [1, 2, 1, 0]);

@@ -59,7 +59,7 @@ for (const [what, filesOf, expected] of guesses) {
   });
 }
 
-test('task inference rejects JPEG or unmatched masks instead of treating their folder as a class', async (context) => {
+test('task inference fails if segmentation masks are JPEG files or cannot be matched to images', async (context) => {
   const cases: readonly (readonly [Parameters<typeof drawFiles>[1], RegExp])[] = [
     [(i) => ({ [`a/${i}.png`]: noise(`${i}`), [`b/${i}.jpg`]: stripes([0, 255], 'jpeg') }), /b\/0\.jpg, .*JPEG/],
     [(i) => ({ [`a/x${i}.png`]: noise(`${i}`), [`gt/${i + 10}.png`]: stripes(binary) }), /gt\/10\.png and a\/x0\.png/],
@@ -107,7 +107,7 @@ test('several masks of one image are merged, and conflicting pixels become unlab
   assertMessages(found.warnings, [/pixel values/]);
 });
 
-test('with both semantic and instance masks, the semantic masks are used and the others reported', async (context) => {
+test('a dataset with both semantic and instance masks uses the semantic masks, with a warning', async (context) => {
   const files = await drawFiles(20, (i) => ({
     [`images/${i}.png`]: noise(`${i}`),
     [`instance/${i}.png`]: stripes([0, 1, 2, 3]),

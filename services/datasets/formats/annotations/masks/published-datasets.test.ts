@@ -34,7 +34,7 @@ for (const [type, values, unlabeled] of [
   });
 }
 
-test('ADE20K has the classes of objectInfo150.txt, and 0 is unlabeled', async (context) => {
+test('ADE20K class names are read from objectInfo150.txt', async (context) => {
   const rows = [
     'Idx\tRatio\tTrain\tVal\tName',
     '1\t0.15\t9\t1\twall',

@@ -74,7 +74,7 @@ for (const [what, yaml, files, sets, more = {}] of layouts) {
   });
 }
 
-test('a data.yaml may be in another folder than its images, next to other datasets', async (context) => {
+test('a data.yaml may refer to images outside its own folder', async (context) => {
   const root = await folderWith(context, {
     ...labeled('sets/pets/images/first/a.jpg', 'sets/pets/images/second/b.jpg', 'sets/other/images/c.jpg'),
     'cfg/birds.yaml': 'names: [owl]\n',
@@ -149,7 +149,7 @@ test('a data.yaml in the parent folder provides class names but not splits', asy
   assert.deepEqual([names, taken.map(({ set }) => set)], [['cat'], [undefined, undefined]]);
 });
 
-test('relative split paths in data.yaml resolve against its own folder or the dataset folder', async (context) => {
+test('relative split paths in data.yaml are resolved against the YAML folder or the dataset root', async (context) => {
   const root = await folderWith(context, { 'a/1.jpg': '', 'cfg/a/1.jpg': '', 'pets/a/1.jpg': '' });
   for (const [yaml, within, folder] of [
     ['train: a\nval: a', undefined, 'cfg/a'],

@@ -103,7 +103,7 @@ test('images that no Pascal VOC split file lists are skipped with a warning', as
   assert.equal(boxLines(before).length, 3);
 });
 
-test('split files match images by path; runs of older releases match by file name only', async (context) => {
+test('the entry v1/a.jpg in train.txt does not match v2/a.png, except in runs of older releases', async (context) => {
   const root = await temporaryFolder(context);
   const texts = { 'train.txt': 'v1/a.jpg\nb\n', 'val.txt': Buffer.from('\uFEFFc\r\n', 'utf16le') };
   await writeFiles(root, texts);
@@ -119,7 +119,7 @@ test('split files match images by path; runs of older releases match by file nam
   assert.deepEqual(await known(false), ['train', 'none', 'test', 'validation']);
 });
 
-test('images that no split file lists are skipped only if train.txt and another split file both exist', async (context) => {
+test('unlisted images are skipped only if train.txt and a validation or test list both exist', async (context) => {
   const root = await folderWith(context, { 'train.txt': ' a \n', 'valid.txt': 'b\n', 'test.txt': 'c\n' });
   const images = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
   const inNone = async (...files: readonly string[]) => {

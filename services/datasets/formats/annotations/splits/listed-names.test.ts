@@ -68,7 +68,7 @@ for (const [what, lines, sets] of lists) {
   });
 }
 
-test("a name in a split file matches only images under that file's folder, with any image extension", () => {
+test("an image name without an extension in a split list matches only images in the list's folder", () => {
   for (const extension of 'jpg JPEG jpe jfif png bmp tif tiff webp gif heic heif hif avif'.split(' ')) {
     const all = ['v', 'x/v', 'v2'].map((folder) => `${folder}/0.${extension}`);
     const listed = new ListedNames(all);

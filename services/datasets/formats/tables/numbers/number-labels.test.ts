@@ -119,7 +119,7 @@ test('the extremes of a long-tailed, symmetric or uniform distribution are not o
   for (const labels of [tail, angles, ages]) assert.deepEqual(readNumbers(column(labels, ','), 'x').warnings, []);
 });
 
-test('a single regression label is rejected if it is not finite or has a decimal comma', () => {
+test('strict number parsing rejects a regression label that is blank, infinite or has a decimal comma', () => {
   assert.deepEqual(['1.250', ' -3e2 '].map(parsePlainNumber), [1.25, -300]);
   for (const label of [' ', '1,5', 'Infinity'])
     assert.throws(() => parsePlainNumber(label), {
@@ -132,7 +132,7 @@ test('labels are rejected if both "." and "," could be decimal or thousands sepa
   assert.throws(() => readNumbers(column(['1.250', '2,375'], ','), 'x'), /:2: .*"1\.250", .* 1\.25 or 1250;/);
 });
 
-test('whether 1,250 or 1.250 has a thousands separator is inferred from the other labels and the delimiter', () => {
+test('an ambiguous regression label such as 1,250 is interpreted using the rest of the table', () => {
   for (const [labels, separator, last, isReported] of [
     ['1,250 2,375', ';', 2.375, false],
     ['1,250 2,375', ',', 2375, false],
@@ -162,7 +162,7 @@ test('a regression label is an outlier if it is ten times as far from the median
   assert.deepEqual(findOutliers(Float64Array.of(1, 2, 3, 4, 5, 6, 7, 8, 1e6)), []);
 });
 
-test('outliers are found on both sides, and reported once each', () => {
+test('both very low and very high regression labels are reported as outliers', () => {
   const far = (...others: readonly number[]) =>
     findOutliers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 100 + i), ...others));
   assert.deepEqual(far(-1e5, -2e5, -3e5), [-1e5, -2e5, -3e5]);

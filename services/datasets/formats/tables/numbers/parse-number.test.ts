@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseNumber } from './parse-number.ts';
 
-test('a number is parsed in English and European notation, wherever each is valid', () => {
+test('numbers are parsed in both English (1,234.5) and European (1.234,5) notation', () => {
   for (const [text, english, european, unit] of [
     ['1,234.5', 1234.5, null, ''],
     ['1.234,5', null, 1234.5, ''],

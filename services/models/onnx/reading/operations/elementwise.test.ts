@@ -99,7 +99,7 @@ testCases('integers truncate toward 0, and booleans are 0 or 1', [
   ['IsNaN', [[1, Number.NaN]], [0, 1]],
 ], []);
 
-test('a cast converts integer constants to floats, and leaves symbolic tensors unchanged', () => {
+test('an ONNX Cast to float converts integer constants and has no effect on runtime tensors', () => {
   const sample = symbolicInput([2]);
   const cast = (input: typeof sample) => translated('Cast', [input], { attributes: { to: 10 } })[0];
   assert.deepEqual(cast(intTensor([3])), { shape: [1], data: Float32Array.of(3) });

@@ -54,7 +54,7 @@ test('a MatMul shape mismatch is reported with both shapes', () => {
   assert.throws(() => translated('MatMul', [symbolicInput([2, 3]), ab]), refusal);
 });
 
-test('a Gemm with a non-constant weight or bias is imported as a separate matmul or addition', () => {
+test('an ONNX Gemm can be imported even if its weight or bias is not a constant', () => {
   const net = modelBuilder();
   const row = symbolicInput([1, 2], net);
   translated('Gemm', [row, ab, reshaped(net, row, [2])], { net });
@@ -63,7 +63,7 @@ test('a Gemm with a non-constant weight or bias is imported as a separate matmul
   assert.equal(net.latest().kind, 'MatrixProduct');
 });
 
-test('an ONNX matmul becomes a Dense layer if one operand is constant, and a constant if both are', () => {
+test('an ONNX matmul with one constant operand is imported as a Dense layer', () => {
   const net = modelBuilder();
   const sample = symbolicInput([2, 2], net);
   for (const [operation, inputs, attributes] of [

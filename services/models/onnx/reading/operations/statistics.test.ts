@@ -80,11 +80,11 @@ testRefusals('training-mode batch normalization and norms other than L2 are reje
   ['LpNormalization', [x], /found p = 1; expected 2/, { p: 1 }],
 ]);
 
-test('in older files, training-mode batch normalization is recognized by its extra outputs', () => {
+test('ONNX import rejects a training-mode BatchNormalization node of opset 9', () => {
   assert.throws(() => translated('BatchNormalization@9', [symbolicInput([1, 1])], { outputs: 5 }), /training mode/);
 });
 
-test('Softmax is imported as one layer, and LayerNormalization of a constant is constant-folded', () => {
+test('ONNX import supports the Softmax and LayerNormalization operators', () => {
   const net = modelBuilder();
   translated('Softmax', [symbolicInput([2], net)], { net });
   assert.deepEqual(

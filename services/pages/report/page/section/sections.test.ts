@@ -98,7 +98,7 @@ test('the cache section shows its savings and omits zero counts', () => {
   assert.match(wordsOf(featureCacheSection(data())), /^This run cached no/);
 });
 
-test("the forgetting section shows the previous task's accuracy and what happens if it drops too far", () => {
+test('the forgetting section shows the accuracy on the previous task before and after fine-tuning', () => {
   const figures = { accuracy: 0.9, count: 50, loss: 1 };
   const words = (maxDrop: number | null, onExceed: 'stop' | 'rollback') => {
     const oldTask = { before: figures, after: { ...figures, accuracy: 0.8 }, maxDrop, onExceed };
@@ -180,7 +180,7 @@ test("the model card's example code preprocesses images as in training", () => {
   assert.doesNotMatch(inOrder.join(), /::-1|reverse/);
 });
 
-test('the calibration table has a row per bin, and bin errors that cancel out do not count as calibrated', () => {
+test('the calibration section points out overconfident and underconfident bins even if they cancel out', () => {
   const calibration = [
     { count: 0, correct: 0, confidence: 0 },
     { count: 10, correct: 8, confidence: 0.6 },
@@ -191,7 +191,7 @@ test('the calibration table has a row per bin, and bin errors that cancel out do
   assert.match(words, / 0–33 % 0 0 – – 33–67 % 10 8 60\.0 % 80\.0 % 67–100 % 10 7 90\.0 % 70\.0 %$/);
 });
 
-test('above 1,000 epochs, the epoch table keeps every second epoch, the best epochs and the last', () => {
+test('the epoch table is thinned out for a run of more than 1,000 epochs', () => {
   const shown = data();
   const epochs = Array.from({ length: 1002 }, (_, epoch) => ({ ...shown.history.epochs[0], epoch, validation: null }));
   const words = wordsOf(curvesSection({ ...shown, history: { epochs, epochsMissing: 0 } } as PageData));
@@ -231,7 +231,7 @@ test('a wrong QA prediction is shown with the correct answer highlighted in the 
   assert.match(wordsOf(mistakesSection(marked)), /^Ground truth/);
 });
 
-test('the test section shows the test views, training samples per class and extra tables', () => {
+test('the test results section states how many crops each prediction is averaged over', () => {
   const { perClass = [], ...figures } = someTest(['cat', 'dog']);
   const counted = perClass.map((one, i) =>
     i === 0 ? { ...one, samples: { train: 70, validation: 9, test: 8 } } : one,
@@ -244,7 +244,7 @@ test('the test section shows the test views, training samples per class and extr
   assert.match(words, / 10 70 dog \(1\) dog .* 10 – cat \(1\) By size size AP small 5$/);
 });
 
-test('the report header shows the serving decision and suggested --set options', () => {
+test('the report header says why a model is not served, and suggests --set options for the next run', () => {
   const advice = { reason: 'it still learns', set: ['epochs=6', 'data.augment=[{flip: {}}]'] };
   const body = summaryHeader(data({ advice, serving: { isServed: false, reason: 'no better' } }));
   assert.match(
@@ -408,7 +408,7 @@ test('a task without accuracy has no accuracy column and no confidence interval'
   assert.doesNotMatch(summaryHeader({ ...usual, report: { ...usual.report, test: figures } }).text, /Wilson/);
 });
 
-test('the cache section is shown even if each cached sample was read only once', () => {
+test('the report has a feature cache section even if the cache saved no time', () => {
   for (const read of [{ fromMemory: 5 }, { fromDisk: 5 }]) {
     const featureCache = { ...noFeatureGain, computed: 5, ...read };
     assert.match(wordsOf(featureCacheSection(data({ featureCache }))), /computed 5 samples/);

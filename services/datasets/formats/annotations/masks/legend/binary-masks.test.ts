@@ -108,7 +108,7 @@ test('a mask with a solid gray region is read as multi-class, not as binary', as
   );
 });
 
-test('in a dataset of binary masks, a single anti-aliased mask is thresholded', async (context) => {
+test('an anti-aliased mask in a dataset of binary masks is converted to binary', async (context) => {
   const root = await temporaryFolder(context);
   const hard = drawn({ '.': [0], o: [255] }, { rows: object });
   const names = Array.from({ length: 30 }, (_, i) => String(i).padStart(2, '0'));
@@ -151,7 +151,7 @@ test('anti-aliased gray values in a binary mask are thresholded at half the valu
   }
 });
 
-test('a 1-bit mask is read as 0 and 255 if the other masks are 8-bit binary masks', async () => {
+test("a 1-bit mask is scaled to 0 and 255 to match the dataset's 8-bit binary masks", async () => {
   const oneBit = maskValues([0, 1], { white: 1 });
   assert.deepEqual(await readAfter([oneBit, maskValues([0, 255])], oneBit), [0, 255]);
   assert.deepEqual(await readAfter([oneBit, maskValues([0, 1, 2, 255])], oneBit), [0, 1]);
@@ -170,7 +170,7 @@ test('nearly black or white areas in a mask with JPEG artifacts do not become cl
   }
 });
 
-test("gray mask pixels are thresholded or kept as classes depending on the dataset's other masks", async () => {
+test('a gray level is kept as a class if any mask in the dataset has a solid area of that gray', async () => {
   const [hard, soft] = [maskValues([0, 255]), maskValues([0, 100, 255])];
   const withArea = maskValues(Array(9).fill(100), { width: 3 });
   assert.deepEqual(await readAfter([soft, withArea], soft), [0, 100, 255]);
@@ -214,7 +214,7 @@ test('an all-black mask image with transparency is read from its alpha channel',
   }
 });
 
-test('a gray region smaller than a full 3 x 3 square is treated as anti-aliasing', async () => {
+test('gray mask pixels that do not fill a 3 x 3 square are treated as anti-aliasing, not as a class', async () => {
   for (let lacking = 0; lacking < 9; lacking++) {
     const mask = maskValues([...Array(9).fill(100).with(lacking, 0), 0, 0, 255], { width: 3 });
     assert.deepEqual(await readAfter([mask], mask), [...Array(11).fill(0), 255], `pixel ${lacking}`);

@@ -114,7 +114,7 @@ test('one atypical mask does not change how the other masks are read', async (co
   }
 });
 
-test('mask value 255 is a class, not unlabeled, if it rarely occurs together with class indices', async (context) => {
+test('mask value 255 means unlabeled only if it appears in the same masks as class indices', async (context) => {
   const whiteNextTo = async (levels: number[]) =>
     (await legendOf(context, {}, [...Array(10).fill([0, 255]), ...Array(10).fill(levels)])).classOf(255, gray);
   assert.deepEqual([await whiteNextTo([0, 1]), await whiteNextTo([0, 1, 255])], ['255', null]);
