@@ -20,7 +20,7 @@ for (const example of ['digits-gpu', 'camera-moves-gpu']) {
     const { stdout } = await runThaw(args, { cwd: await temporaryFolder(context) });
     const { estimates } = (JSON.parse(stdout) as { readonly gpuScaling: GpuScaling }).gpuScaling;
     for (const placement of ['machine', 'nodes']) {
-      const placed = estimates.filter((one) => one.gpus === 1 || one.placement === placement);
+      const placed = estimates.filter((one) => one.placement === placement);
       const [one, two, four] = placed.map(
         ({ gpus, advised, configured }) => (gpus === 1 ? advised : configured).seconds,
       );
