@@ -21,10 +21,11 @@ const schedules: Partial<Record<GuessedJob['task'], string>> = {
 };
 
 const lastBlocksLine = 'schedule: {preset: last-blocks}   # train the head, then unfreeze the last blocks';
-/** The presets of a job that benefits from unfreezing. NER needs all layers, and images gain from them (ADR 33). */
+/** The presets of a job that benefits from unfreezing (ADR 33). */
 const unfreezing = {
   partial: { preset: 'last-blocks', reason: 'slower than linear-probe, but usually better' },
-  full: { preset: 'lp-ft', reason: 'trains all layers, which usually beats linear-probe' },
+  probeFirst: { preset: 'lp-ft', reason: 'trains all layers, which usually beats linear-probe' },
+  full: { preset: 'full', reason: 'trains all layers, which usually beats linear-probe' },
 };
 /** Fields that choose the trained layers themselves, or that change what the preset means. */
 const scheduleFields = /^(spec\.)?(train\.schedule|model\.adapters|(train|model|defaults)=)/;
@@ -58,8 +59,8 @@ export function jobText(guessed: GuessedJob, { dataPath, gpus, several, set = []
   };
   const isShort = Object.keys(data).length === 1;
   const unfreezes = benefitsFromUnfreezing(task, trainSamples) && !set.some((field) => scheduleFields.test(field));
-  const trainsAllLayers = task === 'tokenClassification' || (gpus && task === 'imageClassification');
-  const { preset, reason } = unfreezing[trainsAllLayers ? 'full' : 'partial'];
+  const forClassifier = gpus && task === 'imageClassification' ? 'probeFirst' : 'partial';
+  const { preset, reason } = unfreezing[task === 'tokenClassification' ? 'full' : forClassifier];
   const presetReason = `${reason} with ${fineTuningSamplesMin[task]}+ samples`;
   const train = { ...(several?.batch && trainSettings(several.batch)), ...(unfreezes && { schedule: { preset } }) };
   const hasTrain = Object.keys(train).length > 0;

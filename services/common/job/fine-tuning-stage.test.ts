@@ -1,30 +1,45 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fineTuningStage, hasFineTuningStage } from './fine-tuning-stage.ts';
+import { hasFineTuningStage } from './fine-tuning-stage.ts';
+import { fitPreset } from './fit-preset.ts';
 import { parseJobFile } from './parse.ts';
+import { presetStages } from './presets.ts';
 
-function specOf(task: string, defaults?: number) {
-  const job = { task, defaults, model: 'hf:a/b', data: 'data.jsonl', train: { schedule: { preset: 'last-blocks' } } };
+function specOf(task: string, preset: string, fields: object = {}) {
+  const job = { task, model: 'hf:a/b', data: 'data.jsonl', train: { schedule: { preset } }, ...fields };
   return parseJobFile(JSON.stringify(job), 'job.yaml').job.spec;
 }
 
-test('NER gets the fine-tuning stage from 100 training samples on, and classification from 2,000', () => {
-  const sizes = (task: string, defaults?: number) =>
-    [99, 100, 1999, 2000].filter((samples) => hasFineTuningStage(specOf(task, defaults), samples));
-  assert.deepEqual(sizes('tokenClassification'), [100, 1999, 2000]);
-  assert.deepEqual(sizes('textClassification'), [2000]);
-  assert.deepEqual(sizes('tokenClassification', 3), [], 'runs of 0.3.0 keep their stages');
+test('by default, backbone fine-tuning requires 100 training samples for NER and 2,000 for classification', () => {
+  const sizes = (task: string, preset: string, fields?: object) =>
+    [99, 100, 1999, 2000].filter((samples) => hasFineTuningStage(specOf(task, preset, fields), samples));
+  assert.deepEqual(sizes('tokenClassification', 'full'), [100, 1999, 2000]);
+  assert.deepEqual(sizes('textClassification', 'last-blocks'), [2000]);
+  assert.deepEqual(sizes('textClassification', 'full'), []);
+  assert.deepEqual(sizes('tokenClassification', 'full', { defaults: 3 }), [], 'runs of 0.3.0 keep their stages');
+  assert.deepEqual(sizes('tokenClassification', 'full', { model: { source: 'hf:a/b', adapters: {} } }), []);
 });
 
-test('entity F1 selects the best epoch of the fine-tuning stage for NER', () => {
-  const fit = {
-    trainSamples: 400,
-    stepsPerEpoch: 50,
-    blocks: 6,
-    learningRate: 1e-3,
-    probeWidth: 768,
-    isTransformer: true,
+test('full fine-tuning for NER has one stage of about 200 steps, whose best epoch has the highest entity F1', () => {
+  const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: true };
+  const stagesFor = (stepsPerEpoch: number) => {
+    const fit = { ...options, trainSamples: 8 * stepsPerEpoch, stepsPerEpoch, probeWidth: undefined };
+    const spec = specOf('tokenClassification', 'full');
+    return fitPreset(presetStages('full', options), spec, { ...fit, isTransformer: true });
   };
-  const { trainable, epochs, advanceOn } = fineTuningStage(specOf('tokenClassification'), fit);
-  assert.deepEqual([trainable, epochs, advanceOn?.metric], [['head/**', 'last(2)'], 5, 'entityF1']);
+  assert.deepEqual(stagesFor(50), [
+    {
+      name: 'all',
+      trainable: ['head/**', 'backbone/**'],
+      epochs: 4,
+      advanceOn: { metric: 'entityF1', patience: 3 },
+      curve: 'cosine',
+      learningRate: 5e-5,
+      warmup: 25,
+    },
+  ]);
+  assert.deepEqual(
+    [13, 1000].map((steps) => stagesFor(steps)[0]?.epochs),
+    [10, 3],
+  );
 });

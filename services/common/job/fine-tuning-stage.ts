@@ -1,5 +1,5 @@
-// The presets `last-blocks` and `lp-ft` for NER and for a classifier with thousands of training samples: after the probe,
-// one short stage with cosine decay trains the last third of the backbone, or all of it (ADR 33).
+// One short stage with cosine decay fine-tunes the backbone (ADR 33). For a classifier with thousands of training samples,
+// it follows the probe in the presets `last-blocks` and `lp-ft`. For NER, it is the only stage of the preset `full`.
 
 import type { TaskName } from '../task-names.ts';
 import { hasFourthDefaults, hasThirdDefaults } from './defaults-version.ts';
@@ -32,10 +32,11 @@ export function benefitsFromUnfreezing(task: TaskName, trainSamples: number): bo
 
 export function hasFineTuningStage(spec: JobSpec, trainSamples: number): boolean {
   const preset = spec.train.schedule?.preset;
-  const hasDefaults = spec.task === 'tokenClassification' ? hasFourthDefaults(spec) : hasThirdDefaults(spec);
-  return (
-    (preset === 'last-blocks' || preset === 'lp-ft') && hasDefaults && benefitsFromUnfreezing(spec.task, trainSamples)
-  );
+  const isChosen =
+    spec.task === 'tokenClassification'
+      ? preset === 'full' && !spec.model.adapters && hasFourthDefaults(spec)
+      : (preset === 'last-blocks' || preset === 'lp-ft') && hasThirdDefaults(spec);
+  return isChosen && benefitsFromUnfreezing(spec.task, trainSamples);
 }
 
 /** The default batch size is lowered until an epoch has this many steps, because the stage has only a few epochs. */
@@ -44,12 +45,11 @@ export const fineTuningBatch = { epochSteps: 100, microBatchMin: 4 };
 const wantedSteps = 300;
 const [epochsMin, epochsMax] = [3, 5];
 
-export function fineTuningStage({ task, train, model, output }: JobSpec, fit: PresetFit): StageInput {
+export function fineTuningStage({ train, model, output }: JobSpec, fit: PresetFit): StageInput {
   const fittedEpochs = Math.min(epochsMax, Math.max(epochsMin, Math.round(wantedSteps / fit.stepsPerEpoch)));
   const epochs = train.schedule?.epochs ?? fittedEpochs;
   // Fine-tuning makes a model overconfident, so the loss would reject epochs that predict better.
-  const accuracy = train.classWeights ? 'balancedAccuracy' : 'accuracy';
-  const metric = output.metric ?? (task === 'tokenClassification' ? 'entityF1' : accuracy);
+  const metric = output.metric ?? (train.classWeights ? 'balancedAccuracy' : 'accuracy');
   const layers =
     train.schedule?.preset === 'lp-ft'
       ? { name: 'all', trainable: ['head/**', 'backbone/**'], layerDecay: 0.9 }
@@ -65,6 +65,17 @@ export function fineTuningStage({ task, train, model, output }: JobSpec, fit: Pr
     onEnter: 'restoreBest',
     onWorse: 'rollback',
   };
+}
+
+/** A new head needs about this many steps, so a small dataset gets more epochs. */
+const [taggingSteps, taggingEpochsMax] = [200, 10];
+
+/** Adapts the stage of the preset `full` to NER. */
+export function taggingStage(stage: StageInput, { train, output }: JobSpec, fit: PresetFit): StageInput {
+  const fittedEpochs = Math.min(taggingEpochsMax, Math.max(epochsMin, Math.round(taggingSteps / fit.stepsPerEpoch)));
+  const epochs = train.schedule?.epochs ?? fittedEpochs;
+  const advanceOn = { metric: output.metric ?? 'entityF1', patience: Math.floor(epochs / 2) + 1 };
+  return { ...stage, epochs, advanceOn, curve: 'cosine' };
 }
 
 /** A transformer's rate is inversely proportional to its width: 2e-4 for MiniLM, and 1e-4 for BERT or ViT-B. */

@@ -4,7 +4,7 @@ import { allAdapters } from '../model/stages/select.ts';
 import { includesWarmup } from '../schedule/learning-rate.ts';
 import { objectiveOf } from '../tasks.ts';
 import { hasFirstDefaults } from './defaults-version.ts';
-import { fineTuningStage, hasFineTuningStage, type PresetFit } from './fine-tuning-stage.ts';
+import { fineTuningStage, hasFineTuningStage, type PresetFit, taggingStage } from './fine-tuning-stage.ts';
 import { probeLearningRate, trainsHeadFirst } from './linear-probe.ts';
 import type { StageInput } from './presets.ts';
 import type { JobSpec } from './schema/job.ts';
@@ -21,10 +21,12 @@ export function fineTuningRate(isTransformer: boolean | undefined): number {
 export function fitPreset(stages: readonly StageInput[], spec: JobSpec, fit: PresetFit): readonly StageInput[] {
   if (hasFirstDefaults(spec)) return stages;
   const [head, second] = stages;
-  if (head && second && fit.probeWidth && hasFineTuningStage(spec, fit.trainSamples))
-    return [headStage(head, spec, fit), fineTuningStage(spec, fit)];
+  const isFineTuned = hasFineTuningStage(spec, fit.trainSamples);
+  if (head && second && fit.probeWidth && isFineTuned) return [headStage(head, spec, fit), fineTuningStage(spec, fit)];
+  const isTagging = isFineTuned && spec.task === 'tokenClassification';
+  const fitted = isTagging ? stages.map((stage) => taggingStage(stage, spec, fit)) : stages;
   const isRateOpen = !spec.train.optimizer && !spec.model.weights?.none;
-  return stages.map((stage, index) => {
+  return fitted.map((stage, index) => {
     if (index === 0 && trainsHeadFirst(spec)) return headStage(stage, spec, fit);
     const unfreezes = stage.trainable.some((pattern) => !pattern.startsWith('head/') && pattern !== allAdapters);
     return unfreezes && isRateOpen ? unfreezingStage(stage, spec, fit) : stage;

@@ -15,7 +15,7 @@ test('lowercase proxy variables take precedence, and a blank proxy counts as uns
   }
 });
 
-test('CA bundle files are listed with their environment variables, and empty variables are skipped', () => {
+test('CA bundle paths are read from the environment variables that are not empty', () => {
   const { certificateFiles } = networkEnvironment({ NODE_EXTRA_CA_CERTS: 'a', CURL_CA_BUNDLE: '', SSL_CERT_FILE: 'b' });
   assert.deepEqual(certificateFiles, [
     ['SSL_CERT_FILE', 'b'],

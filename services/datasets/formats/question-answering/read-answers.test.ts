@@ -93,7 +93,7 @@ test('an answer is dropped if the context does not contain it at answer_start', 
   }
 });
 
-test('an invalid question is rejected with its location', () => {
+test('a record without a question, context or answers is rejected with its file and line', () => {
   for (const [object, message] of [
     [{ context }, /^a\.json:1: found no question; expected "question", "context" and "answers"/],
     [{ question: ' ', context }, /found no question/],
