@@ -66,10 +66,7 @@ before(async () => {
   const cache = cacheDirectory(process.env);
   prepared = await prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: cache });
   await writeForKeras();
-  await thawOutput(['run', 'job.yaml', '--trainers', '2', '--out', 'out'], {
-    cwd: folder,
-    env: { THAW_CACHE: cache },
-  });
+  await thawOutput(['run', 'job.yaml', '--trainers', '2', '--out', 'out'], { cwd: folder });
   keras = JSON.parse(await python.run(path.join(import.meta.dirname, 'regression.py'), [folder])) as Keras;
 });
 
