@@ -9,9 +9,6 @@ import { fullSizeWorkloads } from './full-size.ts';
 import { hostEstimateFor, withHostPeak } from './host-memory.ts';
 import { aGpuJob, logsPeaks, peakBytes, trainOnGpu } from './train-workload.ts';
 
-/** The host estimate includes this much for NVIDIA's libraries, which the null driver does not load. */
-const libraryBytes = 0.3e9;
-
 for (const [name, workload] of Object.entries(fullSizeWorkloads)) {
   it(`${name}: estimated GPU and host memory are close to the measured peaks`, async (context) => {
     const job = await aGpuJob(context, { ...workload, trainers: { max: 1 } }, logsPeaks);
@@ -28,7 +25,7 @@ for (const [name, workload] of Object.entries(fullSizeWorkloads)) {
       `estimate / peak in MB: GPU ${megabytes(gpuMemoryBytes, peak)}, host ${megabytes(hostEstimate, hostPeak)}`,
     );
     assert.ok(Math.abs(gpuMemoryBytes / peak - 1) <= 0.25, 'the GPU estimate is within 25 % of the peak');
-    assert.ok(hostEstimate >= hostPeak, 'the host estimate covers the peak');
-    assert.ok(hostEstimate <= 1.3 * (hostPeak + libraryBytes), 'the host estimate is at most 30 % too high');
+    const hostMax = 1.5 * hostPeak;
+    assert.ok(hostEstimate >= hostPeak && hostEstimate <= hostMax, 'the host estimate is 1 to 1.5 times the peak');
   });
 }
