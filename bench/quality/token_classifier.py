@@ -1,21 +1,12 @@
 """Full fine-tuning of DistilBERT for NER with the defaults of transformers' Trainer: AdamW at 5e-5 with linear decay,
-batches of 8, three epochs. Batches are grouped by length. Words are split at punctuation as in Thaw, which predicts on
-raw text, so that both sides must find the same boundaries."""
-import json, random, re, sys
+batches of 8, three epochs. Batches are grouped by length."""
+import json, random, sys
 import torch
 from transformers import AutoModelForTokenClassification, AutoTokenizer
 
 NAME, EPOCHS = 'distilbert/distilbert-base-cased', 3
 torch.set_num_threads(1), torch.manual_seed(0), random.seed(0)
-
-
-def split_words(row):
-    parts = [(part, 'I' + tag[1:] if index and tag != 'O' else tag) for word, tag in zip(row['tokens'], row['tags'])
-             for index, part in enumerate(re.findall(r'[^\W_]+|\S', word))]
-    return dict(row, tokens=[part for part, _ in parts], tags=[tag for _, tag in parts])
-
-
-rows = [split_words(json.loads(line)) for line in open(json.load(open(sys.argv[1]))['data'])]
+rows = [json.loads(line) for line in open(json.load(open(sys.argv[1]))['data'])]
 tags = sorted({tag for row in rows for tag in row['tags']})
 tokenizer, model = AutoTokenizer.from_pretrained(NAME), AutoModelForTokenClassification.from_pretrained(NAME, num_labels=len(tags))
 
