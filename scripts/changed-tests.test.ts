@@ -10,7 +10,7 @@ const output = (entryPoint: string | undefined, inputs: readonly string[], chunk
   imports: chunks.map((path) => ({ path, kind: 'import-statement' as const })),
 });
 
-test('a changed file selects the fast tests that import it directly or indirectly', () => {
+test('selecting tests by changed file picks the non-slow tests that import the file, even indirectly', () => {
   const tests = ['a.test.ts', 'b.test.ts', 'b.slow.test.ts', 'run.test.ts'].map((name) => ({ in: name }));
   const outputs = {
     'a.mjs': output('a.test.ts', ['a.test.ts', 'a.ts'], ['chunk.mjs']),
@@ -29,7 +29,7 @@ test('a changed file selects the fast tests that import it directly or indirectl
   assert.deepEqual(reach('README.md'), ['', 2]);
 });
 
-test('a change to the trainer selects the tests that start a trainer process', () => {
+test('selecting tests by changed file picks tests that spawn a trainer if trainer code changed', () => {
   const outputs = {
     'asks.mjs': output('asks.test.ts', ['asks.test.ts', 'services/trainer/inference/inference-process.ts']),
     'other.mjs': output('other.test.ts', ['other.test.ts']),

@@ -12,7 +12,7 @@ test('generating the docs fails on a benchmark table that has no matching result
   assert.throws(() => fill(block('generated: benchmark sft')), /benchmark sft/);
 });
 
-test('a generated table in the docs is replaced with the content of its benchmark result file', () => {
+test("generating the docs updates a benchmark table from the benchmark's result file", () => {
   const page = block('generated: benchmark sft');
   assert.equal(fill(page, ['benchmark sft', '| new |\n']), block('generated: benchmark sft', '| new |'));
 });

@@ -7,7 +7,7 @@ import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { messageTypes } from './message-types.ts';
 import { staleFiles } from './stale-files.ts';
 
-test('a generated file is stale if it is missing, differs, or is no longer generated', async (t) => {
+test('the check of generated files reports missing, outdated and leftover files', async (t) => {
   const root = await mkdtemp(path.join(tmpdir(), 'thaw-stale-'));
   t.after(() => rm(root, { recursive: true, force: true }));
   await mkdir(path.join(root, 'gen', 'inner'), { recursive: true });

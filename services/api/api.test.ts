@@ -45,7 +45,7 @@ test('API options map to CLI flags', async (context) => {
   assert.deepEqual(planned.args, ['plan', 'job.yaml', '--json', '--trainers', '3']);
 });
 
-test("a run that fails throws the command's code and message", async (context) => {
+test('a failed API call throws a ThawError with the error code and message that the CLI printed', async (context) => {
   const failed = { kind: 'runEnded', outcome: 'failed', code: 'DataInvalid', message: 'no samples' };
   const telling = await insteadOfThaw(
     context,
@@ -72,7 +72,7 @@ test('aborting an API call throws Cancelled, with the abort reason as the cause'
   });
 });
 
-test('a job object is passed to the CLI in a temporary file, which is deleted after the first output', async (context) => {
+test('a job object is passed to the CLI in a temporary file that is deleted once the CLI responds', async (context) => {
   const cwd = await temporaryFolder(context);
   const seen: unknown[] = [];
   const work = async function* (file: string) {
@@ -136,7 +136,7 @@ test("omitted options use the CLI's defaults", async (context) => {
   assert.match(JSON.stringify(await eventsOf(resume('a', options))), / run --resume a --json"/);
 });
 
-test('an error keeps the last 20000 characters of stderr', async (context) => {
+test("the error message of a failed API call holds only the last 20000 characters of the CLI's stderr", async (context) => {
   const options = await shellForThaw(context, "printf 'first%019996dlast' 0 >&2\nexit 1");
   await assert.rejects(plan('a', options), { code: 'Internal', message: `${'0'.repeat(19_996)}last` });
 });

@@ -91,7 +91,7 @@ test('predict throws with the socket error if a running server drops the connect
   await assert.rejects(model.predict({ text: '' }), { code: 'Internal', message });
 });
 
-test("a model that cannot be served throws the command's code and message", async (context) => {
+test("load throws with the server's error code and message if the model server fails to start", async (context) => {
   const node = `${version}\necho 'error [SourceNotFound] no report' >&2\nexit 1`;
   const { PATH } = await shellPrograms(context, { node });
   await assert.rejects(load('out/a', { env: { PATH } }), { code: 'SourceNotFound', message: 'no report' });

@@ -13,7 +13,7 @@ it('commands suggested in an error message use the invoked program name, such as
 });
 
 for (const defect of [new TypeError('x is undefined'), new ThawError('Internal', 'x is undefined')]) {
-  it(`a ${defect.name} is printed as an internal error, with its message and stack trace once`, () => {
+  it(`an unexpected ${defect.name} is printed as an internal error, with no duplicate stack trace lines`, () => {
     const [first, ...frames] = errorText(defect).trimEnd().split('\n');
     assert.equal(first, 'error [Internal] x is undefined');
     assert.match(frames[0] ?? '', /^ {4}at .*error-text\.test\.ts/);
@@ -25,7 +25,7 @@ for (const defect of [new TypeError('x is undefined'), new ThawError('Internal',
   });
 }
 
-it('error messages replace "thaw" with the invoked program name only in suggested commands', () => {
+it('the word "thaw" in an error message is changed to "./thaw" only inside backquoted commands', () => {
   assert.equal(
     withCommandName('thaw says: `thaw plan`, `thaw run`', './thaw'),
     'thaw says: `./thaw plan`, `./thaw run`',

@@ -16,7 +16,7 @@ function withTestViews({ job, ...others }: PreparedJob): PreparedJob {
   return { ...others, job: { ...job, data, output: { ...job.output, calibrate: 'none' } } };
 }
 
-test('the plan gives a range of trainable parameters for a stage whose blocks are chosen at run time', async (context) => {
+test('the plan shows a minimum and maximum parameter count if the layers to unfreeze are chosen at run time', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const schedule = { preset: 'auto', stages: undefined };

@@ -73,7 +73,7 @@ test('a resumed run from an older release still treats the label "#N/A" as a cla
   await assert.rejects(prepareAgain({ ...options, out }, await readSavedJob(out)), /found the label "#N\/A"/);
 });
 
-test('a run from an older version that ignored the group column resumes with the same splits', async (context) => {
+test("a run that was split without the CSV's group column by an older version resumes with the same splits", async (context) => {
   const folder = await temporaryFolder(context);
   const classes = ['circle', 'square'];
   await writeTinyJob(folder, { images: { classes, perClass: 12 } });
@@ -150,7 +150,7 @@ test('a run that started without TensorFlow resumes on wasm, even if TensorFlow 
   requireSameJob(given, again);
 });
 
-test('a resumed run keeps the micro-batch size and number of augmented views chosen when it started', async (context) => {
+test('a resumed run keeps its original microBatch and views settings', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const jobText = aTinyJob({ spec: { data: { augment: [{ flip: {} }] }, train: { microBatch: undefined } } });

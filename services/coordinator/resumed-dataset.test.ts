@@ -86,7 +86,7 @@ test('a run from an older version resumes with the original samples after new im
   assert.deepEqual(bytesOf(await resume()), bytesOf(begun));
 });
 
-test('resuming fails and names a missing or modified sample, even if its size is unchanged', async (context) => {
+test('resuming fails with the file name if a sample was modified or deleted', async (context) => {
   const folder = await imageFolder(context);
   const { resume } = await stoppedRun(folder);
   const file = path.join(folder, 'images/square/003.png');
@@ -157,7 +157,7 @@ test('resuming fails and names a deleted or replaced S3 object, even if its size
   }
 });
 
-test("an HTTP 403 from the dataset's bucket fails a resume, but not a coordinator failover", async (context) => {
+test("resuming fails if the dataset's bucket returns HTTP 403, except during a coordinator failover", async (context) => {
   const { begun, resume } = await runOnBucket(context);
   const s3 = { endpoint: `http://${await serveHttp(context, (_, response) => response.writeHead(403).end())}` };
   await assert.rejects(resume({ s3 }), { code: 'SourceNotFound', message: /403/ });

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { orFullDisk } from './run-job.ts';
 
-test('a job failure is reported as a full disk only if at most 64 KiB are free', async (context) => {
+test('an error is replaced by StorageFailed if the disk has at most 64 KiB free', async (context) => {
   const folder = await temporaryFolder(context);
   const silence = new Error('no answer');
   const failing = (place: string) => orFullDisk(place, () => Promise.reject(silence));

@@ -121,7 +121,7 @@ describe('a coordinator', () => {
     await run.cancel();
   });
 
-  it('that is stopped while it prepares the job leaves no folder', async () => {
+  it('creates no output folder if it is stopped while preparing the job', async () => {
     const { ended } = start('early', { onShutdownHandle: ({ stop }) => stop('SIGINT') });
     await assert.rejects(ended, { code: 'Cancelled', message: /before training.*SIGINT$/ });
     assert.equal(existsSync(path.join(folder, 'early')), false);
@@ -186,7 +186,7 @@ describe('a coordinator', () => {
     assert.deepEqual(await markOf('resumed'), ['unknown', 'Failed', null]);
   });
 
-  it('that is superseded leaves the output folder to its successor', async () => {
+  it('that has been replaced does not overwrite the run status in the output folder', async () => {
     const first = start('taken');
     const jobs = connectJobs(`127.0.0.1:${(await first.ready).grpcPort}`, access);
     await logged(jobs, 'jobStarted').finally(() => jobs.close());

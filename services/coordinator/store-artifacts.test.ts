@@ -43,7 +43,7 @@ it('the shared cache folder is created, unless it is in a bucket', async (contex
   await assert.rejects(storeArtifacts(blocked, { blobs }), { code: 'StorageFailed', message: /cache\.shared/ });
 });
 
-it('pretrained weights with a cached hash are not copied to the blob store until they are read', async (context) => {
+it('pretrained weights are not copied to the blob store in advance if an earlier run cached their hash', async (context) => {
   const folder = await temporaryFolder(context);
   const stored = async (run: string, offers: boolean, value = 3) => {
     const gamma = largeTensor([4], { type: 'F32', origin: `all ${value}` }, () => new Float32Array(4).fill(value));

@@ -49,7 +49,7 @@ it('waiting for an upload retries after a NotUploaded error, but fails on other 
   ]);
 });
 
-it('the wait message for an unreachable broker has the error and a remedy', () => {
+it('the status message for an unreachable broker suggests applying the Kubernetes egress policy', () => {
   const { reason, message } = brokerWait(new Error('timeout'));
   assert.equal(reason, 'BrokerUnreachable');
   assert.match(message, /^timeout; .*-n NAMESPACE -f deploy\/k8s\/egress\.yaml/);

@@ -58,7 +58,7 @@ test('the data check passes a clean dataset and reads each sample once', async (
   assert.deepEqual([told.length, told.at(-2), told.at(-1)], [40, 20, 20]);
 });
 
-test('a split fails as soon as its bad samples exceed the allowed fraction', async (context) => {
+test('the data check fails if the fraction of unreadable samples in one split exceeds the limit', async (context) => {
   const torn = Uint8Array.of(0xff, 0xfe, 0xfd);
   const one = await checked(context, { '12.txt': torn }, 0.25);
   assert.deepEqual(
@@ -110,7 +110,7 @@ test('an unlabeled row is reported with its line number, even if the dataset has
   await assert.rejects(checked(context, { 'list.csv': 'path,label\n0.txt,even' }), /one class/);
 });
 
-test('a duplicate with a different label reports both labels', async (context) => {
+test('the data check reports both labels if two identical texts are labeled differently', async (context) => {
   const { copies } = await checked(context, { '13.txt': 'text number 4' });
   assertMessages(
     copies.map(({ reason }) => reason),
@@ -129,7 +129,7 @@ test('in action detection, data.maxBadSamples limits the fraction of bad segment
   assert.deepEqual([moments?.listed, moments?.unusable.map(({ id }) => id)], [4, ['list.csv:5', 'list.csv:4']]);
 });
 
-test('a truncated conversation is a warning, not an error', async (context) => {
+test('the data check passes with a warning if a conversation exceeds the token limit', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyChat(folder);
   const lines = Array.from({ length: 10 }, (_, i) => ({ prompt: `Q${i}`, completion: 'a'.repeat(i === 6 ? 50 : 1) }));

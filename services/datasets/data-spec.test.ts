@@ -22,7 +22,7 @@ test("the job's data settings are passed to the dataset reader", () => {
   }
 });
 
-test('a scheduled recurring job uses a split that stays stable as samples are added', () => {
+test('a job that repeats on a schedule uses a stable, hash-based train/validation/test split', () => {
   const { spec } = parseJobFile(aTinyJob({ spec: { repeat: { schedule: '@daily' } } }), 'job.yaml').job;
   assert.deepEqual(dataSpecOf(spec).split, { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1, isStable: true });
 });

@@ -314,7 +314,7 @@ test('a byte-identical file in two splits causes a warning', async (context) => 
   assert.deepEqual((await indexed(await folderWith(context, files))).warnings, []);
 });
 
-test('the table of a split may list a very large number of missing files', async (context) => {
+test('a train.csv that lists 150,000 missing files is read without crashing', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b']));
   const rows = (from: number): string[] =>
     [0, 1].flatMap((i) => ['a', 'b'].map((l) => `set/${l}/${from + i}.png,${l}`));
@@ -331,7 +331,7 @@ test('the table of a split may list a very large number of missing files', async
   assert.equal((await indexed(folder, { split, missingMax: 1 })).missing.length, lost.length);
 });
 
-test('missing files and rows with empty cells count toward the same bad sample limit', async (context) => {
+test('missing files and unlabeled rows both count toward the data.maxBadSamples limit', async (context) => {
   const rows = Array.from(
     { length: 18 },
     (_, i) => `set/${i % 2 ? 'a' : 'b'}/${i >> 1}.png,${i % 2 ? 'a' : 'b'},FALSE`,
@@ -391,7 +391,7 @@ test('tars selected by a brace pattern form one dataset, which is checked for du
   assert.match(warnings.join(), /2 images .*across splits/);
 });
 
-test('class folders are read when the data.split.group option is set to path', async (context) => {
+test('the data.split.group option accepts the value "path" for a dataset of class folders', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b'], 1));
   const spec = {
     source: 'file:set',

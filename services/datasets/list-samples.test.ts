@@ -134,7 +134,7 @@ test("the dataset's count of action segments is the sum over all splits", async 
   assert.deepEqual([samples.length, samples.segmentCount], [3, 6]);
 });
 
-test('language modeling cuts the train, validation and test text files into smaller samples', async (context) => {
+test('language modeling splits long texts into samples even if each split is given as a separate file', async (context) => {
   const text = 'A line of some words.\n\n'.repeat(20);
   assert.equal((await listed(context, 'txt', [text, text, text], { labels: 'none' })).areParts, true);
 });

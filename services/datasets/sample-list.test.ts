@@ -19,7 +19,7 @@ test('a SampleList returns its samples unchanged and in insertion order', () => 
   assert.deepEqual([...new SampleList('/', samples)], samples);
 });
 
-test('Unicode variants of a label or group name are merged', () => {
+test('labels or group names that differ only in Unicode normalization are merged', () => {
   const list = new SampleList('/data', samples);
   list.mergeEquivalentNames();
   assert.deepEqual(list.labels, ['b', 'é']);
@@ -77,7 +77,7 @@ test('a SampleList rounds time ranges to milliseconds and preserves byte offsets
   assert.deepEqual([list.at(1)?.timeRange, list.at(1)?.offset, list.at(2)], [{ start: 3 }, 70, undefined]);
 });
 
-test('the time ranges of samples are stored in milliseconds, and omitted if there are none', () => {
+test('the start and end times of clips are stored as a flat array of milliseconds', () => {
   const timeRanges = samples.map((sample, i) => ({ ...sample, timeRange: { start: i, end: i + 0.5 } }));
   assert.deepEqual(timeRangesOf(timeRanges), { timeRanges: [0, 500, 1000, 1500, 2000, 2500] });
   assert.deepEqual(timeRangesOf(samples), {});

@@ -32,7 +32,7 @@ test('distinct images cause no warning, even if each has a single color', async 
   assert.deepEqual(await warningsOf(context, [0, 90, 200]), []);
 });
 
-test('a split whose inspected images are all black causes a warning', async (context) => {
+test('the data sanity check warns if all the training images that it inspects are black', async (context) => {
   const [warning = '', ...others] = await warningsOf(context, Array(20).fill(0));
   assert.match(warning, /^all 8 .*train.* black/);
   assert.deepEqual(others, []);
@@ -56,7 +56,7 @@ test('the data sanity check inspects eight evenly spaced samples per split, skip
   assert.deepEqual(found, ['train 0.png 1.png 3.png 4.png 6.png 7.png 9.png 10.png', 'validation 1.png', 'test']);
 });
 
-test('the data sanity check inspects only the byte range and time range of a clip in a tar', async () => {
+test("the data sanity check reads only a clip's own bytes from a tar, not the whole archive", async () => {
   const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
   const train = {
     ids: ['a'],

@@ -47,7 +47,7 @@ test('a download restarts if the partial file is empty or the server rejects the
   }
 });
 
-test('a changed ETag restarts a partial download, unless the file is immutable', async (context) => {
+test('a partial download restarts if the ETag has changed, unless the file is marked as immutable', async (context) => {
   const rest: Answer = [206, { 'content-range': 'bytes 3-6/7', etag: '"b"' }, 'ghts'];
   assert.deepEqual(await continued(context, 'old', [rest, whole]), ['weights', 'bytes=3- of "a"', 'all']);
   assert.deepEqual(await continued(context, 'wei', [rest], { isFixed: true }), ['weights', 'bytes=3-']);

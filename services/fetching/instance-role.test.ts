@@ -16,7 +16,7 @@ test('the EC2 metadata service is queried only on an EC2 machine or if an enviro
   assert.deepEqual(await Promise.all(told), [false, false, true, true, true]);
 });
 
-test("Amazon's name in the system vendor or the chassis tag identifies an EC2 instance", async (context) => {
+test('a machine is detected as an EC2 instance if its firmware information says "Amazon EC2"', async (context) => {
   for (const file of ['sys_vendor', 'chassis_asset_tag']) {
     const firmware = await folderWith(context, { [file]: 'Amazon EC2\n' });
     assert.equal(await mayQueryMetadata({}, firmware), true, file);

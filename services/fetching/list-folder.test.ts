@@ -67,7 +67,7 @@ it('each key is listed once even if the server ignores start-after or returns un
   assert.deepEqual((await listed(context, keys.toReversed())).paths, keys);
 });
 
-it('a bucket listing stops early once it exceeds objectsMax', async (context) => {
+it('a bucket listing stops early once it has more objects than the objectsMax option allows', async (context) => {
   const { isWhole, requests } = await listed(context, keysOf(idOf, 200 * pageKeys), { objectsMax: 150 });
   assert.ok(!isWhole && requests < 40, `${requests} requests`);
 });

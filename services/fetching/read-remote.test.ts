@@ -17,7 +17,7 @@ const answering =
   (_, response) =>
     response.writeHead(status, headers).end(body);
 
-test('a remote file whose size equals the limit can be read, whole or by byte range', async (context) => {
+test('a remote file that is exactly as large as the size limit can be read', async (context) => {
   assert.deepEqual(await read(context, answering(200, { etag: '"e"' }, '12345')), {
     bytes: Buffer.from('12345'),
     etag: '"e"',

@@ -60,7 +60,7 @@ for (const [from, location, reason] of [
   });
 }
 
-test('redirects are blocked up to the last address of each private IP range, but not to adjacent IPs', async () => {
+test('a redirect to the last IP of a private range is blocked, but one just outside the range is allowed', async () => {
   const mayLeadTo = async (address: string) =>
     (await redirectTarget(new URL(outside), 'https://other.example/', async (host) =>
       host === 'other.example' ? [address] : lookup(host),

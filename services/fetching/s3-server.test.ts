@@ -24,7 +24,7 @@ test('an S3 request is signed for its region, sends the session token, and leave
   assert.deepEqual([headers['x-amz-security-token'], headers.range, remark], ['session', 'bytes=0-1', '']);
 });
 
-test('an S3 request without credentials is unsigned, with a note that names the missing variable', async (context) => {
+test('an S3 request is sent unsigned if there are no credentials', async (context) => {
   const { headers, remark } = await asked(context, {});
   assert.equal(headers.authorization, undefined);
   assert.match(remark, /without credentials.*AWS_ACCESS_KEY_ID/);
@@ -57,7 +57,7 @@ function sendingOnTo(context: TestContext, region: string): string[] {
   return addresses;
 }
 
-test("an AWS request is retried once in the bucket's region, which later requests use directly", async (context) => {
+test("after a redirect to a bucket's AWS region, later requests go directly to that region", async (context) => {
   const addresses = sendingOnTo(context, 'eu-west-1');
   const { server, url } = s3Bucket('photos', keys);
   for (const name of ['a.png', 'b.png']) await server.request(new URL(name, url), {}, context.signal);

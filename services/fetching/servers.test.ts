@@ -30,7 +30,7 @@ test('an HTTP date in Retry-After is converted to a delay rounded up to whole se
   assert.equal(refusalOf(answer(503, { 'retry-after': new Date(2000).toUTCString() }), 'busy').afterSeconds, 2);
 });
 
-test('a response counts as compressed if fetch would decompress it', () => {
+test('a response is detected as compressed from a Content-Encoding such as gzip, br or zstd', () => {
   const packing = (name: string) => compressionOf(answer(200, { 'content-encoding': name }));
   assert.deepEqual(['gzip', 'x-gzip', 'aws-chunked,br', 'aws-chunked', 'identity'].map(packing), [
     ...['gzip', 'x-gzip', 'aws-chunked,br', null, null],

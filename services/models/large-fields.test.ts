@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { largeField, writePieces } from './large-fields.ts';
 
-test('a large protobuf field is encoded correctly when written from several buffers', async (context) => {
+test('a protobuf field built from several buffers is written as one tag, the total length and the data', async (context) => {
   const file = `${await temporaryFolder(context)}/message`;
   await writePieces(file, largeField(7, [Buffer.alloc(100, 1), Buffer.alloc(200, 2)]));
   await assert.rejects(writePieces(file, []), { code: 'EEXIST' });

@@ -47,7 +47,7 @@ it('an unsupported export operation is named in the error', () => {
   assert.throws(() => ops.fft, { code: 'NotSupported', message: /operation fft / });
 });
 
-it('safetensors is added to the export formats if Thaw cannot load any of the requested ones', () => {
+it('a job that exports only formats that Thaw cannot reload also gets a safetensors export', () => {
   assert.deepEqual(withReadable(['onnx', 'savedModel']), ['onnx', 'savedModel', 'safetensors']);
   assert.deepEqual(withReadable(['onnx', 'keras']), ['onnx', 'keras']);
   for (const format of ['timm', 'transformers', 'gguf'] as const)

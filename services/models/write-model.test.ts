@@ -14,7 +14,7 @@ import { byteTokenizer, writeTinyTexts } from '../../test/support/fixtures/tiny-
 import { openModelSource } from './sources/open-model-source.ts';
 import { writeModel } from './write-model.ts';
 
-test('export adds a missing eos_token to the tokenizer config of a language model, but not a chat model', async (context) => {
+test('export adds a missing eos_token to tokenizer_config.json for language modeling, but not for chat', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const [tokenizer = '', config = ''] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
@@ -70,7 +70,7 @@ test('an exported chat model lists its stop tokens in generation_config.json', a
   assert.deepEqual(written, [whole, JSON.stringify(settings)], 'one that lacks nothing is copied');
 });
 
-test('each export format is written to its own file, with metadata in the tfjs and Keras formats', async (context) => {
+test('exporting a model in five formats at once writes the files of every format', async (context) => {
   const out = await temporaryFolder(context);
   await mkdir(resultFiles(out).modelFolder);
   const head = [{ kind: 'dense', units: 2, activation: 'softmax', useBias: true }] as const;

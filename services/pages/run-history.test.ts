@@ -72,7 +72,7 @@ it('the run history merges epochs from the report and the event log in order', (
   );
 });
 
-it("an epoch's history entry is the same from the report as from the event log", () => {
+it('the run history reads identical data for an epoch from the report and from the event log', () => {
   const [recorded] = runHistory(report.stages, new Map()).epochs;
   assert.deepEqual(loggedEpochs(log).get(recorded?.epoch ?? -1), recorded);
 });

@@ -5,7 +5,7 @@ import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.t
 import { tinyOutput } from '../../test/support/fixtures/tiny-graph.ts';
 import { buildTrainableModel } from './build-model.ts';
 
-test("a pretrained head's weights are reused only if the head gets its original input features", async () => {
+test("a pretrained classifier's weights are reused only if the new head attaches at the same layer", async () => {
   const dense = (name: string) => [name, 'Dense', { units: 1 }] as const;
   const graph = layerChain([24, 24, 3], ['pool', 'GlobalAveragePooling2D', {}], dense('inner'), dense('last'));
   const classes = ['a', 'b', 'c'];

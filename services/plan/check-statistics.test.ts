@@ -45,7 +45,7 @@ test('the batch normalization warning appears if the smallest shard has 2 to 7 s
   assert.deepEqual([8, 31, 32].map(fewest), [['2'], ['7'], []]);
 });
 
-test('a micro-batch of one causes no warning if the batchNorm option is "adapt" and there are enough samples', () => {
+test('a micro-batch size of one causes no warning if the batchNorm option is "adapt"', () => {
   assert.deepEqual(checkStatistics(aStage('adapt', { microBatch: 1, trainSamples: 4, views: 2 })), []);
 });
 

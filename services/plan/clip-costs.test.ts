@@ -47,7 +47,7 @@ test("a clip's compute cost grows linearly with frames and pixels, and quadratic
   assert.deepEqual(clipCosts({ job, graph: graphOf(dense), weights }), [], 'pictures are no clips');
 });
 
-test("a video clip's compute time is estimated on a GPU only if the speed has been measured", () => {
+test("a GPU job has no time estimate per video clip until the GPU's speed has been measured", () => {
   const job = resolvedTinyJob();
   const model = { ...job.model, preprocessing: { ...job.model.preprocessing, frames: 8 } };
   const graph = graphOf({ ...dense, outputShape: [10, 8] });

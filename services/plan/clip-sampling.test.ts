@@ -75,7 +75,7 @@ test("the default number of segments sampled per video depends on the training v
   }
 });
 
-test('an image model inflated to video reads all sampled segments as one clip', async () => {
+test('an image model used on video gets 3 segments of 2 frames as a single 6-frame clip', async () => {
   const model = { source: 'file:model', input: { frames: 2, segments: 3 } };
   assert.deepEqual(samplingIn(await prepare('file:whole.csv', { spec: { model } })), ['dense', 3, 6]);
 });

@@ -19,7 +19,7 @@ it('an object detection job gets a default head, loss and schedule that suit its
   const asBackbone = 'model.cut=conv4_block1_out';
 
   await context.test(
-    'fine-tuning DETR reuses the pretrained weights of the box head and of classes with matching names',
+    'fine-tuning DETR keeps the pretrained weights for box regression and for classes it already knows',
     async () => {
       const { job, weights, manifest } = await prepare();
       const source = await openModelSource('file:detr', { baseDirectory: baseDir });

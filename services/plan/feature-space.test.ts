@@ -49,7 +49,7 @@ test('feature cache warnings name the Kubernetes volume size that the features n
   );
 });
 
-test('a pod requests disk for the features of its shards, up to a limit', async (context) => {
+test("a trainer's disk request grows with its share of the cached features, up to 32 GiB", async (context) => {
   const { sized } = await sizedJobs(context);
   const jobs = [sized(4, { min: 8 }), sized(160, { min: 8 }), sized(160, { min: 64 }), sized(160, { min: 2 })];
   assert.deepEqual(

@@ -31,7 +31,7 @@ test('a batch size at least as large as the training set causes a warning that n
   assert.match(warnings(9, { stages: [{ name: 'a', microBatch: 2 }] }).join(), /lower data\.shards$/);
 });
 
-test('mixup and CutMix cause a feature cache warning only if they are applied to the input pixels', () => {
+test('mixup and CutMix on input pixels cause a warning, but on cached features they do not', () => {
   const train = (mixup: string | null, cutmix: string | null) =>
     resolved({ train: { mixup: mixup && { at: mixup }, cutmix: cutmix && { at: cutmix } } }) as never;
   const cases = [

@@ -24,7 +24,7 @@ function measured(read: RemoteFiles['read']): Promise<number | undefined> {
   return measureDecoding({ ...prepared, remote: { read } as RemoteFiles }, () => times.shift() as number);
 }
 
-test('the decoding benchmark downloads six samples, and averages over the readable ones', async () => {
+test('the decoding benchmark excludes unreadable samples from the mean decoding time', async () => {
   const paths: string[] = [];
   const seconds = await measured(async (sample) =>
     paths.push(sample.path) === 1 ? Buffer.from('broken') : readFile(path.join(prepared.dataRoot, sample.path)),
@@ -40,7 +40,7 @@ test('the decoding benchmark fails if a download fails', async () => {
   );
 });
 
-test("a slow decoding benchmark raises the estimate of CPU cores needed, but not the pod's CPU request", () => {
+test("slow measured decoding raises the estimated CPU cores needed, but not the pod's CPU request", () => {
   const [typical, slow] = [gpuFeeding(prepared), gpuFeeding({ ...prepared, decodeSeconds: 1 })];
   assert.ok(slow.cores > typical.cores && slow.isDecodingMeasured && slow.cappedBy !== null);
   assert.equal(slow.requestedCores, typical.requestedCores);

@@ -38,7 +38,7 @@ test("the training plan includes the job's trainer, checkpoint and output settin
   assert.deepEqual([plan.maxBadSamples, plan.missingSamples, missing], [0.5, 1, ['gone.png']]);
 });
 
-test("forgetting of the previous task is measured with the job's adapters applied", async (context) => {
+test("the model that is evaluated on the previous task includes the job's LoRA adapters", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 1 });
@@ -60,7 +60,7 @@ test('an object detection job without an input size derives the size from its tr
   assert.deepEqual([width, height], [448, 336]);
 });
 
-test("the plan carries each stage's optimizerState, onEnter and onWorse settings", async (context) => {
+test("the training plan includes a stage's optimizerState, onEnter and onWorse options", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   const rules = { optimizerState: 'reset', onEnter: 'restoreBest', onWorse: 'rollback' };

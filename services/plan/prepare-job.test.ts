@@ -73,7 +73,7 @@ test('a job that uses the slow WebAssembly engine gets a warning', async () => {
   assert.match(((await warningsWith('wasm', true)) ?? [])[0] ?? '', /^engine wasm: expect .* times/);
 });
 
-test('engine auto gives the same job digest as the engine that it resolves to', async () => {
+test('a job with the engine option "auto" has the same digest as a job that names the selected engine', async () => {
   const digestWith = async (engine: string, hasTensorflow: boolean): Promise<string> =>
     (await prepare({ spec: { trainers: { engine } } }, { hasTensorflow })).jobDigest;
   const [tensorflow, wasm] = [await digestWith('tensorflow', true), await digestWith('wasm', true)];
@@ -113,7 +113,7 @@ test('CutMix on cached features is rejected if the features have no spatial dime
   assert.equal((await prepare(train({ cutmix, schedule: { stages } }))).stages.length, 1);
 });
 
-test("a prepared job's graph, weights, manifest, stages and plan are consistent", async () => {
+test('a prepared job has a weight tensor of the right shape for every model parameter', async () => {
   const { job, graph, weights, manifest, stages, plan, dataRoot, jobDigest } = await prepare();
   const specs = graph.layers.flatMap((layer) => layer.weights);
   assert.deepEqual([...weights.keys()].sort(), specs.map(({ name }) => name).sort());
@@ -330,12 +330,12 @@ const oldTasks: readonly (readonly [what: string, changes: Fields, code: ErrorCo
 ];
 
 for (const [what, changes, code, message] of oldTasks) {
-  test(`the retention set error points to the field in the job file for ${what}`, async () => {
+  test(`the error for an invalid retention option points to the field in the job file: ${what}`, async () => {
     await assert.rejects(prepare(changes), { code, message });
   });
 }
 
-test('a dataset for measuring forgetting becomes an extra split and uses the pretrained classifier', async () => {
+test('the retention option adds a dataset split that is evaluated with the pretrained classifier', async () => {
   await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 3 });
   const [plain, watched] = [await prepare(), await prepare({ spec: { retention: { source: 'file:old' } } })];
   const { retention, ...others } = watched.manifest.sets;

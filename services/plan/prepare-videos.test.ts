@@ -34,7 +34,7 @@ function prepare(stage: Fields = {}) {
   return prepareJob({ jobText: aTinyJob({ spec }), ...places, hasTensorflow: true });
 }
 
-test('action detection trains its head on per-timestep features, with one backbone pass per window', async () => {
+test('an action detection plan estimates one backbone forward pass per time window of a video', async () => {
   const prepared = await prepare();
   const { job, graph, plan, stages } = prepared;
   assert.deepEqual([job.model.cut, outputShapeOf(graph)], ['time_line', [1, 2, 1 + 2]]);

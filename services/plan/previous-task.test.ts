@@ -23,7 +23,7 @@ async function opened(context: TestContext, list: string, changes: Partial<Model
 
 const list = 'path,label\nb.png,cat\na.png,emu\n';
 
-test("retention samples are sorted by name, and labeled with the pretrained classifier's class indices", async (context) => {
+test("samples of the previous task are labeled with the pretrained classifier's class indices", async (context) => {
   const { columns } = (await opened(context, list)) ?? {};
   assert.deepEqual([columns?.ids, columns?.labels, columns?.byteLengths], [['a.png', 'b.png'], [2, 0], [1, 2]]); // biome-ignore format: a table
 });
@@ -35,11 +35,11 @@ for (const [what, given, changes, code, message] of [
   ['missing classifier weights', list, { weights: withoutBias }, 'NotSupported', /no values for head\/output\/bias/],
   ['a split column', 'path,label,split\na.png,cat,test\n', {}, 'DataInvalid', /found a column "split"; expected none/],
 ] as const) {
-  test(`a retention set is rejected with ${what}`, (context) =>
+  test(`loading the previous task's dataset fails with ${what}`, (context) =>
     assert.rejects(opened(context, given, changes), { code, message }));
 }
 
-test('the error for unknown retention labels lists the first five', async (context) => {
+test('the error for labels that the pretrained classifier does not know lists the first five', async (context) => {
   const labels = [...'gfedcba'];
   const folder = await folderWith(context, Object.fromEntries(labels.map((_, i) => [`${i}.png`, 'a'])));
   const rows = labels.map((label, i) => `${path.join(folder, `${i}.png`)},${label}`);
@@ -48,13 +48,13 @@ test('the error for unknown retention labels lists the first five', async (conte
   });
 });
 
-test("a retention set records its files' content hashes, and has all classes of the classifier", async (context) => {
+test("the previous task's dataset records a content hash for each file", async (context) => {
   const { columns, plan } = (await opened(context, list)) ?? {};
   const contents = ['a', 'bb'].map((text) => hash('sha256', text).slice(0, contentDigits));
   assert.deepEqual([columns?.contents, plan?.classes], [contents, 3]);
 });
 
-test('retention samples change the data digest, but not the other splits', () => {
+test('the data digest changes if a sample of the previous task changes', () => {
   const data = { manifest: { digest: 'sha256:a', sets: { train: 1 } }, warnings: ['x'] };
   const columns = { ids: ['a'], labels: [1], contents: ['c'] };
   const joined = (given: object) =>

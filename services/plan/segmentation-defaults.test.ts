@@ -87,7 +87,7 @@ it('a semantic segmentation job gets a default head, loss and schedule', async (
     'train.schedule={preset: full}',
     'train.schedule={stages: [{name: head, trainable: [head/**], epochs: 1}]}',
   ]) {
-    await context.test(`a job that sets ${field} falls back to the older segmentation defaults`, async () => {
+    await context.test(`a segmentation job that sets ${field} uses version 2 of the defaults`, async () => {
       assert.equal((await prepare(field)).jobDigest, (await prepare(field, 'defaults=2')).jobDigest);
     });
   }

@@ -26,7 +26,7 @@ test('a machine fits as many trainers as its CPU cores and memory allow, and at 
   assert.equal(trainerSlotsIn(2e9, needs, 4), 1);
 });
 
-test("the memory estimate counts a text model's large frozen matrix only once", async (context) => {
+test('the memory estimate assumes a single in-memory copy of a large frozen weight matrix', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const options = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(os.tmpdir(), 'none') };
@@ -66,7 +66,7 @@ test("a trainer's memory estimate includes the EMA weights and one gradient per 
   );
 });
 
-test('the memory estimate for attention grows quadratically with length, but is capped for frozen video layers', () => {
+test('the memory estimate for attention grows quadratically with the sequence length', () => {
   const network = (places: number, config: object): Graph => {
     const shape = { weights: [], inputs: [], outputShape: [places, 8] };
     const attention = { path: 'a', kind: 'Attention', config: { heads: 2, ...config }, ...shape };
@@ -156,7 +156,7 @@ test("a trainer's memory and disk estimates respect the job's cache limits", asy
   assert.equal(withFile(0), withFile(2 ** 20), 'a file of unknown size counts as a mebibyte');
 });
 
-test('the feature cache estimate counts every augmented copy of a sample, unless mixup prevents caching', () => {
+test('the feature cache size estimate includes every augmented copy of a training sample', () => {
   const rows = (train: object, windows?: object) =>
     cachedSamples({ job: { train }, plan: { samples: { train: 100, validation: 10 }, windows } } as never, 3);
   assert.deepEqual([rows({}), rows({ mixup: { at: 'pixels' } })], [310, 10]);

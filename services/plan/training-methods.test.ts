@@ -40,7 +40,7 @@ test('the plan compares three fine-tuning methods: last blocks, adapters and all
   assert.deepEqual(await waysOf({ train: { schedule } }), []);
 });
 
-test('the estimated epoch time divides steps and feature extraction among the trainers', async (context) => {
+test('the estimated compute time per epoch is four times shorter with four trainers than with one', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const options = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(os.tmpdir(), 'none') };
@@ -54,7 +54,7 @@ test('the estimated epoch time divides steps and feature extraction among the tr
   assert.ok(Math.abs(ratio - 4) < 1e-6, String(ratio));
 });
 
-test('the machine speed measurement is not skewed by the per-step overhead of training a small head', async (context) => {
+test('the measured machine speed is barely affected by the fixed overhead of a training step', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const schedule = { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] };
@@ -73,7 +73,7 @@ test('the machine speed measurement is not skewed by the per-step overhead of tr
   assert.equal(relativeSpeedOf(prepared, { stages: [] }), undefined);
 });
 
-test('of equally fast methods, the one with less memory is recommended', () => {
+test('the recommended training method is a slightly slower one if it needs less memory', () => {
   const way = (name: string, epochSeconds: number, memoryBytes: number) => {
     return { name, epochSeconds, memoryBytes, trainableParameters: 1, brokerBytesPerStep: 1 };
   };

@@ -61,7 +61,7 @@ test('a setup step prints its name, and then its duration', async (context) => {
   assert.deepEqual(said, ['thaw setup: ffmpeg …\n', 'thaw setup: ffmpeg: done in 2.3 s\n']);
 });
 
-test('an optional setup progress message is printed only if the step takes at least three seconds', async (context) => {
+test('setup announces a slow step after three seconds, and prints nothing for a faster step', async (context) => {
   context.mock.timers.enable({ apis: ['setTimeout'] });
   const said = complaintsOf(context);
   await announceIfSlow('quick', async () => context.mock.timers.tick(2999));

@@ -180,7 +180,7 @@ describe('features for a later job that unfreezes other layers', { skip: skipWit
 });
 
 describe('a trainer that is killed', { skip: skipWithoutNatsServer() }, () => {
-  it('leaves its cached features to the remaining trainers', async (context) => {
+  it('does not force the remaining trainers to recompute the features that it cached', async (context) => {
     const folder = await temporaryFolder(context);
     const stages = [{ name: 'head', trainable: ['head/**'], epochs: 5 }];
     const spec = { train: { schedule: { stages } }, trainers: { replicas: 2, engine: 'cpu', cache: plenty } };

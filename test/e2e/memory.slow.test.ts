@@ -42,7 +42,7 @@ describe('2,000 training steps', { skip: await skipWithoutEngine() }, () => {
     });
   });
 
-  it('leave memory flat and the number of tensors constant', async (context) => {
+  it('do not increase memory use or the number of live tensors', async (context) => {
     const out = path.join(folder, 'out');
     const thaw = await startThaw(['run', 'job.yaml', '--trainers', '2', '--out', out, '--json'], {
       cwd: folder,

@@ -71,7 +71,7 @@ describe('a job that changes only fields that do not affect training', { skip: a
     assert.equal(report.trainers.length, 2);
   });
 
-  it('reuses every cached stage of the unchanged job', async () => {
+  it('reuses all cached training stages of the original job', async () => {
     const { report, reused } = await finished('last.yaml', path.join(folder, 'cache'));
     assert.equal(reused, stages.length);
     assert.deepEqual(statesOf(report), statesOf(first.report));

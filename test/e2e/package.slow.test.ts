@@ -67,7 +67,7 @@ async function servingIn(folder: string): Promise<string[]> {
 const folder = await temporaryFolder({ after });
 
 describe('the npm package', { skip: await skipWithoutEngine() }, () => {
-  it('installs one command, which trains from an empty folder', async () => {
+  it('installs a `thaw` command that can train a model outside the repository', async () => {
     const { stdout } = await run('npm', ['pack', '--silent', '--pack-destination', folder], { cwd: repositoryRoot });
     const archive = path.join(folder, stdout.trim().split('\n').at(-1) ?? '');
     const prefix = path.join(folder, 'installed');

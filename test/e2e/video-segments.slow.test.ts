@@ -53,7 +53,7 @@ it('a trained X-CLIP can be fine-tuned again with a different number of video se
 });
 
 for (const source of ['xclip', 'vjepa']) {
-  it(`LoRA training of ${source} on videos with several segments changes only the adapted backbone weights`, async () => {
+  it(`LoRA training on multi-segment videos changes only the query and value weights of the ${source} backbone`, async () => {
     const model = { source: `file:${source}`, input, adapters: { rank: 2 } };
     const train = { schedule: { stages: [{ name: 'lora', trainable: ['head/**', 'adapters'], epochs: 2 }] } };
     await thaw('run', await writeJob('lora', model, { train, output: { weights: 'last' } }), '--out', `${source}-lora`);

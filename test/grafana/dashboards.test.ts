@@ -122,7 +122,7 @@ describe('the job dashboard', { skip: skipWithoutPrometheus() }, () => {
     .map(({ expr }): Expectation => [`count(${expr})`, [{ labels: '{}', value: 1 }]]);
 
   for (const name of operations) {
-    it(`has data in every initially visible panel while the job only reports ${name} as its current activity`, (context) =>
+    it(`has no empty panel on the first screen when the job's only metric is its current activity (${name})`, (context) =>
       evaluate(context, { [operation(name)]: '1x10' }, oneSeriesEach));
   }
 

@@ -58,7 +58,7 @@ describe("the coordinator's leader lock in the NATS key-value store", {
     await second.save({ ...taken, write: 2 });
   });
 
-  it('accepts the retry of a write whose acknowledgment was lost', async () => {
+  it('accepts the same write twice, so that a retry after a lost acknowledgment succeeds', async () => {
     const key = await openJobKey(broker, { uid: 'LOST', monotonic });
     const taken = await key.take(stateOf('LOST'));
     const next = { ...taken, write: 1 };

@@ -273,7 +273,7 @@ describe('a job', { skip: noNats }, () => {
     await first.ended;
   });
 
-  it('tells the launcher immediately why a local trainer was rejected', async (context) => {
+  it('reports a rejected local trainer to the launcher, with the reason, while still running', async (context) => {
     const run = await startRun(context);
     const first = run.startTrainer(0, goodTrainer());
     await untilReady(run.address);
@@ -429,7 +429,7 @@ describe('a job under faults', { skip: noNats }, () => {
     assert.deepEqual([last.kind, last.code], ['jobFailed', 'BrokerLost'], 'the file tells it without the stream');
   });
 
-  it('fails with OutputConflict if the output folder has an event log but no job state is stored', async (context) => {
+  it('fails with OutputConflict if the output folder contains the event log of an unknown run', async (context) => {
     const out = path.join(folder, `out-${runs + 1}`);
     await mkdir(out);
     await writeFile(resultFiles(out).events, '{"sequence":3}\n');

@@ -41,7 +41,7 @@ const event = (sequence: number): OutboxEvent => ({
 });
 
 const skip = natsFile ? false : 'nats-server is missing: run ./thaw doctor';
-it('the event log rewrites a truncated last line, and duplicates no complete event', { skip }, async () => {
+it('replaying events into a truncated event log restores the log without duplicates', { skip }, async () => {
   const file = path.join(folder, 'events.jsonl');
   const lines = [1, 2, 3].map((sequence) => `${eventLine(event(sequence))}\n`);
   await writeFile(file, `${lines[0]}${lines[1]?.slice(0, 20)}`);

@@ -78,7 +78,7 @@ it('an exported model gives the same probabilities in stock TensorFlow.js, withi
   requireNear(output, 1e-5);
 });
 
-it('an exported model has bitwise identical tensors in NumPy, and the same probabilities within 1e-4', {
+it('a NumPy script can load an exported model and reproduce its probabilities within 1e-4', {
   skip: typeof python === 'string' && python,
 }, async () => {
   assert.ok(typeof python !== 'string');

@@ -96,7 +96,7 @@ test("the local NATS server's peer port rejects plaintext connections, even with
   }
 });
 
-test("the local NATS server rejects a peer's password on the trainer port, and vice versa", {
+test("the local NATS server's trainer port and peer port reject each other's credentials", {
   skip,
 }, async (context) => {
   const { toPeerPort, toInboxPort, peer, owner } = await aServer(context);

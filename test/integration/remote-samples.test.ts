@@ -127,7 +127,7 @@ test('a trainer downloads samples through the coordinator if the data server red
   assert.deepEqual(said, []);
 });
 
-test('a data server that a trainer cannot reach is reported once, and not retried immediately', async (context) => {
+test('a trainer warns once about an unreachable data server, and does not contact it for the next reads', async (context) => {
   const { asked, said, readAll } = await served(context, 'not at all');
   await readAll();
   const before = asked.filter((one) => one.startsWith('trainer')).length;

@@ -61,9 +61,7 @@ it('the GPU feature cache keeps as many samples in GPU memory as fit', { skip },
   assert.equal(liveDeviceTensors(), 0);
 });
 
-it('the GPU feature cache is cleared after an out-of-memory error, and then keeps half as many samples', { skip }, ({
-  mock,
-}) => {
+it('the GPU feature cache halves its capacity after an out-of-memory error', { skip }, ({ mock }) => {
   const { device, fromHost } = aCache();
   fromHost(1, 2, 3, 4);
   const full = (): never => {

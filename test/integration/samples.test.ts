@@ -65,7 +65,7 @@ async function served(context: TestContext, files: Readonly<Record<string, Uint8
   return { root, counted, calls, fetch, local, fetched: () => downloadedTexts(opened, positions) };
 }
 
-test('the sample service returns the same bytes or error as a local read, even for changed or missing files', async (context) => {
+test('reading a sample through the sample service gives the same bytes or error as reading it locally', async (context) => {
   const large = Buffer.alloc(1_300_000, 'large');
   const before = { whole: 'picture', empty: '', gone: 'gone', longer: 'long', other: 'this', folder: 'file' };
   const files = Object.fromEntries(Object.entries(before).map(([name, text]) => [`a/${name}.png`, Buffer.from(text)]));

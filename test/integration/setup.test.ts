@@ -132,7 +132,7 @@ async function aMachineWithPip(download: string): Promise<Machine> {
   return machine;
 }
 
-test('setup restarts an interrupted TensorFlow download, and reports the cause of a failed download', {
+test("setup discards a partial TensorFlow download, and shows pip's error if the new download fails", {
   timeout,
 }, async (t) => {
   const machine = await aMachineWithPip('echo "no route to the package index" >&2; exit 1');

@@ -19,7 +19,7 @@ const selections = [['head/**'], ['head/**', 'last(1)'], ['head/**', 'last(2)'],
 describe('a single feature extraction pass for all stages of a MobileNetV2', {
   skip: await skipWithoutTensorflow(),
 }, () => {
-  it('is bitwise identical to extracting the features of each stage separately', async () => {
+  it('gives features bitwise identical to those from a separate pass for each stage', async () => {
     const prepared = await digitsJob();
     const { graph, weights, job } = prepared;
     const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

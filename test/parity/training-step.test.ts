@@ -38,7 +38,7 @@ for (const path of ['host', 'device'] as const) {
       assert.equal(liveDeviceTensors(), before);
     });
 
-    it('does not alter an earlier checkpoint that is still being serialized', () =>
+    it('does not modify a checkpoint that is being serialized in the background', () =>
       using(path, { ...everything, isSplit: true }, async ({ train, exchange, step, state }) => {
         await train(1);
         step.apply(await exchange(), 0.01);
@@ -92,7 +92,7 @@ for (const path of ['host', 'device'] as const) {
         });
       }));
 
-    it('contributes zero sample weight and zero batch norm statistics if no sample is readable', () =>
+    it('reports a total sample weight of zero and all-zero batch norm statistics if no sample is readable', () =>
       using(path, { batchNorm: 'train', shards: [[0, 0, 0, 0]] }, async ({ exchange, running }) => {
         const { weight, statistics } = await exchange();
         assert.deepEqual([weight, statistics], [0, new BigInt64Array(running.length)]);
@@ -154,7 +154,7 @@ describe('a training step on the device', { skip }, () => {
       }));
   }
 
-  it('sends no gradients after the step is discarded', () =>
+  it('refuses to write out gradients that have already been freed', () =>
     using('device', {}, async ({ exchange, layout }) => {
       const { local, computed, exponents } = await exchange();
       computed[0]?.dispose?.();

@@ -22,7 +22,7 @@ test('the job file reference page lists every field of the job schema', () => {
   assert.deepEqual([...rows, ...named].toSorted(), fieldNames(jobJsonSchema(), shallow).toSorted());
 });
 
-test('the job file reference page describes a repeated field only once', () => {
+test('the job file reference page refers back to an already described field instead of repeating it', () => {
   assert.match(page, /^\| `adamw` .* Has `learningRate`, .*`sgd`\. Has `beta1`, `beta2`, `epsilon`, .*`adam`/m);
   assert.match(page, /^\| `metric` \| same as \[`metric`\]\(#spectrainschedulestagesadvanceon\) /m);
 });

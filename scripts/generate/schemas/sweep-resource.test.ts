@@ -18,14 +18,14 @@ test('the sweep CRD has a valid structural schema', () => {
   assert.deepEqual(structuralProblems(schema), []);
 });
 
-test('the CRD accepts a local sweep file and rejects invalid ones', () => {
+test('the sweep CRD accepts a valid sweep file and rejects invalid ones', () => {
   assert.deepEqual(valueProblems(schema, example), []);
   const wrong = { ...example, spec: { ...example.spec, parameters: { 'train.seed': { values: [1], uniform: {} } } } };
   assert.match(valueProblems(schema, wrong).join('\n'), /has 2 keys/);
   assert.match(valueProblems(schema, { ...example, spec: { job: {} } }).join('\n'), /parameters is missing/);
 });
 
-test('the sweep CRD declares the kind used in sweep files and allows unknown status fields', () => {
+test('the sweep CRD has the same Kubernetes kind as the example sweep file and allows unknown status fields', () => {
   assert.equal(definition.spec.names.kind, example.kind);
   assert.equal(schema.properties?.status?.['x-kubernetes-preserve-unknown-fields'], true);
 });

@@ -51,7 +51,7 @@ test('the hint on resuming a run suggests --finish only after an epoch has been 
   assert.equal(resumeHint(world, out), '`thaw run --resume .` resumes');
 });
 
-test('the --finish option is available for a run that reused a cached training stage', async (context) => {
+test('a run that reused a cached training stage counts as having a validated epoch', async (context) => {
   const { events } = resultFiles(await temporaryFolder(context));
   assert.equal(hasValidatedEpoch(events), false);
   for (const kind of ['stageReused', 'stageContinued']) {

@@ -23,7 +23,7 @@ it('cached text files are protected from cleanup for 24 hours after their last u
   );
 });
 
-it('cache cleanup ignores the marker file of an active upload, and folders that Thaw did not create', async (context) => {
+it('an upload\'s ".begun" marker file and third-party folders are not listed as Thaw\'s cache entries', async (context) => {
   const folder = await folderWith(context, { 'uploads/a.begun': '', 'uploads/b': 'abc', 'theirs/c': '' });
   assert.deepEqual(
     ownedEntries(await readCache(folder, 0)).map(({ kind, name, bytes }) => [kind, name, bytes]),

@@ -74,7 +74,7 @@ test('chat increments the sampling seed for each reply', async () => {
   assert.deepEqual([isRequested, seeds], [[['hush'], ['a']], [1, 2]]); // biome-ignore format: a table
 });
 
-test('chat reports a reply as cut off at the context length, but not when the user presses Ctrl-C', async () => {
+test('chat warns about a reply cut off by the context length, but not about a reply stopped by Ctrl-C', async () => {
   const listeners = process.listenerCount('SIGINT');
   const { world } = await talked(['stop it\r', 'edge\r', 'whole\r']);
   assert.equal(world.stdoutText(), 'STOP\nEDGE\nWHOLE\n');
@@ -94,7 +94,7 @@ test('chat wraps replies and notices at the terminal width', async () => {
   assert.match(world.stderrText(), /^.* echo\.\n(.{1,20}\n){4}/);
 });
 
-test('chat rethrows a fatal error of the inference process', () =>
+test('chat fails with OutOfMemory if the model runs out of memory', () =>
   assert.rejects(talked(['huge\r']), { code: 'OutOfMemory' }));
 
 test('chat does not wrap replies written to a pipe', async () => {

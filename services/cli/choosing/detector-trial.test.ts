@@ -8,7 +8,7 @@ const square = (side: number, label = 0): LabeledBox => ({ label, edges: [0, 0, 
 const images = (side: number, objects: number) => Array(10).fill({ ...size, boxes: Array(objects).fill(square(side)) });
 
 describe('choosing a detector', () => {
-  it('uses only the annotations if the objects are tiny or crowded', () => {
+  it('rules out the pretrained detector if the labeled objects are tiny or too numerous', () => {
     assert.equal(choiceByLabels(images(50, 20), size), null);
     assert.deepEqual(Object.keys(choiceByLabels(images(50, 120), size) ?? {}), ['finding', 'isBetter']);
     assert.deepEqual(choiceByLabels(images(16, 2), size)?.input, { width: 608, height: 608 });

@@ -95,7 +95,7 @@ for (const [what, job, last, expected] of [
   });
 }
 
-test("error locations in the cluster's copy of the job file are mapped to the user's file", async (context) => {
+test("a cluster job's error points to the line in the user's job file, not in the cluster's copy", async (context) => {
   const message = '/job/job.yaml:1:99: spec.train.schedule.stages[1].trainable[1]: no such layer';
   const { ending } = await endingOf(context, { job: null, last: { ...lastWords, message } as never });
   const place = parsed.where(['spec', 'train', 'schedule', 'stages', 1, 'trainable', 1]);

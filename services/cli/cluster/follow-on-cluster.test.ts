@@ -19,7 +19,7 @@ test('the coordinator pod lookup skips pending and terminating pods', async () =
   assert.equal(await coordinatorPod(fakeKubectl({ 'get pods': { items } }).kubectl, aFineTuneJob()), 'right');
 });
 
-test('following a job falls back to its status conditions if port-forwarding is forbidden', async () => {
+test("following a job uses the job's Kubernetes status if kubectl port-forward is forbidden", async () => {
   const troubled = aFineTuneJob({ conditions: [{ type: 'Resizing', reason: 'Unschedulable', message: 'no room' }] });
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   const { kubectl, calls } = fakeKubectl({

@@ -33,7 +33,7 @@ test('the status of a finished cluster job has its outcome and a desired trainer
   assert.equal(ended('Failed', 'NonFinite').code, 'NonFinite');
 });
 
-test("a sweep's status lists each trial with only its user-facing fields", () => {
+test("a sweep's status lists the trials without the operator's internal fields", () => {
   const { metadata, apiVersion } = aFineTuneJob();
   const trial = { number: 1, state: 'running', standings: [], settings: 'rate 0.1' };
   const conditions = [condition('Running', 'False', 'Unschedulable', 'no room')];
@@ -51,7 +51,7 @@ test("a cluster job's status includes its output path and a port-forward command
   assert.match(command, new RegExp(`^kubectl -n team port-forward deploy/\\S+-coordinator ${port}$`));
 });
 
-test('job status shows the most relevant Kubernetes condition while the coordinator is unreachable', () => {
+test('job status uses the Kubernetes conditions to explain what a job is waiting for', () => {
   const wordsFor = (...conditions: readonly never[]) => waitingText(aFineTuneJob({ conditions }));
   assert.match(waitingText(aFineTuneJob({ status: null })), /^waiting .*operator/);
   assert.equal(wordsFor(condition('Running', 'True', 'Training')), 'connecting to the coordinator');
@@ -75,7 +75,7 @@ test('job status reports trainers that fail to start, but not normal startup', (
   assert.deepEqual([troubleOf('True', 'TrainersStarting'), troubleOf('False', 'Unschedulable')], ['', '']);
 });
 
-test("a Failed condition ends a job only if the condition's status is True", () => {
+test('a job counts as failed if its Kubernetes condition is Failed=True, but not if it is Failed=False', () => {
   const end = (status: string) =>
     terminalCondition(aFineTuneJob({ conditions: [condition('Failed', status, 'NonFinite')] }));
   assert.deepEqual([end('True')?.reason, end('False')], ['NonFinite', null]);
@@ -110,7 +110,7 @@ test('a sweep that has no status yet is reported as Pending with no trials', () 
   assert.deepEqual(sweepFacts({ ...sweep, status: { conditions: [], best } } as never), { ...pending, best });
 });
 
-test('job status does not report a pending suspension or normal trainer scaling as a problem', () => {
+test('job status shows no problem while a job is being suspended or trainers are starting or leaving', () => {
   assert.equal(waitingText(aFineTuneJob({ spec: { suspend: true } })), 'connecting to the coordinator');
   for (const reason of ['TrainersLeaving', 'Starting', 'Preparing', 'Gathering', 'Suspended']) {
     assert.equal(trainerProblemText(aFineTuneJob({ conditions: [condition('Resizing', 'True', reason)] })), '', reason);

@@ -165,7 +165,7 @@ test('a data upload restarts a cluster job only if the job is waiting for that d
   assert.equal(await wakeJob({ ...job, kubectl: answering({}).kubectl }), false);
 });
 
-test('a missing PVC with a custom name causes an error instead of being created', async () => {
+test('creating a missing PVC is refused unless the PVC has the default name "thaw"', async () => {
   const made = { metadata: { namespace: 'team' } };
   assert.equal(await namespaceOfClaim(answering({ get: made }).kubectl, 'thaw'), 'team');
   assert.equal(await namespaceOfClaim(answering({ get: '\n' }).kubectl, 'thaw'), null);
@@ -190,7 +190,7 @@ test('an operator without THAW_ONLY_NAMESPACE serves all namespaces', () => {
   );
 });
 
-test('a Deployment is rolled out once all its pods are updated and available', async () => {
+test("waiting for a Deployment's rollout ends only when all pods are updated and available", async () => {
   const deployment = (status: object) => ({
     metadata: { name: 'o', namespace: 'n', generation: 2, annotations: {} },
     spec: { replicas: 2, selector: { matchLabels: { app: 'o' } } },

@@ -98,7 +98,7 @@ it("kubectl's stderr is shown to the user only if the call takes at least two se
   assert.equal(world.stderrText(), 'log in for 2000\n');
 });
 
-it('every known wording of a kubectl error maps to its error code and remedy', () => {
+it('common kubectl errors, such as "Unauthorized", are translated to an error code and advice', () => {
   for (const [code, remedy, ...wordings] of [
     ['SetupMissing', 'not installed', 'no matches for kind "FineTuneJob"'],
     [

@@ -107,7 +107,7 @@ describe('thaw cache', () => {
     assert.ok(text.endsWith(` in ${path.join(folder, 'cache')}\n`));
   });
 
-  it('shows the default gc limits in the syntax that the options accept', () => {
+  it('shows the default age and size limits of gc as "30d" and "20Gi" in the help', () => {
     const options = cacheCommand(capturedWorld({ cwd: folder, cacheDirectory: folder })).commands[1]?.options ?? [];
     const said = options.flatMap(({ defaultValueDescription: text, defaultValue }) =>
       text === undefined ? [] : [[text, defaultValue]],
@@ -163,7 +163,7 @@ describe('thaw cache', () => {
     assert.equal(await run('gc'), 'removed 0 items, 0 B\n');
   });
 
-  it('gc --all leaves only files that Thaw did not create', async () => {
+  it('gc --all removes everything except files that Thaw did not create', async () => {
     await fill();
     const cache = path.join(folder, 'cache');
     await mkdir(path.join(cache, 'thesis', 'draft'), { recursive: true });

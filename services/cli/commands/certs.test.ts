@@ -74,7 +74,7 @@ it('the error for a missing TLS key names the file and suggests thaw certs', asy
   await assert.rejects(readCertificates(cwd, 'operator'), { code: 'SetupMissing', message });
 });
 
-it('thaw certs lists created and unchanged certificates, and the files that each role needs', async (context) => {
+it('thaw certs prints which certificate files were created and which files a trainer needs', async (context) => {
   const cwd = await temporaryFolder(context);
   const said = async (): Promise<string> => {
     const world = capturedWorld({ cwd, cacheDirectory: cwd });

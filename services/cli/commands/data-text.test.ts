@@ -50,7 +50,7 @@ for (const [what, changes, lines] of cases) {
   test(`the data check summary reports ${what}`, () => assert.deepEqual(linesOf(changes), lines));
 }
 
-test('the data check suggests raising the maxBadSamples option only if some data is usable', () => {
+test('the data check does not suggest raising the maxBadSamples option if every sample is bad', () => {
   const firstLine = (listed: number) => {
     const over = [{ of: 'moments', bad: 1, samples: listed, allowed: 0 }] as const;
     return linesOf({ moments: { listed, unusable: [found('a')] }, over })[0] ?? '';
@@ -66,7 +66,7 @@ test('the data check summary lists the first 20 bad samples, and counts the rest
   assert.match(lastLines(23).join('\n'), /^ {2}20\.mp4: is bad\nand 3 more: --list FILE/);
 });
 
-test('the data check CSV includes every kind of finding', () => {
+test('the data check CSV lists missing, unusable, unreadable, suspicious and duplicate samples', () => {
   const text = findingsCsv({
     ...{ ...whole, missing: [found('a')], moments: { listed: 1, unusable: [found('b')] } },
     unreadable: [{ id: 'c', set: 'test', reason: 'is torn', label: 'jump', line: 7 }],

@@ -149,7 +149,7 @@ for (const [signal, passed] of [
   ['SIGINT', 'SIGINT'],
   ['SIGHUP', 'SIGTERM'],
 ] as const) {
-  it(`${signal} is forwarded to the coordinator as ${passed}, with time to save a checkpoint`, async (context) => {
+  it(`on ${signal}, the CLI sends ${passed} to the coordinator and gives it 20 seconds to stop`, async (context) => {
     const server = await startGrpcServer('127.0.0.1:0', quietServices(), openAccess);
     context.after(() => server.close());
     let request: (signal: NodeJS.Signals) => void = noop;
@@ -190,7 +190,7 @@ it('following a job fails with BrokerLost if the message broker exits and cannot
   assert.ok(shown().includes(`warning: ${lost?.message}\n`), shown());
 });
 
-it("following a job fails with the coordinator's reason if the coordinator rejects the trainer", async (context) => {
+it('following a job reports the reason if the coordinator rejects a trainer', async (context) => {
   withoutPauses(context);
   const { child, exit } = aProcess('trainer-0');
   const reason = { code: 'EngineClassMismatch', message: 'other bits' };
@@ -217,7 +217,7 @@ it('the coordinator is notified when a trainer process exits', async (context) =
   assert.equal(told[0], 'trainer-0 7 exited with code 0');
 });
 
-it('a run returns to its initial trainer count when an autoscaled training stage ends', async (context) => {
+it('a run scales back to its initial trainer count when the next training stage has no autoscaling', async (context) => {
   const isRequested: number[] = [];
   const address = await aCoordinator(context, {
     status: () => ({

@@ -61,7 +61,7 @@ for (const [data, files, file, job, offered] of [
 const reviews = (rows: number) =>
   `text,label\n${Array.from({ length: rows }, (_, row) => `review number ${row},${row % 2 ? 'good' : 'bad'}\n`).join('')}`;
 
-test('thaw init chooses to fine-tune the last blocks for a classifier with enough samples', async (context) => {
+test('thaw init chooses the last-blocks fine-tuning preset for a classifier only if the dataset is large', async (context) => {
   const { init, read } = await aFolder(context, { 'many.csv': reviews(2600), 'few.csv': reviews(2400) });
   await init('many.csv');
   await init('few.csv');
@@ -71,7 +71,7 @@ test('thaw init chooses to fine-tune the last blocks for a classifier with enoug
   assert.equal(parse(await read('few.yaml')).train, undefined);
 });
 
-test('thaw init on a GPU chooses linear probing then fine-tuning (lp-ft) for images, but not for texts', async (context) => {
+test('thaw init on a GPU chooses the lp-ft fine-tuning preset for images, and last-blocks for texts', async (context) => {
   const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });
   const { guessed } = await initJob(world, 'many.csv', { gpus: 1 });
   assert.deepEqual(parse(await read('many.yaml')).train, { schedule: { preset: 'last-blocks' } });
@@ -80,7 +80,7 @@ test('thaw init on a GPU chooses linear probing then fine-tuning (lp-ft) for ima
   assert.deepEqual(parse(ofImages).train, { schedule: { preset: 'lp-ft' } });
 });
 
-test('thaw init chooses linear probing then fine-tuning for NER only if there are enough samples', async (context) => {
+test('thaw init chooses full fine-tuning for NER only if the dataset is large enough', async (context) => {
   const sentence = (row: number) => JSON.stringify({ tokens: ['Ada', 'wrote', `${row}`], tags: ['B-PER', 'O', 'O'] });
   const sentences = (rows: number) => Array.from({ length: rows }, (_, row) => `${sentence(row)}\n`).join('');
   const { init, read } = await aFolder(context, { 'many.jsonl': sentences(140), 'few.jsonl': sentences(110) });
@@ -111,7 +111,7 @@ test('thaw init prints the sample count, classes and task that it detected in th
   ]);
 });
 
-test('thaw init suggests keypoint detection and instance segmentation if the annotations allow them', async (context) => {
+test('thaw init suggests the keypoint and instance segmentation tasks for data with keypoints and masks', async (context) => {
   const { world, init, read } = await aFolder(context, {});
   await writeShapes(world.cwd, 1);
   await init('shapes');
@@ -122,7 +122,7 @@ test('thaw init suggests keypoint detection and instance segmentation if the ann
   assert.equal(parse(await read('shapes.yaml')).data, 'shapes');
 });
 
-test('thaw init suggests action detection for a table with several rows per video', async (context) => {
+test('thaw init suggests action detection for a CSV file with several labeled time ranges per video', async (context) => {
   const list = 'path,start,end,label\na.mp4,1,2,run\na.mp4,3,4,jump\nb.mp4,1,2,run\nb.mp4,3,4,jump\n';
   const { world, init } = await aFolder(context, { 'list.csv': list, 'a.mp4': '', 'b.mp4': '' });
   await init('list.csv');

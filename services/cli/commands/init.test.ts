@@ -59,7 +59,7 @@ test('thaw init writes the detected columns of a CSV file to the job', async (co
   await assert.rejects(init(cwd, 'numbers.csv'), { code: 'DataInvalid', message: /numbers\.csv: found columns a, b;/ });
 });
 
-test("thaw init groups the train/test split by the CSV column that names each clip's source recording", async (context) => {
+test("thaw init sets the data.split.group option to the CSV column that identifies each clip's recording", async (context) => {
   const cwd = await temporaryFolder(context);
   const rows = Array.from(
     { length: 60 },

@@ -173,7 +173,7 @@ it('thaw join continues with a warning if nats-server cannot be installed', asyn
   assert.match(world.stderrText(), /^warning: cannot install nats-server: .*broker/);
 });
 
-it('thaw join warns only once about falling back to the message broker for an unreachable peer', async (context) => {
+it('thaw join warns about an unreachable peer trainer only once, even after a trainer restart', async (context) => {
   const { world, join, address } = await aRun(context);
   const stderr = `other\n${JSON.stringify({ peer: 'trainer-0', reason: 'timed out', msg: brokerFallbackText })}\n`;
   const statuses = [3, 0];

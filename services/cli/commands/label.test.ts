@@ -73,7 +73,7 @@ it('thaw label copies images into class folders by default if the model was trai
   );
 });
 
-it('thaw label lists unreadable files, and creates no folder if all are unreadable', async () => {
+it('thaw label exits with 1 and creates no output folder if no input file is readable', async () => {
   const world = await label('job/out', 'torn.png', '--to', 'none');
   assert.deepEqual([world.status(), world.stdoutText()], [1, '']);
   assert.match(world.stderrText(), /torn\.png cannot be decoded/);

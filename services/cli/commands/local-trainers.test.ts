@@ -8,7 +8,7 @@ import { localTrainers } from './local-trainers.ts';
 
 const jobWith = (trainers: object) => parseJobFile(aTinyJob({ spec: { trainers } }), 'job.yaml');
 
-it('a local run warns about an idle GPU, unless the user chose the CPU or the run is resumed', async (context) => {
+it('a new local run warns about an unused GPU, unless the user explicitly chose the CPU', async (context) => {
   const env = { PATH: await scriptGpus(await temporaryFolder(context), [h100]) };
   assert.match(localTrainers(jobWith({}), {}, env).warning ?? '', /--gpus 1.*NVIDIA H100/);
   assert.deepEqual(localTrainers(jobWith({}), { gpus: 0 }, env), {});
@@ -17,7 +17,7 @@ it('a local run warns about an idle GPU, unless the user chose the CPU or the ru
   assert.deepEqual(localTrainers(jobWith({}), {}, {}), {});
 });
 
-it("a local run limits the job file's replica count to the available GPUs, unless --trainers is given", async (context) => {
+it('a local run starts only two trainers if the job file asks for four but the machine has two GPUs', async (context) => {
   const env = { PATH: await scriptGpus(await temporaryFolder(context), [h100, h100]) };
   const job = jobWith({ gpus: 1, replicas: 4 });
   assert.equal(localTrainers(job, {}, env).trainers, 2);

@@ -62,7 +62,7 @@ it('a run fails if an installed runtime such as llama.cpp cannot load the export
   assert.match(failed.kept, / in out; `thaw model check out`/);
 });
 
-it('GGUF is rejected before training for a setting or architecture that llama.cpp does not support', async () => {
+it('a job that exports to GGUF is rejected before training if llama.cpp does not support the model', async () => {
   const biased = { ...syntheticDecoders.Qwen3, config: { model_type: 'qwen3', head_dim: 8, attention_bias: true } };
   await assert.rejects(writeSyntheticOutput(path.join(folder, 'biased'), biased, ['gguf']), {
     code: 'NotSupported',

@@ -40,7 +40,7 @@ async function writeOpenModel(name: string): Promise<void> {
 }
 
 describe('thaw model inspect', () => {
-  it('lists each backbone block with its output layer, output shape and index from the end', async () => {
+  it('lists each backbone block with its output layer and output shape', async () => {
     const summary = await inspected('tiny');
     assert.deepEqual(
       summary.blocks.map(({ name, last, cut, outputShape }) => [name, last, cut, outputShape.join(' x ')]),
@@ -69,7 +69,7 @@ describe('thaw model inspect', () => {
     assert.deepEqual([cut, blocks.map(({ name, last }) => [name, last])], ['block2_relu', [['block1', 2], ['block2', 1]]]); // biome-ignore format: one list
   });
 
-  it('marks the layers at which the backbone can be truncated, excluding those inside residual blocks', async () => {
+  it('marks the output of a residual block as a valid --cut layer, but not the layers inside the block', async () => {
     const { layers } = await inspected('builtin:resnet50');
     const marked = (name: string): boolean | undefined =>
       layers.find((layer) => layer.path === `backbone/${name}`)?.cutPoint;
@@ -82,7 +82,7 @@ describe('thaw model inspect', () => {
     assert.deepEqual([parameters, preprocessing, input], [2_257_984, pixelPresets.tf, { height: 224, width: 224 }]);
   });
 
-  it('suggests the likely preprocessing if the source specifies none', async () => {
+  it('gives a hint about preprocessing if the model does not specify any', async () => {
     const { preprocessing, likelyPreprocessing } = await inspected('tiny');
     assert.equal(preprocessing, null);
     assert.match(likelyPreprocessing ?? '', /documentation/);
@@ -98,7 +98,7 @@ describe('thaw model inspect', () => {
     });
   }
 
-  it('downloads a model with a notice, and caches it by content', async (context) => {
+  it("downloads a model from a URL and prints the model's SHA-256 checksum", async (context) => {
     const source = (await readLayersModelFile('tiny', folder)).topology;
     const graph = readLayersModel(source, { prefix: 'backbone' }).graph;
     const file = path.join(folder, 'served.keras');

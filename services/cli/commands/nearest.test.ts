@@ -107,7 +107,7 @@ it('the HTML page of thaw nearest truncates each text to 2000 characters', async
   assert.match(world.stderrText(), /^warning: .*gone\.txt; .*\nwrote near\.html\n$/);
 });
 
-it('the HTML page of thaw nearest shows only as many queries as fit within 2000 samples', async (context) => {
+it('the HTML page of thaw nearest omits the last queries if it would show more than 2000 samples', async (context) => {
   const entries = Array.from({ length: 1000 }, (_, i) => ({ id: `t${i}`, text: 'a' }));
   const { nearest, page } = await aSet(context, 'text', entries);
   const world = await nearest('t0', 't1', 't2', '--top', '999', '--json', '--page', 'near.html');

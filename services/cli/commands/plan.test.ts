@@ -106,7 +106,7 @@ it('thaw plan --measure estimates the speedup from more trainers', async () => {
   assert.ok(passes.every((seconds) => seconds > 0 && Math.abs(seconds / (passes[0] ?? 0) - 1) < 1e-9));
 });
 
-it('thaw plan prints details such as test-time augmentation only for jobs that use them', async () => {
+it('thaw plan prints optional lines, such as test-time augmentation, only if they apply to the job', async () => {
   const plain = JSON.parse(await plan({ train: { schedule: { stages: stages.slice(0, 1) } } }, '--json')) as PlanSummary;
   const clip = (frames: number, width: number, seconds: number) => ({ frames, width, height: 100, seconds });
   const windows = { train: 80, validation: 10, test: 10, seconds: 2, ofSample: 16 };

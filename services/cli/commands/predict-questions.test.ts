@@ -45,7 +45,7 @@ const answersIn = (text: string): string[] =>
     .filter(({ error }) => error === undefined)
     .map(({ file, answer, start }) => `${file} ${answer} at ${start}`);
 
-it("thaw predict extracts an answer from each text, even beyond the model's first context window", async (context) => {
+it("thaw predict finds the answer to a question even at the end of a text longer than the model's input", async (context) => {
   findsDigits(context);
   await writeFiles(cwd, {
     'long.txt': `${'so far, '.repeat(10)}7 came`,

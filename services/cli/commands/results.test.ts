@@ -67,7 +67,7 @@ async function aCluster(
   return { cwd, root, results, claims };
 }
 
-test('thaw results lists a job as stopped if the job ended without recording a final state', async (context) => {
+test('thaw results shows "stopped" for a job that has ended although its output is still marked as running', async (context) => {
   const items = [aFineTuneJob(), { ...aFineTuneJob({ conditions: complete }), metadata: { name: 'over' } }];
   const jobs = { 'get finetunejobs': [{ items }, new ThawError('SetupMissing', 'no such kind')] };
   const { results, claims } = await aCluster(context, { a: 'Succeeded', over: 'Running', digits: 'Running' }, jobs);

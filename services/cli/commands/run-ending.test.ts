@@ -88,7 +88,7 @@ for (const { what, events, said } of nextTimes) {
   });
 }
 
-test("the follow-up command suggested after a run keeps the user's --set overrides", async (context) => {
+test("the command suggested for improving a trained model includes the user's --set overrides", async (context) => {
   const cwd = await temporaryFolder(context);
   const job = 'task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ndata: pets\n';
   const better = async (set: readonly string[], advised: string, jobText = job): Promise<string> => {

@@ -138,7 +138,7 @@ const cluster = {
   'get configmap thaw-operator': { metadata: {}, data: { image: 'thaw:7', trainerImage: 'thaw-trainer:7' } },
 };
 
-it('thaw serve --kube passes only explicitly given options to the pods', async (context) => {
+it("thaw serve --kube adds an option such as --engine to the pod's command only if the user passed it", async (context) => {
   fakeCluster(context, cluster);
   const commandOf = async (...args: string[]): Promise<string[]> => {
     const world = aWorld();

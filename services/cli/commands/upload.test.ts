@@ -198,7 +198,7 @@ it("thaw upload sends a locally generated example dataset to the cluster's cache
   assert.deepEqual((await filesBelow(there)).sort(), ['licences.csv', 'mit.txt']);
 });
 
-it("thaw upload warns and continues if it cannot download the Hub model of a sweep's job", async (context) => {
+it('thaw upload of a sweep only warns if the Hugging Face model cannot be downloaded', async (context) => {
   const cwd = await temporaryFolder(context);
   const hub = await smallHub({});
   hub.refusal = 404;

@@ -27,7 +27,7 @@ it('models to compare can be given as paths relative to the working directory or
   ]);
 });
 
-it("each model in a comparison inherits the job's frame count, but not the job's preprocessing", () => {
+it("a compared video model uses the job's number of frames, but not the job's other input settings", () => {
   const job = 'task: videoClassification\nmodel: {source: own, cut: c, input: {preset: unit, size: 64, frames: 4}}';
   assert.deepEqual(candidates(job, ['hf:a/b'])[0]?.set, ['model={source: hf:a/b, input: {frames: 4}}']);
 });
@@ -37,7 +37,7 @@ it('--set overrides apply to every compared model, but cannot replace the model 
   assert.deepEqual(found?.set, ['model={source: hf:a/b}', 'model.input.size=96']);
 });
 
-it('model comparison converts relative model paths to be relative to the job folder', () => {
+it("the path of a compared model is rewritten relative to the job file's folder, unless it is absolute", () => {
   assert.deepEqual(
     candidates(images, ['/nets/c', 'jobs']).map(({ source }) => source),
     ['file:/nets/c', 'file:.'],

@@ -38,7 +38,7 @@ async function compare(...args: string[]) {
   return world;
 }
 
-it('model comparison recommends the model whose features separate the classes', async (context) => {
+it('model comparison recommends the model with the highest cross-validated accuracy', async (context) => {
   networks(context, 1);
   const world = await compare('blind', 'model', '--set', 'model.input.preset=tf', '--json');
   const {

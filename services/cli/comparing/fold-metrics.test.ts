@@ -33,7 +33,7 @@ function changed(samples: readonly FeatureSample[], change: (row: number[]) => n
 }
 
 for (const width of [20, 300]) {
-  it(`a linear probe on ${width} features scores above chance only if the features carry a signal`, async () => {
+  it(`a linear probe scores over 95% on ${width} informative features, and at chance level on pure noise`, async () => {
     assert.ok((await meanOf(samplesOf({ width, signal: 2 }))) > 0.95);
     assert.ok(Math.abs((await meanOf(samplesOf({ width, signal: 0 }))) - 0.5) < 0.12);
   });
@@ -57,7 +57,7 @@ it('a linear probe on constant features has the accuracy of always predicting th
   assert.equal(await meanOf(changed(samples, () => [1, 1, 1])), 0.75);
 });
 
-it('a probe scored by balanced accuracy also learns a rare class', async () => {
+it('a linear probe reaches a balanced accuracy above 70% despite a 9:1 class imbalance', async () => {
   const samples = samplesOf({ width: 4, signal: 0.25, labelOf: (place) => (place % 10 === 0 ? 1 : 0) });
   assert.ok((await meanOf(samples, 'balancedAccuracy')) > 0.7);
 });
@@ -74,7 +74,7 @@ it('cross-validation can be cancelled', async () => {
   await assert.rejects(foldMetrics(samplesOf({ width: 4, signal: 1 }), judging, stop), /stopped/);
 });
 
-it('cross-validated balanced accuracy counts a class without training samples as zero recall', async () => {
+it('balanced accuracy counts a recall of zero for a class that occurs only in the validation fold', async () => {
   const samples = [[0, 1, 2], [1, 2], [1, 2]].flatMap((labels, i) =>
     labels.map((label) => ({ features: Float32Array.of(label === 2 ? 1 : 0), label, fold: i + 1 })),
   ); // biome-ignore format: a table
@@ -87,7 +87,7 @@ it('cross-validated balanced accuracy counts a class without training samples as
   assert.equal(figures[0], 2 / 3);
 });
 
-it("models are compared by accuracy or MAE if the job's metric is the loss", () => {
+it("if a job's metric is the loss, model comparison uses accuracy for classifiers and MAE for regression", () => {
   for (const [task, metric, compared] of [
     ['imageClassification', 'balancedAccuracy', 'balancedAccuracy'],
     ['textClassification', 'macroF1', 'macroF1'],

@@ -39,7 +39,7 @@ async function serving(context: TestContext, text?: string): Promise<string> {
   return `{"metricsAddress":"${await serveMetrics(context, text)}"}\n`;
 }
 
-it('a debug bundle fetches Prometheus metrics from the address that each process logged last', async (context) => {
+it("a debug bundle fetches a process's Prometheus metrics from the last address in the process's log", async (context) => {
   const [own, other] = [await serving(context, '# HELP thaw_steps\n'), await serving(context, 'a private page')];
   const { files, why } = await bundleOf(context, {
     'a.jsonl': other + own,

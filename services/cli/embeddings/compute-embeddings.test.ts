@@ -70,7 +70,7 @@ for (const [what, count, options, processes, partSize] of [
   });
 }
 
-it('the feature cache is disabled when embeddings are computed without batching', async (context) => {
+it('computing embeddings without batching uses no cache folder', async (context) => {
   const caches: unknown[] = [];
   scriptedModels(context, {
     openVectors({ model }) {

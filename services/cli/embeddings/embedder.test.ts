@@ -52,7 +52,7 @@ it('the embedder treats inputs as video clips if the model is a video model', as
   assert.match(world.stderrText(), /^warning: .* random weights/m);
 });
 
-it('the embedder samples video frames uniformly by default, and densely on request', async (context) => {
+it('video embeddings use uniform frame sampling unless the model.input.sampling option is "dense"', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeClipModel(path.join(folder, 'clips'), 'X-CLIP');
   const digests = new Set<string>();
@@ -84,7 +84,7 @@ it('the text length for embeddings is limited by the model.input.tokens option',
   }
 });
 
-it('embedder errors name the invalid setting in --set syntax', async (context) => {
+it('the error for an invalid embedding setting names the setting, such as "--set model.cut"', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyModel(path.join(folder, 'net'));
   await mkdir(path.join(folder, 'empty'));

@@ -57,7 +57,7 @@ it('the temporary folder for texts extracted from a JSONL file is removed after 
   assert.ok(!existsSync(folder));
 });
 
-it('embeddings have no separate file path field if the sample IDs are already the paths', async (context) => {
+it('the metadata of an embedding omits the file path if the sample ID is already that path', async (context) => {
   const cwd = await folderWith(context, { 'photos/a.png': '' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'GIF89a' }), async (work) => {
     const { files } = await listSamples(work, ['photos/a.png', '-'], { of: imageModality });

@@ -36,7 +36,7 @@ for (const [name, other, fault, place] of [
   ['a duplicated BOS token', { question: [9, 9, 1, 2] }, 'tokenizer', 2],
   ['an extra trailing token', { question: [9, 1, 2, 0] }, 'tokenizer', 4],
 ] as const) {
-  it(`comparing an export's prompt with ${name} reports: ${fault ?? 'no fault'}`, () => {
+  it(`the export check's diagnosis is "${fault ?? 'no fault'}" for a prompt with ${name}`, () => {
     const found = comparePrompt(question, said(other), reading);
     assert.deepEqual([found?.fault, found?.place], [fault, place]);
   });
@@ -61,7 +61,7 @@ for (const [name, own, other, expected] of [
   ['a stop at an ordinary token', [two(1, 2)], { answer: [1], likeliest: [two(1, 2)], isEnded: true }, [0, 'ends', 1]],
   ['a stop at another special token', [two(9, 2)], { answer: [9], likeliest: [two(9, 2)], isEnded: true }, [0]],
 ] as const) {
-  it(`comparing an export's output with ${name} reports: ${expected[1] ?? 'no fault'}`, () => {
+  it(`the export check's diagnosis is "${expected[1] ?? 'no fault'}" for an output with ${name}`, () => {
     const { ties, difference } = compareOutput(own, said(other), reading);
     assert.deepEqual([ties, ...(difference ? [difference.fault, difference.place] : [])], expected);
   });
@@ -72,7 +72,7 @@ it("the export check names the first generated token that differs from Thaw's ou
   assert.match(difference?.message ?? '', /^token 1 .*: found "b" \(2\); expected "a" \(1\)$/);
 });
 
-it('the export check locates a chat template or tokenizer mismatch at the first differing prompt token', () => {
+it("the export check reports the position of the first prompt token that differs from Thaw's", () => {
   const around = (sign: string, before: number, after: number): string =>
     `${'a'.repeat(before)}${sign}${'b'.repeat(after)}`;
   const own = { ...question, text: around('X', 25, 25) };

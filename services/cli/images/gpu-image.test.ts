@@ -15,7 +15,7 @@ function environmentOf(image: ImageContents, base: NodeJS.ProcessEnv = {}): Node
   return Object.fromEntries(lines.map((line) => line.split('=')));
 }
 
-test('the trainer image finds the GPU driver that GKE or the NVIDIA container runtime mounts', () => {
+test('the trainer image adds the NVIDIA driver folders to PATH and LD_LIBRARY_PATH', () => {
   const env = environmentOf(trainerImage);
   assert.equal(env.PATH, '/thaw/bin:/usr/bin:/usr/local/nvidia/bin');
   assert.equal(env.LD_LIBRARY_PATH, '/usr/local/nvidia/lib64');

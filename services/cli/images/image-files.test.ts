@@ -95,7 +95,7 @@ test('pushing an image with docker returns the image digest of the target regist
   assert.match(call ?? '', /^docker build .*SOURCE_DATE_EPOCH=0 .*BASE=node:22 --tag thaw:dev \/context$/);
 });
 
-test('the image builder pulls a base image, and quotes the last output line if the pull fails', async (context) => {
+test("a failed pull of a base image is reported with the last line of the build tool's output", async (context) => {
   const buildah = 'case "$*" in "pull gone") echo trying; echo no such image; exit 1;; inspect*) echo 7;; esac';
   const { env, calls } = await programs(context, { buildah });
   const builder = await findBuilder('buildah', env);

@@ -10,7 +10,7 @@ test('every compiled program ships in at least one container image', () => {
   assert.deepEqual(foreign, []);
 });
 
-test('a container image puts pod entry points on PATH, but not worker thread scripts', () => {
+test('a container image has commands such as thaw-coordinator, but no command for a worker thread script', () => {
   assert.equal(thawImage.commands.get('thaw-coordinator'), 'coordinator');
   assert.deepEqual(Object.fromEntries(trainerImage.commands), { thaw: 'cli', 'thaw-trainer': 'trainer' });
   assert.ok(!thawImage.commands.has('thaw-lookalikes'));

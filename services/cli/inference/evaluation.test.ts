@@ -145,7 +145,7 @@ it('per-class metrics stay aligned with their headings for long class names', ()
   assert.ok(evaluationText(evaluationOf(evaluated, result, { ids: [], badSamples: [] })).includes(table.join('\n')));
 });
 
-it("a long video's undecodable windows are listed as merged time ranges", () => {
+it('adjacent undecodable parts of a video are reported as one time range', () => {
   const windows = [3, 0, 1, 1].map((number) => ({ id: 'a', start: number * 1.28, end: (number + 1) * 1.28 }));
   const sample = withBadWindows({ id: 'a', reason: 'torn' }, [...windows, { id: 'b', start: 2, end: 4 }]);
   assert.deepEqual(sample.undecoded, [

@@ -65,7 +65,7 @@ it('each text in an evaluation CSV file gets its file name and line number as it
   assert.deepEqual(texts.map(String), ['fine', 'bad, very']);
 });
 
-it('evaluation texts still match their sample IDs after sorting', async () => {
+it('sorting evaluation samples by ID keeps each text paired with its ID', async () => {
   const lines = Array.from({ length: 9 }, (_, i) => `text of ${i + 2},cat`);
   await writeFile(path.join(folder, 'long.csv'), ['text,label', ...lines].join('\n'));
   const isRequested = readLabeledData('long.csv', { ...options(['cat', 'dog']), task: 'textClassification' });
@@ -75,7 +75,7 @@ it('evaluation texts still match their sample IDs after sorting', async () => {
   assert.deepEqual(texts.slice(0, 2).map(String), ['text of 10', 'text of 2']);
 });
 
-it('the time ranges of evaluation clips still match their sample IDs after sorting', async () => {
+it('sorting evaluation clips by ID keeps each time range paired with its clip', async () => {
   for (const name of ['a.mp4', 'b.mp4']) await writeFile(path.join(folder, name), '');
   const rows = ['path,label,start,end', 'b.mp4,dog,3,4', 'b.mp4,cat,0,1', 'a.mp4,dog,5,7'];
   await writeFile(path.join(folder, 'clips.csv'), rows.join('\n'));
@@ -156,7 +156,7 @@ it('the error for unknown classes in evaluation data names every unknown class',
   });
 });
 
-it('loading evaluation data warns about skipped texts and about targets written as percentages', async () => {
+it('loading evaluation data warns about invalid NER spans and about regression targets such as "5%"', async () => {
   const lines = [3, 99].map((end) => JSON.stringify({ text: 'Ada came', entities: [[0, end, 'PER']] }));
   await writeFile(path.join(folder, 'slipped.jsonl'), lines.join('\n'));
   await writeFile(path.join(folder, 'shares.csv'), 'path,label\nimages/dog/b.png,5%\nimages/cat/a.png,6%\n');

@@ -126,7 +126,7 @@ it('CSV, TSV and JSON inputs are expanded into one sample per row only for text 
   ]);
 });
 
-it('a sentence passed in place of a file name causes a hint to pipe the text to thaw predict', async () => {
+it('the error for a sentence given as a file name suggests piping the text to thaw predict', async () => {
   const byPipe = 'does not exist; .*pipe.* thaw predict OUT';
   for (const [name, of, reason] of [
     ['What a film!', textModality, byPipe],

@@ -12,7 +12,7 @@ function shown(digits: string, learned: string, chat: ChatSettings = { end: 9, o
   return { seen: seen.text, text };
 }
 
-test('the data preview renders each packed conversation as a blockquote with highlighted replies', () => {
+test('the data preview shows each conversation as a blockquote and highlights the tokens trained on', () => {
   assert.deepEqual(shown('1029-38-', '00110010'), {
     seen: '<blockquote>1 0<mark> 2 9</mark></blockquote><blockquote>3<mark> 8</mark></blockquote>',
     text: 'loss on 3 of 6 tokens',

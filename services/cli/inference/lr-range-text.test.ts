@@ -54,7 +54,7 @@ test('the LR range chart plots a falling loss from top left to bottom right', ()
   assert.match(text, /Suggestion: learningRate 0.0011, .* 0\.02\./);
 });
 
-test('the LR range summary reports why the test stopped, even if no learning rate can be suggested', () => {
+test('the summary of a learning rate range test gives the reason for stopping, such as a NaN loss', () => {
   const ends = {
     diverged: /Stopped at 2\.\d+e-7: the smoothed/,
     notFinite: /Stopped after .*NaN/,
@@ -67,7 +67,7 @@ test('the LR range summary reports why the test stopped, even if no learning rat
   }
 });
 
-test('the LR range JSON includes the steps and the rounded suggestion', () => {
+test("the JSON of a learning rate range test has each step's loss and a rounded suggested learning rate", () => {
   const json = JSON.parse(rangeTestJson(found([2, 1], { suggestion: 0.0031622 }))) as RangeTestResult;
   assert.equal(json.suggestion, 0.0032);
   assert.equal(JSON.parse(rangeTestJson(found([2, 1]))).suggestion, null);

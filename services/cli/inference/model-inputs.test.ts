@@ -78,7 +78,7 @@ test('a file of questions is recognized by its extension, ignoring case', async 
   );
 });
 
-test('the outputs of a sample that spans several inference batches are concatenated', async () => {
+test('a sample that is split across two inference batches gets one concatenated output', async () => {
   const samples = [['1'], ['2', '3'], ['torn', '4'], ['5']].map((rows) => ({ name: '', file: '', rows }));
   const predict: Inference['predict'] = async (rows, _isSoon, onProgress) => {
     if (rows[0] === '1') onProgress?.({ kind: 'progress', phase: 'features', done: 1, total: 9 });

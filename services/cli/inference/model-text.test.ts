@@ -33,14 +33,14 @@ test('the model summary lists the backbone blocks, then the layers that fine-tun
   assert.match(modelText(whole, wide), /\n\nno layers follow b2: /);
 });
 
-test('the model summary can list all layers, marking those at which the backbone can be truncated', () => {
+test('the model summary\'s layer list marks with "|" each layer at which the backbone can be truncated', () => {
   const lines = modelText(summary, { columns: 80, layers: true }).split('\n');
   assert.ok(lines.includes('|  backbone/b1  Conv2D  14 x 14 x 8     999,000'));
   assert.ok(lines.includes('   backbone/b2  Conv2D  14 x 14 x 8       1,000'));
   assert.ok(!lines.some((line) => line.includes('--layers')));
 });
 
-test('in a narrow terminal, the model summary truncates names at the start, but never numbers', () => {
+test('the model summary shortens a long block name from the left to fit a narrow terminal', () => {
   const [block, ...others] = summary.blocks as [ModelSummary['blocks'][number]];
   const long = { ...block, name: 'a-very-long-name-of-a-block-1' };
   const lines = modelText({ ...summary, blocks: [long, ...others] }, { columns: 70, layers: false }).split('\n');
@@ -66,7 +66,7 @@ test('model summary fields wrap with a hanging indent, without splitting long wo
   );
 });
 
-test('the model summary names every layer of the original head if the head has at most four layers', () => {
+test('the model summary names all layers of a pretrained head that has only four layers', () => {
   assert.match(modelText({ ...summary, layers: summary.layers.slice(0, -1) }, wide), /\n {2}t1, t2, t3, t4\n/);
 });
 

@@ -53,7 +53,7 @@ test('an image prediction carries the size of the original image', async () => {
   assert.equal(found?.prediction && found.seen, seen);
 });
 
-test('short clips are predicted in batches, but long videos are predicted one at a time', async () => {
+test('video classification predicts several videos per batch, but action detection predicts one at a time', async () => {
   const samples = ['a', 'b'].map(aSample);
   for (const [task, sizes] of [
     ['videoClassification', [2]],

@@ -90,7 +90,7 @@ for (const [task, regions, quote, words] of [
   ['questionAnswering', answer(), 'Hi!', 'no answer'],
   ['chat', learned, 'Hi<mark>!</mark>', 'loss on 1 of 3 tokens'],
 ] satisfies [string, Annotations | undefined, string, string][]) {
-  test(`the ${task} preview shows the decoded sequence with the caption "${words}"`, async () => {
+  test(`the data preview of a ${task} job shows a sample's text with the caption "${words}"`, async () => {
     const model = { ...job.model, preprocessing: { tokens: 4, ...(task === 'chat' && { chat: { end: null } }) } };
     const page = await preview({ task, model }, aSet(['row'], regions && { regions: [packAnnotations(regions)] }));
     assert.deepEqual(cardsOf(page, 'train'), [`0 ${words}`]);

@@ -65,7 +65,7 @@ test('the scaling table fits 80 columns and still includes the largest trainer c
   assert.match(lines.join('\n'), /first pass of head .*frozen layers: 100 %/);
 });
 
-test('the time estimate for feature extraction counts each clip of a long video', () => {
+test('the estimated feature extraction time for long videos is based on the number of clips', () => {
   const data = { ...plan.data, windows: { train: 400, validation: 200 } };
   const lines = scaleLines(
     scaleSummary({ ...plan, data } as never, { ...measured, readSeconds: 0.2, computingShare: 1 }, 1),

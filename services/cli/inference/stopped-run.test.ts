@@ -18,7 +18,7 @@ const failed = '{"kind":"jobFailed","code":"NonFinite","message":"the loss becam
 const cancelled = '{"kind":"jobCancelled","reason":"enough"}\n';
 const facts = { name: 'digits', jobDigest: 'sha256:1' };
 
-test('the status of an unsuccessful run comes from the last failure or cancellation in the event log', async (context) => {
+test("a run's status is Failed or Cancelled, whichever comes last in the event log", async (context) => {
   const done = await stopped(context, { state: 'Succeeded' }, failed);
   assert.deepEqual([done.state, done.weightsDigest, done.seconds, done.test?.loss], ['Succeeded', 'sha256:9', 12, 0.5]);
   assert.deepEqual(await stopped(context, {}, `${cancelled}${failed}{"kind":"jobCa`), {

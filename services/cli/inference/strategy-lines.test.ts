@@ -24,7 +24,7 @@ test('the fine-tuning strategy table suggests --measure if epoch times are unkno
   assert.deepEqual(strategyLines([way('adapters', null)], 2), []);
 });
 
-test('the fine-tuning strategy table lists traffic, memory and time, with no traffic for one trainer', () => {
+test("the fine-tuning strategy table shows each strategy's network traffic, memory use and time", () => {
   const ways = [way('adapters', 12.34), way('the last block', 451), way('all layers', null)];
   assert.deepEqual(strategyLines(ways, 2).slice(2, -1), [
     'adapters           226.8 MB           6.0 GB             about 12.3 s',

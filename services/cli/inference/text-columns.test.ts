@@ -16,7 +16,7 @@ test('a table cell is truncated to a display width with an ellipsis at the end o
   assert.deepEqual([widest([]), widest(['a', '漢字', 'abc'])], [0, 4]);
 });
 
-test('a table that is too wide truncates its widest text column first, down to 12 characters', () => {
+test('a table that is too wide shortens its widest text column first, but never below 12 characters', () => {
   const rows = [
     ['block', 'cut', 'size'],
     ['the-first-block', 'after-the-first-block', '1.5 MB'],

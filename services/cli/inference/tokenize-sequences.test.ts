@@ -44,7 +44,7 @@ test('evaluation rejects texts that are too short to fill one token sequence', (
   assert.throws(requiring([], 'a.txt', 'b.txt'), { message: / 8 tokens; a\.txt: is empty; expected/ });
 });
 
-test('tokenization reports progress before each text and skips unreadable texts', async (context) => {
+test('tokenizing evaluation texts skips an unreadable file and reports progress for every file', async (context) => {
   const folder = await folderWith(context, {
     a: Uint8Array.of(0xff, 0, 1, 0xfe, 2),
     b: 'ten signs.',

@@ -11,7 +11,7 @@ import { writeSegments } from './write-segments.ts';
 const jump = { class: 'high jump', score: 0.912345, start: 0.256, end: 1.5 };
 const blink = { class: '=<b>', score: 0.5, start: 1.001, end: 1.002 };
 
-test('action segments are written as an HTML page and as a CSV file that is a valid dataset', async (context) => {
+test('predicted action segments are written to an HTML page and to a CSV file that loads as training data', async (context) => {
   const folder = await temporaryFolder(context);
   await mkdir(path.join(folder, 'tapes'));
   const file = await writeVideo(path.join(folder, 'tapes'), { name: "=it's #1 100%.mp4" });

@@ -221,7 +221,7 @@ it('a cluster job without trainers.max can be scaled from trainers.min up to 409
     });
 });
 
-it('a running cluster job cannot be resumed, and a finished job cannot be suspended, resumed or cancelled', async () => {
+it('job control rejects resuming a running cluster job, and any state change of a finished job', async () => {
   await assert.rejects(runOf(training).resume(), { code: 'JobInvalid', message: 'digits is not suspended' });
   await assert.rejects(runOf(complete).cancel(''), { code: 'NotRunning' });
   await assert.rejects(runOf(cancelled).resume(), { code: 'NotRunning' });
@@ -230,7 +230,7 @@ it('a running cluster job cannot be resumed, and a finished job cannot be suspen
   await assert.rejects(ending.suspend(''), { message: /^not suspended, .*: Trained$/ });
 });
 
-it('the status of a recurring job links to the live page while its newest run is training', async () => {
+it('the status of a recurring job points to the live dashboard only while the newest run is training', async () => {
   const job = aFineTuneJob({
     spec: { repeat: {} as never },
     status: { repeat: { isUnderWay: true, lastRun: 'digits-7' } },
@@ -286,7 +286,7 @@ it('Ctrl-C during watch, suspend, resume or cancel of a cluster job exits with s
   }
 });
 
-it('a suspended cluster job reports its output folder, and can be scaled before it resumes', async () => {
+it('a cluster job can be scaled while it is suspended', async () => {
   const run = runOf(suspended, { scale: '' });
   assert.deepEqual([run.out, await run.scale(3)], ['pvc/thaw/jobs/team/digits', { from: 2, isSuspended: true }]);
 });

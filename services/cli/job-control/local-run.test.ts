@@ -38,7 +38,7 @@ it('waiting for a local run to suspend times out after ten minutes', async (cont
   assert.equal(pauses.length, 2);
 });
 
-it('watching a starting run connects as soon as its coordinator listens', async (context) => {
+it('watching a run that is still starting waits for the coordinator, then shows the training status', async (context) => {
   const { served, run, pauses } = await aRun(context, { view: { ended: () => true } });
   const { coordinator: address } = resultFiles(served.out);
   await rename(address, `${address}.later`);

@@ -197,7 +197,7 @@ describe('cancelling a sweep on a cluster', () => {
     assert.match(await run(world, cancelCommand, 'rates', '--kube'), /^rates: cancelled; .*no best trial\n$/);
   });
 
-  it('advises an upgrade if an older operator only suspends the sweep', async (context) => {
+  it('suggests upgrading the operator if the sweep becomes suspended instead of cancelled', async (context) => {
     const { world } = await aFakeCluster(context, ending(aClusterSweep('Suspended')));
     await assert.rejects(run(world, cancelCommand, 'rates', '--kube'), {
       code: 'NotSupported',
@@ -214,7 +214,7 @@ it('a sweep is shown as pending until the operator has set its status', async (c
 });
 
 describe('a sweep file', () => {
-  it('can be passed to thaw status even if the file is incomplete without --set overrides', async (context) => {
+  it('is accepted by thaw status even if the file lacks required fields', async (context) => {
     const { world, out } = await aLocalSweep(context, process.pid);
     const text =
       'kind: FineTuneSweep\nspec:\n  job: {task: imageClassification}\n  parameters: {train.seed: {values: [1]}}\n';
@@ -222,7 +222,7 @@ describe('a sweep file', () => {
     assert.match(await run(world, statusCommand, 'rates.yaml'), /^rates training\n/);
   });
 
-  it("resolves to the sweep's output folder even if the folder name has a suffix, such as out/rates-b", async (context) => {
+  it("lets thaw status find the sweep's output folder even if that folder has a suffix, as in out/rates-b", async (context) => {
     const { world, out } = await aLocalSweep(context, process.pid);
     await rename(out, `${out}-b`);
     assert.match(await run(world, statusCommand, 'rates.yaml'), /output +out\/rates-b\n$/);
@@ -281,7 +281,7 @@ it('thaw scale and thaw suspend reject a local sweep', async (context) => {
   });
 });
 
-it('watching a local sweep until it is cancelled ends with the command to resume the sweep', async (context) => {
+it('watching a local sweep shows the resume command when the sweep is cancelled', async (context) => {
   const { out, world } = await aLocalSweep(context, process.pid);
   const found = await findRun(world, 'out/rates');
   const shown: (string | null)[] = [];

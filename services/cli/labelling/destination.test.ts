@@ -8,7 +8,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { mockMachine } from '../processes/testing/mock-machine.ts';
 import { destinationPath, requireNew } from './destination.ts';
 
-test('thaw label --to appends .csv to a file name, and labels.csv to a folder path', () => {
+test('for CSV labels, "--to todo" resolves to todo.csv, and "--to todo/" to todo/labels.csv', () => {
   assert.deepEqual(
     ['todo', 'todo.CSV', 'todo/', 'a.csv.old'].map((to) => destinationPath(to, csvWriter)),
     ['todo.csv', 'todo.CSV', 'todo/labels.csv', 'a.csv.old.csv'],
@@ -16,7 +16,7 @@ test('thaw label --to appends .csv to a file name, and labels.csv to a folder pa
   assert.equal(destinationPath('todo/', folderWriter), 'todo/');
 });
 
-test('an existing empty folder is a valid destination for exporting class folders, but not for a CSV file', async (context) => {
+test('thaw label --to accepts an existing empty folder for the folders format, but not for CSV', async (context) => {
   const place = path.join(await temporaryFolder(context), 'todo');
   await mkdir(place);
   await requireNew(place, 'todo', folderWriter);

@@ -34,7 +34,7 @@ test('exporting labels as class folders writes each text to its own file', async
   assert.equal(await read('cat/a.txt'), 'One?\nTwo.');
 });
 
-test('the CSV label format writes text pairs in two columns, with the column names from training', async (context) => {
+test('a CSV label file stores a text pair in the columns "text" and "text_pair"', async (context) => {
   const { write, read } = await labelling(context, 'csv', {
     preprocessing: { hasPairs: true },
     columns: { label: 'pet' },
@@ -51,7 +51,7 @@ test('the Label Studio format inlines texts instead of copying files', async (co
   assert.deepEqual([data.text, predictions[0].model_version, predictions[0].score], ['One?\nTwo.', 'pets', 0.75]);
 });
 
-test('writing labels fails rather than overwrite files that were created at the destination meanwhile', async (context) => {
+test('writing labels fails instead of overwriting an existing file', async (context) => {
   const { folder, write, read } = await labelling(context, 'folders');
   await writeFiles(folder, { 'todo/cat/a.txt': 'corrected' });
   await assert.rejects(write(), { code: 'StorageFailed' });

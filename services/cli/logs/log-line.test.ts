@@ -55,7 +55,7 @@ describe('the local timestamp of a nats-server log line', () => {
   }
 });
 
-it('the log parser maps every pino level number and nats-server level abbreviation', () => {
+it('the log parser converts pino and nats-server log levels to names such as "warn"', () => {
   const levels = { TRC: 'trace', DBG: 'debug', INF: 'info', WRN: 'warn', ERR: 'error', FTL: 'fatal' };
   for (const [i, [letters, level]] of Object.entries(levels).entries()) {
     assert.equal(readLogLine(JSON.stringify({ ...own, level: 10 * (i + 1) }), '').level, level);

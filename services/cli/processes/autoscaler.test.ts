@@ -26,7 +26,7 @@ it('the autoscaler sends one request each time the recommended trainer count cha
   assert.deepEqual(isRequested, [4, 1, 4, 1], 'the next stage has the usual number, whatever is advised');
 });
 
-it('the autoscaler reverts a pending scale-up when the next stage does not use autoscaling', () => {
+it('the autoscaler returns to the default trainer count when a stage without autoscaling starts', () => {
   const isRequested: number[] = [];
   const follow = createAutoscaler((replicas) => isRequested.push(replicas), {
     isAutoscaled: (stage) => stage < 1,

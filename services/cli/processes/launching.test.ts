@@ -93,7 +93,7 @@ test('a restarted broker keeps its port and passwords', async (context) => {
   assert.ok(config.includes(`${fakeBrokerPort}`) && config.includes(trainer), config);
 });
 
-test('a pre-spawned trainer process is used for the first trainer start, but not for restarts', async (context) => {
+test("a trainer's first start reuses a process spawned in advance, and a restart spawns a new process", async (context) => {
   const { start, started, newest, children, out } = await aLauncher(context, { engine: 'tensorflow', threads: 3 });
   const run = await start();
   const copied = context.mock.method(children[1] as Child, 'copyStderr');
@@ -228,7 +228,7 @@ test('a restarted coordinator keeps the --finish flag of the run', async (contex
   assertVariables(newest('trainer-0'), withLargePages({}));
 });
 
-test('the initial trainers get equal shares of the feature cache memory', async (context) => {
+test('two trainers each get half of the memory budget for cached features', async (context) => {
   mockMachine(context, { processors: 2, memoryBytes: 1e9 });
   const { start, newest } = await aLauncher(context, { trainers: 2 });
   await start();

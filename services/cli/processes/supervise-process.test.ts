@@ -76,7 +76,7 @@ it('the supervisor reports the last start error and the restart count when it gi
   assert.equal(how, `nats-server could not be restarted: the disk is full, ${tried}`);
 });
 
-it('the supervisor does not restart a process that reported its own error', async () => {
+it('the supervisor does not restart a process that reported a fatal error before exiting', async () => {
   const { first, kept, warnings } = keeping([aProcess(2)], { gaveReason: () => true });
   first.end({ code: 1, signal: null });
   assert.deepEqual([(await kept.gone).how, warnings], ['nats-server (pid 1) exited with code 1', []]);
@@ -97,7 +97,7 @@ for (const [what, ready, readyMilliseconds, expected] of [
   ['was ready for under 30 seconds', Promise.resolve(), 29_000, [1000]],
   ['never got ready', new Promise(() => undefined), 30_000, [1000]],
 ] as const) {
-  it(`the supervisor ${expected.length > 0 ? 'waits' : 'does not wait'} after the second crash if the process ${what}`, async () => {
+  it(`the supervisor ${expected.length > 0 ? 'waits' : 'does not wait'} before restarting a process that ${what} and then crashed again`, async () => {
     const [second, third] = [aProcess(2), aProcess(3)];
     let readings = 0;
     const { first, kept, waits } = keeping([{ ...second, ready }, third], {

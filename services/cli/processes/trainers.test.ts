@@ -133,7 +133,7 @@ it("a trainer's crash count is reset once it has been ready for 30 seconds", asy
   assert.deepEqual(run.waits(), []);
 });
 
-it('the restart backoff is not reset by a late "ready" event from a trainer that was already killed', async (context) => {
+it('a late "ready" event from a killed trainer does not reset the restart backoff', async (context) => {
   const run = keeping(context, 1);
   const [first] = run.children;
   run.says('Training', 1, begun, joined(first?.pid ?? 0));
@@ -168,7 +168,7 @@ it('scaling down cancels the pending restart of a trainer that is no longer need
   assert.deepEqual(run.living(), ['trainer-0']);
 });
 
-it('a trainer that exits cleanly is not replaced if the job ends within the restart delay', async (context) => {
+it('a trainer that exits cleanly just before the job ends is not restarted', async (context) => {
   const run = keeping(context, 1, () => 'read -r _');
   run.says('Training', 1, begun);
   run.children[0]?.writeLine('finish');
@@ -194,7 +194,7 @@ it('a trainer that ran out of memory is not restarted until the requested traine
   assert.deepEqual(run.lost, []);
 });
 
-it('a trainer that ran out of memory is restarted if the job cannot proceed without all trainers', async (context) => {
+it('a trainer that ran out of memory is restarted while the job is waiting for trainers to join', async (context) => {
   const run = keeping(context, 2, (name, before) => (name === 'trainer-1' && before === 0 ? outOfMemory : stays));
   run.says('Training', 2, begun);
   await until(() => run.warnings.length === 1);
@@ -292,7 +292,7 @@ it('the restart backoff is not reset for a trainer that has connected but never 
   assert.deepEqual(run.waits(), [1000]);
 });
 
-it('a trainer is still restarted after an outdated rejection event is delivered a second time', async (context) => {
+it('a replayed "trainerRefused" event does not prevent a killed trainer from being restarted', async (context) => {
   const run = keeping(context, 1);
   const refused = { kind: 'trainerRefused', trainer: 'trainer-1', code: 'EngineClassMismatch', message: 'other bits' };
   run.says('Training', 1, refused);

@@ -24,7 +24,7 @@ test("the CLI's program name defaults to thaw", () => {
   assert.equal(processWorld(own, {}).world.command, 'thaw');
 });
 
-test("a command's non-zero exit status is not overwritten by a later status", () => {
+test('the first non-zero exit status that a command sets is final', () => {
   const { world, status } = processWorld(fakeProcess(started).own, {});
   const statuses = [0, 2, 1, 0].map((wanted) => {
     world.exitWith(wanted);

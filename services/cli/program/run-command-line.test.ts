@@ -35,7 +35,7 @@ test('an error is printed with exit status 1, or 130 if the user cancelled the c
   }
 });
 
-test('a command name from another tool, such as train, gets a hint at the Thaw equivalent', async () => {
+test('an unknown command such as "thaw train" suggests the equivalent command, "thaw run"', async () => {
   for (const [meant, names] of Object.entries({
     run: ['train', 'fit', 'finetune', 'fine-tune', 'start'],
     evaluate: ['test', 'eval', 'val', 'score'],

@@ -26,7 +26,7 @@ test('the comparison page omits the hyperparameter chart if all runs have the sa
   assert.match(page([]), /No run .*No epoch/s);
 });
 
-test('the comparison page sorts runs without a metric as worst, for both accuracy and loss', () => {
+test('the comparison page ranks a run without an accuracy or loss value as the worst', () => {
   const sortedAs = (metric: string): string | undefined => {
     const html = comparePage({ title: '', lead: '', metric, runs: [run(3, null)], bestJob: null });
     return /data-[a-z]+="(-?1\.79\d*e\+308)"/.exec(html)?.[1];
@@ -61,7 +61,7 @@ test('a hyperparameter with over eight numeric values is plotted on a linear or 
   assert.equal(placeOfSecond([0, 10, 20, 30, 40, 50, 60, 70, 100]), 10, '0 has no logarithm');
 });
 
-test('the comparison page shows mean and standard deviation, not a best run, if all runs have test metrics', () => {
+test('the comparison page of a cross-validation shows mean and standard deviation instead of a best run', () => {
   const runs = [{ ...run(1, 0.9), test: { loss: 0.5, accuracy: 0.75 } }, run(2, 0.5)];
   const tested = { metrics: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }] };
   const text = textOf(comparePage({ title: '', lead: '', metric: 'accuracy', runs, bestJob: null, tested }));
@@ -102,7 +102,7 @@ test('the cross-validation page shows the pooled macroF1 metric under its displa
   assert.match(textOf(html), /pooled folds macro-F1 0\.60+ ± 0\.050+ 0\.650+ Out-of-fold/);
 });
 
-test("hyperparameter plots use each trial's metric at the first pruning round, else at its best epoch", () => {
+test("hyperparameter plots show the metric from a sweep's first pruning round, if there was one", () => {
   const early = page([{ ...run(1, 0.9), early: 0.25 }, run(2, 0.5)]);
   assert.match(early, /<title>run 1: rate 1, 25\.0 %<.*first comparison/s);
   assert.match(page([run(1, 0.9), run(2, 0.5)]), /<title>run 1: rate 1, 90\.0 %<.*best epoch/s);

@@ -53,7 +53,7 @@ it('the run list shows the test loss if a run has no other test metric', () => {
   ]);
 });
 
-it('the run list truncates folder names only as needed and wraps the settings', () => {
+it('the run list truncates a long folder name and wraps long settings to fit the terminal', () => {
   const settings = Object.fromEntries([...'abcde'].map((letter) => [letter, letter.repeat(25)]));
   const { a, b, c, d } = settings;
   assert.deepEqual(runsLines([{ ...run, folder: 'out/films-of-the-year', settings }], { columns: 64, shown }), [

@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import { followLink, linkedFolder } from './follow-link.ts';
 
-it('the model server retries if loading fails after the model symlink points to a new model', async (context) => {
+it('the model server retries a failed reload after the model symlink has changed', async (context) => {
   const folder = await realpath(await temporaryFolder(context));
   const at = (name: string): string => path.join(folder, name);
   for (const run of ['a', 'b']) await mkdir(at(run));

@@ -59,7 +59,7 @@ test('/generate accepts a plain-text body or a form', async () => {
   assert.deepEqual([asked.at(-1)?.text, asked.at(-1)?.tokens], ['a b', 5]);
 });
 
-test('/generate streams text and errors as server-sent events on request', async () => {
+test('/generate responds with server-sent events if the client asks for streaming', async () => {
   const end = 'data: {"tokens":2,"ended":true,"seconds":0.5}\n\n';
   const events = `data: {"text":"a"}\n\ndata: {"text":"b"}\n\n${end}`;
   assert.deepEqual(await post({ text: 'a b', stream: true }), [200, events]);

@@ -64,7 +64,7 @@ test('the model server returns 400 for invalid requests, 503 when unavailable an
   assert.deepEqual(errorResponse(tooBusy()).body, { error: tooBusy().message });
 });
 
-test("the model server's Prometheus metrics count requests per status code and the total of samples", async () => {
+test('the model server exports request and sample counts as Prometheus metrics', async () => {
   const registry = new Registry();
   const metrics = servingMetrics(registry, () => 3);
   metrics.recordResponse(200, 5, 0.5);

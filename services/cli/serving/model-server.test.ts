@@ -131,7 +131,7 @@ test('/predict accepts texts and questions as JSON', async (t) => {
   assert.equal(await heardAs('{sic} is a text', texts), '{sic} is a text');
 });
 
-test('the model server rejects an unknown Host header, and HTML-escapes the model name on the demo page', async () => {
+test('the model server returns 403 for an unknown Host header, and escapes HTML in the model name', async () => {
   const { hostname, port } = new URL(url);
   const status = await new Promise((resolve) => {
     request({ hostname, port, headers: { host: 'example.com' } }, ({ statusCode }) => resolve(statusCode)).end();

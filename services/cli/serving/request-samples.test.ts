@@ -45,7 +45,7 @@ test('samples in a batch request are named by their file name or array index', a
   assert.deepEqual(await named(part, 'multipart/form-data; boundary=x'), [true, 'a.txt']);
 });
 
-test('the help text for the expected request body matches the golden file for each task', () => {
+test("the description of each task's expected request body matches the golden file", () => {
   const tasks = ['imageClassification', 'textClassification', 'questionAnswering'] as const;
   golden(
     'expected bodies',

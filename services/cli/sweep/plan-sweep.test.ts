@@ -24,7 +24,7 @@ test('the plan for a grid search with successive halving matches the golden file
   golden('grid search', lines.slice(0, 7));
 });
 
-test("a sweep plan shares no stage between trials if the first stage's learning rate varies", async (context) => {
+test('the plan for a Bayesian learning-rate search matches the golden file', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10, classes: ['a', 'b'], size: 8 } });
   const parameters = { 'train.schedule.stages[0].learningRate': { logUniform: { min: 0.001, max: 0.1 } } };

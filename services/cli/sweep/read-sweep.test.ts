@@ -40,7 +40,7 @@ test("a sweep with an inline job resolves model and data paths relative to the s
   assert.deepEqual(read, { text, fileName: 'sweeps/rates.yaml', baseDir: path.join(cwd, 'sweeps'), named: null, set });
 });
 
-test('trials cannot share stages if they differ in seed, head, model source or data source', async (context) => {
+test('a sweep reuses no training between trials that differ in seed, head, model or dataset', async (context) => {
   const cwd = await temporaryFolder(context);
   const images = { perClass: 10, classes: ['a', 'b'], size: 8 };
   await writeTinyJob(cwd, { images });

@@ -120,7 +120,7 @@ test('a sweep stopped with Ctrl-C resumes with its interrupted trial', async (co
   assert.deepEqual([number, goesOn, trainers, fresh >= before], [2, true, 2, true]);
 });
 
-test('a sweep fails after too many failed trials and retries them on resume', async (context) => {
+test('a sweep fails if too many trials fail, and succeeds on resume by retrying the failed trials', async (context) => {
   const outcomes: Outcome[] = ['fails', 9, 5, 9];
   const { folder, numbers, resume } = await aMachine(context, () => outcomes.shift() as Outcome);
   const { out } = await storeSweep(folder, { text: aSweepFile({ failuresMax: 0 }) });
@@ -182,7 +182,7 @@ test("a resumed sweep reuses a finished trial's test result, even if the project
 });
 
 test(
-  'two sweep trials with an identical first stage run concurrently once that stage is trained',
+  'two sweep trials run concurrently after their common first training stage has finished',
   waitsForOthers,
   async (context) => {
     let begin = (): void => undefined;
@@ -246,7 +246,7 @@ test('a sweep.json file with a newer format version is rejected', async (context
   await assert.rejects(readSweepRecord(out), { code: 'VersionUnknown', message: /version 2; .* version 1$/ });
 });
 
-test("a line break in the header comment of a trial's job file is replaced by a space", async (context) => {
+test("a multi-line comment is written to a trial's job file as a single line", async (context) => {
   const file = path.join(await temporaryFolder(context), 'job.yaml');
   await writeTrialJob(file, 'The best of a\nfile', { kind: 'FineTuneJob' });
   assert.equal(await readFile(file, 'utf8'), '# The best of a file\nkind: FineTuneJob\n');

@@ -22,7 +22,7 @@ test('a sweep trial waits while another trial trains an identical first stage', 
   assert.deepEqual(begun, ['a', 'c', 'b', 'd']);
 });
 
-test('trials do not wait for each other if no stage is shared', async () => {
+test('sweep trials start without waiting if they have no training stage in common', async () => {
   const stages = new SharedStages({ sharedStages: 0, early: [] });
   assert.equal(await stages.enter({ settings: {} }), nothingShared);
   assert.equal(await stages.enter({ settings: {} }), nothingShared);

@@ -136,7 +136,7 @@ test('a terminal shows a live status line per running trial, below the finished 
   assert.deepEqual([screen.cursorVisible, process.listenerCount('SIGTSTP')], [true, guards]);
 });
 
-test("a resumed sweep's output shows the trials finished earlier and the trial being tested", () => {
+test('a resumed sweep prints how many trials had already started and which trial is the best', () => {
   const { err } = shown('plain', (view) => {
     view.begin({ ...(beginning as object), trials: [best], rules: { trials: 4, rungs: [] } } as never);
     view.finishing(best);

@@ -30,7 +30,7 @@ test("two trainers halve a trial's estimated time for feature extraction and tes
   assert.equal(await timesOf({ trainers: { engine: 'wasm' } }), null);
 });
 
-test('the sweep time estimate assumes that folds share cached features until the backbone is fine-tuned', async (context) => {
+test('the time estimate for cross-validation assumes that folds reuse the features of a frozen backbone', async (context) => {
   const timesOf = await reckoning(context);
   const stagesOf = async (fold: string, learningRate: number) => {
     const stages = [
@@ -55,7 +55,7 @@ test('the sweep time estimate assumes that folds share cached features until the
   );
 });
 
-test('a machine with capacity for seven trainers runs three two-trainer trials concurrently', () => {
+test('a machine with capacity for seven trainers runs three trials at once if each needs two trainers', () => {
   // The machine has room for seven and a half trainers.
   const needs = { trainers: 2, processors: usableCpuCores() / 7.5, memoryBytes: 1 };
   assert.deepEqual([trialConcurrency({ needs, order: [] }), trialConcurrency({ needs, order: [] }, 1)], [3, 7]);

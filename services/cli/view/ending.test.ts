@@ -76,7 +76,7 @@ it("the summary compares a language model's perplexity and completions before an
   assert.match(text, /^prompt +All rights\npretrained +the the\nfine-tuned +reserved\.$/m);
 });
 
-it('the run summary states how many samples were checked for near-duplicates if not all were checked', () => {
+it('the run summary shows how many samples a partial near-duplicate check covered', () => {
   const samples = { train: 122, validation: 16, test: 16 };
   const textOf = (compared: Readonly<Record<'train' | 'validation' | 'test', number>>, test: number): string => {
     const nearDuplicates = { compared, found: { validation: 0, test }, listed: [] };

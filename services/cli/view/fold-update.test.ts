@@ -22,7 +22,7 @@ function atStep(step: number, loss: number, state = 'Training') {
 describe("the view state built from a run's events", () => {
   const end = folded(run.updates);
 
-  it('lists the stages, each with its first and best epoch', () => {
+  it('records the starting epoch and the best epoch of each training stage', () => {
     assert.deepEqual(
       end.stages.map(({ name, firstEpoch, best }) => [name, firstEpoch, best?.epoch, best?.validation.accuracy]),
       [

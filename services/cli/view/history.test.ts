@@ -40,7 +40,7 @@ it('the event history prints every event in full if the output is not a terminal
   golden('history-plain', shown.map((spans) => `${paint(spans, false)}\n`).join(''));
 });
 
-it("the event history prints a job's start event in the warning style if the job has warnings", () => {
+it('the "job started" line is styled as a warning if the job has warnings', () => {
   const started: JobEvent = {
     kind: 'jobStarted',
     uid: 'u',

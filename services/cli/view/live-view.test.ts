@@ -172,7 +172,7 @@ it('a terminal of unknown width is assumed to have 80 columns', () => {
   assert.deepEqual(terminal.screen.lines().slice(0, 2), [`warning: ${'a'.repeat(70)}`, 'b']);
 });
 
-it('the live view leaves minor events out of the event history', () => {
+it('the live view leaves minor events, such as a trainer joining, out of the event history', () => {
   const { stream, screen } = fakeTerminal({ columns: 81, rows: 24 });
   let monotonic = 5000;
   const clock = { monotonic: () => monotonic, wall: () => run.began };

@@ -31,7 +31,7 @@ function aPipe() {
   return fakeTerminal({ columns: 80, rows: 24, isTTY: false, colours: true });
 }
 
-it('the plain view prints a whole run without terminal escape codes, and only the summary to stdout', () => {
+it("the plain-text view prints a run's progress without terminal escape codes", () => {
   const { at, stdout, text } = aView();
   at(100).starting('starting nats-server');
   at(900).starting('starting the coordinator');
@@ -80,7 +80,7 @@ it('the plain view prints a progress line only after ten seconds without output'
   ]);
 });
 
-it('the plain view keeps printing progress during a model export, even without coordinator updates', () => {
+it('the plain-text view prints a progress line every ten seconds during a model export', () => {
   const { at, frame, text } = aView();
   at(0).update(overTheWire({ status: { state: 'Exporting', reason: 'writing the model' }, events: [] }));
   for (const time of [9000, 10_000, 20_000]) {

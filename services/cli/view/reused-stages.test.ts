@@ -33,7 +33,7 @@ it('the event history shows which job trained a reused stage, when, and for how 
   );
 });
 
-it('the run view numbers epochs from 1 in a stage that follows a reused stage', () => {
+it('displayed epoch numbers restart at 1 after a training stage that was loaded from the cache', () => {
   const play = new JobDriver(plan, kept.slice(0, 1)).gather(2).runToEnd(script);
   const { state, text } = shown(play);
   assert.deepEqual(

@@ -67,7 +67,7 @@ test('the status of a sweep shows the number of trials tried and the best trial'
   assert.equal(oneLineStatus(sweep), 'digits training, 4 of 9 trials');
 });
 
-test('the one-line status shows the stage, or the reason why training is not running', () => {
+test('the one-line status shows progress during training, and "suspended" for a suspended run', () => {
   assert.equal(oneLineStatus(training), 'stage "block5", epoch 3, 41.6 %, about 1:23 left, 1/2 trainers');
   const waiting = { ...training, state: 'Suspended', code: 'Suspended', message: 'by its user', trainersReady: 0 };
   assert.equal(oneLineStatus({ ...waiting, trainersWanted: 0 } as never), 'digits suspended');
@@ -82,7 +82,7 @@ test("a sweep's status shows the mean test accuracy if all trials were evaluated
   assert.deepEqual(linesOf(sweep, {}), ['a succeeded', 'test        accuracy 80.0 % ± 5.0 %, over all trials']);
 });
 
-test('the status of a cluster run shows the available fields and omits values not measured yet', () => {
+test('the status of a run omits metrics and remaining time that have not been measured yet', () => {
   const known = { stageName: 'head', epochInStage: 0, step: 0, ratio: 0, metrics: {}, remainingSeconds: 0 };
   const progress = { ...known, now: 'features 15%', advice: 'more would help' };
   const facts = { name: 'digits', running: true, state: 'Training', trainersReady: 1, trainersWanted: 1, progress };
@@ -99,7 +99,7 @@ test('the status of a cluster run shows the available fields and omits values no
   assert.equal(oneLineStatus({ ...facts, state: 'Pending', trainersWanted: 0 }), 'digits pending, 1/0 trainers');
 });
 
-test('the status of a pending run shows the reason for waiting only once', () => {
+test('the status of a pending run does not repeat the reason for waiting', () => {
   const waiting = {
     name: 'a',
     running: true,

@@ -60,7 +60,7 @@ for (const [what, columns, text, expected] of [
   });
 }
 
-test('an ended status watch ignores updates and removes its signal listener', () => {
+test('after the status watch ends, it prints no more updates and leaves no signal listener', () => {
   const { stream, writes } = fakeTerminal({ columns: 80, rows: 24 });
   const guards = process.listenerCount('SIGTSTP');
   const watch = createStatusWatch(stream, {});

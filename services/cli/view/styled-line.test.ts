@@ -19,7 +19,7 @@ it('a truncated line fits the width, keeps a prefix of the text and ends with an
   );
 });
 
-it('truncating a terminal line measures the width across all of its styled spans', () => {
+it('a line that mixes text styles is truncated to the terminal width', () => {
   const spans = [span('stage ', 'bold'), span('模型 epoch')];
   assert.equal(textOf(truncateLine(spans, 9)), 'stage 模…');
   assert.equal(textOf(truncateLine(spans, 6)), 'stage…');

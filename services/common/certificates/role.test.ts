@@ -21,7 +21,7 @@ for (const { names, identity } of cases) {
   });
 }
 
-it('an identity round-trips through subject alternative names', () => {
+it('a role and job ID are encoded as X.509 subject alternative names and parsed back unchanged', () => {
   for (const job of [null, '01A']) {
     const identity = { role: 'broker', job } as const;
     const names = identityUris(identity).map((uri) => `URI:${uri}`);

@@ -19,7 +19,7 @@ function aJob(metadata: Partial<FineTuneJob['metadata']>, pvc?: string): FineTun
   } as FineTuneJob;
 }
 
-test('looking up a Kubernetes status condition by type also finds a condition whose status is False', () => {
+test('a Kubernetes status condition is found by its type, even if its status is False', () => {
   const conditions = [
     { type: 'Running', status: 'False' },
     { type: 'Failed', status: 'True' },
@@ -53,7 +53,7 @@ test('a job\'s output is stored on the configured PVC, which defaults to "thaw"'
   assert.equal(resultUri(aJob({}, 'disk')), 'pvc://disk/jobs/team/flowers');
 });
 
-test('a run created by a recurring job is not itself treated as a recurring job', () => {
+test('a job with spec.repeat counts as recurring, unless it has the thaw.dev/run-of label', () => {
   const spec = { repeat: {} } as FineTuneJob['spec'];
   const jobs = [aJob({}), { ...aJob({}), spec }, { ...aJob({ labels: { 'thaw.dev/run-of': 'flowers' } }), spec }];
   assert.deepEqual(jobs.map(isRepeating), [false, true, false]);

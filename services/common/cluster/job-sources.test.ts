@@ -23,7 +23,7 @@ test('the local model and data paths of a job are collected and normalized for u
   assert.deepEqual(fileSources(aJob({})), []);
 });
 
-test('data.source is not treated as a dataset if the train, validation and test paths are all given', () => {
+test("the train and validation folders, not data.source, are a job's datasets if the split is explicit", () => {
   const folders = { train: 'file:a', validation: 'file:b', test: 's3://bucket/c' };
   const sources = uncheckedFileSources(aJob({ data: { source: 'file:all', split: { folders } } }));
   assert.deepEqual(
@@ -44,7 +44,7 @@ test("a path outside the job file's folder is rejected, with a symlink as the re
   assert.throws(() => fileSources(data('..')), /`ln -s \.\. data`.* file:data$/);
 });
 
-test('paths under jobs/ and cache/ are recognized as already being on the cluster', () => {
+test('a data path under jobs/ or cache/ is treated as already stored on the cluster', () => {
   const isThere = (location: string) => isInClusterFolder({ field: [], kind: 'data', location });
   assert.deepEqual(['jobs/team/a/model', 'cache/x', 'jobs2/a', 'data/jobs'].map(isThere), [true, true, false, false]);
 });

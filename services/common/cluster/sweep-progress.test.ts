@@ -30,7 +30,7 @@ test("a finished trial's score is the best validation metric of its last trainin
   assert.equal(progressOf({ ...soFar, metric: 'macroF1', isTrained: true }).standing, null);
 });
 
-test('sweep progress reports the best trial and the number of trials that have a score or have failed', () => {
+test('sweep progress reports the best trial and how many trials have been tried', () => {
   const plan = {
     parsed: { sweep: { metadata: { name: 'rates' } } },
     rules: { trials: 9, isLessBetter: false },

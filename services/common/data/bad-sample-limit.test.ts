@@ -21,7 +21,7 @@ test('the default bad-sample limit is up to five samples in a small split, and 5
   );
 });
 
-test('the bad-sample limit is shown as a count or a percentage, whichever applies', () => {
+test('the default bad-sample limit is displayed as "2" for 8 samples and as "5 %" for 1000 samples', () => {
   assert.deepEqual(
     [allowedText(byDefault, 8), allowedText(byDefault, 1000), allowedText({ maxBadSamples: 0.001 }, 8)],
     ['2', '5 %', '0.1 %'],

@@ -23,7 +23,7 @@ test('the class summary lists every class if there are few, and only the rarest 
   assert.equal(textOf(many, counts), '20 classes of 12 to 31 samples (fewest are c19: 12, c18: 13, c17: 14)');
 });
 
-test('a sample with several classes is counted once per class, in its own split', () => {
+test('per-class sample counts include an image only once, even if it has two boxes of that class', () => {
   const shows = (...labels: readonly number[]): Uint8Array => {
     const boxes = labels.map((label) => ({ label, edges: [0, 0, 1, 1], isIgnored: false }) as const);
     return packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes });

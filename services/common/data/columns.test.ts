@@ -14,20 +14,20 @@ test('a packed string column supports length, iteration and at() like an array',
   );
 });
 
-test('two packed string columns with the same bytes but different string boundaries are not equal', () => {
+test('string columns with different entries are unequal, even if the concatenated text is identical', () => {
   const equals = (others: string[]): boolean => column.equals(textColumn(others, (text) => text));
   assert.deepEqual([equals(texts), equals(['a/1.pn', 'g', ...texts.slice(2)])], [true, false]);
   assert.equal(equals(['b/1.png', ...texts.slice(1)]), false);
 });
 
-test('a packed array of file hashes can be reduced to a subset of shortened hashes', () => {
+test('selecting entries from a column of hashes can truncate each hash to a prefix', () => {
   const digests = new DigestColumn(Buffer.from('00112233445566778899aabb', 'hex'), 8);
   assert.deepEqual([...digests], ['00112233', '44556677', '8899aabb']);
   assert.deepEqual([...digests.pick(Uint32Array.of(2, 0), 4)], ['8899', '0011']);
   assert.deepEqual([digests.at(3), digests.at(-1), digests.at(-4)], [undefined, '8899aabb', undefined]);
 });
 
-test('growable arrays of integers, strings and byte buffers return each appended entry by index', () => {
+test('a growable array returns every appended integer, string or buffer by index', () => {
   const [counts, names, pieces] = [new CountList(), new TextList(), new PieceList()];
   for (let i = 0; i < 1000; i++) {
     counts.push(i);
@@ -57,7 +57,7 @@ test('strings are sorted stably by their UTF-8 bytes', () => {
   assert.deepEqual([...list.order()], [5, 2, 0, 4, 3, 1]);
 });
 
-test('appending a very long entry to a growable array of byte buffers preserves all entries', () => {
+test('a growable array keeps its earlier entries when a very long buffer is appended', () => {
   const [pieces, long] = [new PieceList(), '猫'.repeat(2000)];
   for (const text of ['a', long]) pieces.push(Buffer.from(text));
   const packed = pieces.packed();

@@ -9,7 +9,7 @@ test('every earlier version of the dataset reader is documented in earlier-rules
   assert.deepEqual([...new Set(versions)], earlierRules);
 });
 
-test("a run from an older release keeps that release's dataset-reading behavior", () => {
+test('legacy dataset-reading rules apply only to runs that recorded an old enough rules version', () => {
   assert.deepEqual(
     [isReadBy(2, 1), isReadBy(2, 2), isReadBy(2, 3), isReadBy(3, undefined)],
     [true, true, false, false],

@@ -4,7 +4,7 @@ import { fc } from '../../../test/support/fast-check.ts';
 import { stepsPerEpoch } from '../schedule/steps.ts';
 import { epochOrder, microBatchRows, viewOf, viewStream } from './epoch-order.ts';
 
-test('an epoch takes every sample of a shard once, in steps whose sizes differ by at most one', () => {
+test('an epoch splits a shard into batches of nearly equal size that contain every sample once', () => {
   const sizes = fc.record({ length: fc.integer({ min: 1, max: 300 }), microBatch: fc.integer({ min: 1, max: 40 }) });
   fc.assert(
     fc.property(sizes, fc.nat(5), ({ length, microBatch }, epoch) => {

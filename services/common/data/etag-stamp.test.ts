@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { etagStamp } from './etag-stamp.ts';
 
-test('an ETag is hashed to get a file fingerprint, unless the ETag is already an MD5 hash', () => {
+test("a file's fingerprint is its ETag if the ETag is a plain MD5, and a hash of the ETag otherwise", () => {
   const md5 = '0123456789abcdef0123456789abcdef';
   assert.equal(etagStamp(`"${md5}"`), md5);
   for (const other of [`"${md5}-2"`, `W/"${md5}"`, md5]) {

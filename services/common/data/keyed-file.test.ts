@@ -15,7 +15,7 @@ test('a key-value file shared by two writers returns the latest value of each ke
   assert.deepEqual([reopened.get('a'), reopened.get('b'), reopened.get('c')], [2, ['Löwe 猫\n\u2028'], undefined]);
 });
 
-test('a key-value file ignores a partly written line, even after another entry is appended', async (context) => {
+test('a key-value file ignores a truncated last line, even after a new entry is appended', async (context) => {
   const file = path.join(await temporaryFolder(context), 'entries');
   const line = 'b 12.5';
   for (let length = 1; length <= line.length; length++) {

@@ -71,14 +71,14 @@ test('a dataset manifest preserves file fingerprints, time ranges and byte offse
   assert.deepEqual([train.contents, asArrays(behind)], [undefined, asArrays(manifest.sets.test)]);
 });
 
-test('clips from the same video have the same file ID, but files in the same archive have different IDs', () => {
+test('two clips of one video are identified as one file, and two members of an archive as two files', () => {
   const { offsets, ...ofOneFile } = { ...stretched, paths: ['a.mp4', 'a.mp4'], stamps: ['00', '00'] };
   const different = (of: typeof identityOf, columns: SampleColumns) => new Set([of(columns, 0), of(columns, 1)]).size;
   assert.deepEqual([different(identityOf, ofOneFile), different(fileIdentityOf, ofOneFile)], [2, 1]);
   assert.equal(different(fileIdentityOf, { ...ofOneFile, offsets }), 2);
 });
 
-test("a sample's identity is its content hash, or else is derived from its file fingerprint and sample ID", () => {
+test('a sample without a content hash is identified by its file fingerprint and name', () => {
   assert.deepEqual([identityOf({ ...listed, contents }, 1), identityOf(listed, 1)], [contents[1], undefined]);
   assert.equal(identityOf(stretched, 1), digestOf(`${contents[1]} bé`).slice('sha256:'.length, -32));
   assert.deepEqual([fileNameOf(listed, 0), fileNameOf(stretched, 0)], ['x/a.png', 'x/a.png:512']);
@@ -93,13 +93,13 @@ test("a clip's time range is stored in milliseconds and read back unchanged, eve
   );
 });
 
-test('a manifest stores sample paths only once if they equal the sample IDs', () => {
+test('a dataset manifest does not duplicate sample paths that equal the sample IDs', () => {
   const { retention: _retention, ...sets } = readManifest(writeManifest(manifest)).sets;
   assert.equal(sets.validation.paths, sets.validation.ids);
   assert.throws(() => columnsOf({ sets }, 'retention'), /no split "retention"/);
 });
 
-test("a file's ID changes with the file's fingerprint if no content hash is known", () => {
+test('a file without a content hash gets a new ID when its fingerprint changes', () => {
   const { offsets: _offsets, timeRanges, ...looked } = { ...stretched, stamps: ['00', '00'] };
   assert.equal(fileIdentityOf({ ...listed, contents, timeRanges }, 1), contents[1]);
   assert.equal(fileIdentityOf(looked, 1), identityOf(looked, 1));

@@ -27,7 +27,7 @@ before(async () => {
 
 const content = createHash('sha256').update('one two three').digest('hex').slice(0, 32);
 
-test('a sample stored as a byte range of a file is read at its offset, with its own length', async () => {
+test('reading a sample with an offset and a length returns only that byte range of the file', async () => {
   assert.equal(String(await readSampleFile({ file, bytes: 3, content: undefined, offset: 4 })), 'two');
   assert.equal(String(await readSampleFile({ file, bytes: 13, content: undefined })), 'one two three');
 });
@@ -128,7 +128,7 @@ test("a file's change fingerprint contains the inode, size, mtime and ctime", as
   await assert.rejects(sampleStamp({ ...piece, bytes: 6 }), /found 5 bytes; expected the 6/);
 });
 
-test('when reading a sample embedded in a larger file, the offset counts from the start of the sample', async () => {
+test("a chunked read of a sample inside an archive takes an offset relative to the sample's start", async () => {
   const pieces: string[] = [];
   const sample = { file, bytes: 6, content: undefined, offset: 4 };
   for await (const piece of readSamplePieces(sample, { offset: 1, pieceBytes: 3 })) pieces.push(String(piece));

@@ -13,7 +13,7 @@ function aSet(labels: number[]): SampleColumns {
   return { ids, paths: ids, labels, byteLengths: labels.map(() => 1) };
 }
 
-test('every sample is in exactly one shard, and shard sizes and class counts differ by at most one', () => {
+test('sharding partitions the training samples evenly, both overall and per class', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(3), { maxLength: 200 }), fc.integer({ min: 1, max: 16 }), (labels, count) => {
       const classes = ['a', 'b', 'c', 'd'];
@@ -46,7 +46,7 @@ test('samples without class labels are distributed over the shards round robin',
   }
 });
 
-test('sharding keeps the clips of one long video adjacent', () => {
+test('samples are grouped by source video before they are split into shards', () => {
   const ids = ['a1', 'b1', 'a2', 'c1', 'b2', 'a3', 'd1'];
   const paths = ids.map((id) => `${id[0]}.mp4`);
   const train = { ...none, ids, paths, regions: new PieceList().packed(), timeRanges: [] };

@@ -4,7 +4,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { cachedFfmpeg } from '../../setup/locations.mjs';
 import { installedFfmpeg } from './ffmpeg-program.ts';
 
-test('ffmpeg is the binary that setup downloaded, never a binary on PATH', async (context) => {
+test('ffmpeg is looked up only in the download cache, not on PATH', async (context) => {
   const folder = await temporaryFolder(context);
   const env = { THAW_CACHE: `${folder}/cache`, PATH: folder };
   await writeFiles(folder, { ffmpeg: '' });

@@ -20,5 +20,5 @@ test('the npm package includes the docs that messages and the README refer to', 
   );
 });
 
-test('in a Git checkout, a docs page is referred to by its relative path', () =>
+test('in a Git checkout, the docs page recipes.md resolves to docs/recipes.md', () =>
   assert.equal(manualPage('recipes.md'), 'docs/recipes.md'));

@@ -20,7 +20,7 @@ it('only transient errors are retryable', () => {
   ]);
 });
 
-it('exactly three error codes mean that a trainer was disconnected from the coordinator', () => {
+it('BlobNotFound, CoordinatorLost and TermSuperseded are the only error codes that mean a disconnect', () => {
   assert.deepEqual(disconnectedCodes.toSorted(), ['BlobNotFound', 'CoordinatorLost', 'TermSuperseded']);
 });
 

@@ -78,7 +78,7 @@ test('a permanent error is rethrown immediately', async () => {
   assert.equal(attempts, 1);
 });
 
-test('a storage error is wrapped with its operation, path and reason, unless it is already a ThawError', () => {
+test('a file system error becomes a StorageFailed error that names the operation, path and reason', () => {
   const known = new ThawError('OutOfMemory', 'full');
   assert.equal(storageFailed(known, '/a', 'writing'), known);
   const failed = storageFailed(Object.assign(new Error('odd'), { code: 'EODD' }), '/a/b', 'writing the report');

@@ -51,7 +51,7 @@ describe("validation of a trainer's evaluation report", () => {
     it(name, () => assert.match(String(partsProblem({ ...good, parts }, { member: 0, partOwners: [0, 1] })), said));
   }
 
-  it('rejects a report that repeats one evaluation part and omits another', () => {
+  it('rejects a report that contains the same chunk of samples twice', () => {
     const said = partsProblem({ ...good, parts: [part, part] }, { member: 0, partOwners: [0, 0] });
     assert.match(said ?? '', / 2 parts \(1 .*expected 2$/);
   });

@@ -6,7 +6,7 @@ import { addSparse, denseOf, matrixOf, type SparseCounts, sparseOf, sparseProble
 const size = 12;
 const dense = fc.array(fc.oneof(fc.constant(0), fc.nat(1000)), { minLength: size, maxLength: size });
 
-it('sparse counts match their dense form, and their sum does not depend on order', () => {
+it('adding sparse count vectors in any order gives the same sum as adding dense vectors', () => {
   fc.assert(
     fc.property(fc.array(dense, { maxLength: 6 }), (all) => {
       const sums = Array.from({ length: size }, (_, cell) => all.reduce((sum, one) => sum + (one[cell] as number), 0));

@@ -12,7 +12,7 @@ test('training step metrics are unchanged after packing into an integer vector a
   assert.deepEqual(unpackMetrics(packMetrics(null, statistics)).metrics, { correct: 0 });
 });
 
-test('chat dataset statistics give the typical training reply length and the longest reply in any split', () => {
+test('chat dataset statistics include the mean and the maximum reply length', () => {
   const reply = (...classes: readonly number[]) => {
     const size = { width: classes.length, height: 1 };
     return packAnnotations({

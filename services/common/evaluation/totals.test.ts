@@ -23,7 +23,7 @@ function totalsOf(all: readonly Sample[]): Totals {
   return tally.totals();
 }
 
-it('evaluation totals do not depend on the order of samples or parts', () => {
+it('evaluation totals do not depend on the order in which samples are added', () => {
   fc.assert(
     fc.property(samples, fc.integer({ min: 1, max: 8 }), (all, size) => {
       const parts = Array.from({ length: Math.ceil(all.length / size) }, (_, i) => all.slice(i * size, (i + 1) * size));
@@ -60,7 +60,7 @@ it('summing evaluation losses throws an error if the total exceeds the safe inte
   assert.throws(() => addTotals([half, half]), /9007199254740992 of loss .*integer/);
 });
 
-it('each loss value is rounded to fixed point before it is added to the evaluation total', () => {
+it('evaluation losses are rounded to multiples of 2^-24 before they are summed', () => {
   const tally = newTally();
   for (const units of [0.75, 0.75, 2.25]) tally.add('loss', units * 2 ** -24);
   tally.count('hits', 10, 3);
@@ -73,7 +73,7 @@ it('each loss value is rounded to fixed point before it is added to the evaluati
   });
 });
 
-it('evaluation totals serialize identically regardless of the order in which parts are added', () => {
+it('partial evaluation results merge to identical JSON in any order', () => {
   const parts = ['b', 'a'].map((name) => ({ sums: { [name]: 1 }, counts: {}, kept: {} }));
   assert.equal(JSON.stringify(addTotals(parts)), JSON.stringify(addTotals(parts.toReversed())));
 });

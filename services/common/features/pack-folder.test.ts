@@ -55,7 +55,7 @@ test('an incomplete upload of cached features leaves no file', async (context) =
   assert.deepEqual(readdirSync(path.join(root, a.key)), ['level.json']);
 });
 
-test('a disk error fails only the current write, and later writes succeed', async (context) => {
+test('the feature cache accepts writes again after a write fails with a disk error', async (context) => {
   const { root, folder } = await aFolder(context, 1e6);
   writeFileSync(root, '');
   assert.match((await folder.write(a, aPack(a, 1))) ?? '', /ENOTDIR/);

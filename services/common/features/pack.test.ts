@@ -29,7 +29,7 @@ test('cached features are unchanged after encoding and decoding', () => {
   assert.deepEqual([isPackName(name), bytesOfPack(name)], [true, bytes.length]);
 });
 
-test('a flipped bit in a feature cache file is detected everywhere except in the timing metadata', () => {
+test('a flipped bit in a feature cache file is detected, unless it is in the recorded compute time', () => {
   const undetected = [...bytes.keys()].filter((at) =>
     decode(bytes.with(at, (bytes[at] as number) ^ 1))?.rows.every(Boolean),
   );
@@ -40,7 +40,7 @@ test('a feature cache file written for another cache key is rejected', () => {
   assert.equal(decode(bytes, { ...level, key: 'b'.repeat(64) }), null);
 });
 
-test("a feature cache file's name does not depend on how fast the trainer computed the features", () => {
+test('the name of a feature cache file does not depend on the recorded compute time', () => {
   assert.equal(encodePack(level, { origin, rowSeconds: 9 }, rows).name, name);
 });
 

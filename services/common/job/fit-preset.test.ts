@@ -77,7 +77,7 @@ test('unfrozen pretrained layers default to a low learning rate with warmup, unl
   assert.deepEqual(last({ facts, defaults: 1 }), [1e-3, 0]);
 });
 
-test('with enough samples, the last-blocks preset unfreezes the last third of the backbone in one stage', () => {
+test('the last-blocks preset unfreezes the last third of the backbone for 2000 or more samples', () => {
   const summary = (changes: Changes) => {
     const facts = { blocks: 18, ...changes.facts };
     const { stages } = resolved({ samples: 2000, train: preset('last-blocks'), ...changes, facts });
@@ -103,7 +103,7 @@ test('a job with the last-blocks preset gets the same settings when resumed', ()
   assert.deepEqual(resolved({ ...changes, overrides: { microBatch: job.train.microBatch } }), job);
 });
 
-test('a resumed job keeps its saved layer-wise LR decay if recomputing it differs only by rounding error', () => {
+test('a rounding difference does not change the layer-wise LR decay of a resumed job', () => {
   const decayWith = (...layerDecays: number[]) =>
     resolved({ train: preset('fastai'), overrides: { layerDecays } }).stages[1]?.layerDecay as number;
   const decay = decayWith();

@@ -4,7 +4,7 @@ import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-jo
 import { digestedFields } from './job-digest.ts';
 
 // A run resumes only with the same digest, so unused fields must not appear in it.
-test("a job's hash includes optional settings only if the job uses them", () => {
+test("optional settings, such as calibration, are left out of a job's hash unless they are set", () => {
   const plain = resolvedTinyJob({ spec: { trainers: { threads: 3 } } });
   const { preprocessing, cut, head } = plain.model;
   const split = { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 };

@@ -60,7 +60,7 @@ for (const setting of [
   'model.head=[{flatten: {}}]',
   'task=languageModeling',
 ]) {
-  test(`a job that sets ${setting} gets no large-dataset defaults, as in older releases`, () => {
+  test(`large-dataset defaults are not applied to a job that sets ${setting}`, () => {
     assert.deepEqual(resolved(200_000, [setting]), resolved(200_000, [setting, 'defaults=3']));
   });
 }
@@ -75,7 +75,7 @@ test('the default learning rate for adapters is not raised for a large dataset',
   }
 });
 
-test('a high default learning rate for adapters is lowered as the dataset grows', () => {
+test('a default adapter learning rate of 0.001 is lowered for datasets of 20,000 or more samples', () => {
   const rateOf = (samples: number) => resolved(samples, [adapters], {}, 1e-3).stages[0]?.learningRate;
   assert.deepEqual([19_999, 20_000, 320_000].map(rateOf), [1e-3, 6e-4, 3e-4]);
 });

@@ -200,7 +200,7 @@ test('a YAML alias resolves to its anchor', () => {
   assert.equal(parseJobFile(text, 'job.yaml').job.spec.data.source, 'file:model');
 });
 
-test('a file that is not a job is rejected at its first line', () => {
+test('an empty job file, a YAML list or a second YAML document is rejected with its line number', () => {
   for (const [text, start, keyword] of [
     ['', 'job.yaml:1:1: ', 'empty'],
     ['# nothing\n', 'job.yaml:1:1: ', 'empty'],
@@ -225,7 +225,7 @@ test('excessive nesting and oversized files are rejected', () => {
   assert.match(refusal(`# ${'x'.repeat(2 ** 20)}`).message, /found 1048578 characters; expected .* at most 1048576/);
 });
 
-test('all problems are reported together, the first twenty in full', () => {
+test('a job file error lists the first twenty problems and counts the rest', () => {
   const extra = (count: number): string => Array.from({ length: count }, (_, i) => `extra${i}: 1\n`).join('');
   assert.equal(refusal(job + extra(3)).message.split('\n').length, 3);
   const many = refusal(job + extra(23)).message.split('\n');

@@ -50,7 +50,7 @@ test('unset fields get their defaults', () => {
   });
 });
 
-test("the default schedule trains a classifier's head for 100 epochs, or an LM's last two blocks for 3", () => {
+test('the default schedule is 100 epochs for image classification and 3 for language modeling', () => {
   for (const [task, stage] of [
     ['imageClassification', { select: ['head/**'], length: { kind: 'epochs', epochs: 100 } }],
     ['languageModeling', { select: ['last(2)'], length: { kind: 'epochs', epochs: 3 } }],
@@ -116,7 +116,7 @@ test("--trainers overrides the replica count and limits without changing the job
     assert.equal(jobDigest(resolvedTinyJob(changes, { overrides: { trainers } }), digests), base);
 });
 
-test('without trainers.max, the shard count limits autoscaling but not manual scaling', () => {
+test('if trainers.max is unset, autoscaling is capped at the shard count, but --trainers can exceed it', () => {
   const limitsOf = (max: number | undefined, trainers: number) => {
     const job = resolvedTinyJob({ spec: { trainers: { max } } }, { overrides: { trainers } });
     assert.equal(jobDigest(job, digests), jobDigest(resolvedTinyJob(), digests));
@@ -151,7 +151,7 @@ for (const engine of ['tensorflow', 'wasm', 'cpu'] as const) {
   });
 }
 
-test('several threads per trainer are rejected if engine: auto falls back to WebAssembly', () => {
+test('a job with trainers.threads above 1 is rejected if the engine falls back to WebAssembly', () => {
   const changes = { spec: { trainers: { engine: 'auto', threads: 2 } } };
   assert.throws(() => resolvedTinyJob(changes, { facts: { hasTensorflow: false } }), {
     code: 'JobInvalid',
@@ -159,7 +159,7 @@ test('several threads per trainer are rejected if engine: auto falls back to Web
   });
 });
 
-test('augmentation defaults to eight views, unless the job or the resumed run sets a number', () => {
+test('augmentation makes eight copies of each sample by default', () => {
   const flips = { augment: [{ flip: {} }] };
   const viewsOf = (data: object, overrides = {}): number =>
     resolvedTinyJob({ spec: { data } }, { overrides }).data.views;
@@ -253,7 +253,7 @@ test('a chat job defaults to ten epochs if its dataset size is not yet known', (
   assert.deepEqual(resolveStages(spec, { blocks: 6 })[0]?.length, { kind: 'epochs', epochs: 10 });
 });
 
-test("a model's default head is replaced by average pooling if the job truncates the backbone", () => {
+test('the default head is global average pooling if the job cuts the backbone at an earlier layer', () => {
   const facts = { usualFeatures: { grid: 2, precision: 'float16' }, usualHead: [{ flatten: {} }] } as const;
   const stored = (features: object) => ({ kind: 'storedFeatures', ...features });
   for (const [model, layers] of [
@@ -268,7 +268,7 @@ test("a model's default head is replaced by average pooling if the job truncates
   }
 });
 
-test("adapters default to rank 8, alpha of twice the rank, and the model's default layers", () => {
+test('LoRA adapters default to rank 8, with alpha twice the rank', () => {
   const adaptersOf = (adapters: object) => resolvedTinyJob({ spec: { model: { adapters } } }).model.adapters;
   assert.deepEqual(adaptersOf({}), { rank: 8, alpha: 16, layers: ['backbone/**'] });
   assert.deepEqual(adaptersOf({ rank: 3, layers: ['last(1)'] }), { rank: 3, alpha: 6, layers: ['last(1)'] });
@@ -313,7 +313,7 @@ test('a resumed run keeps its previous micro-batch size, unless the job file spe
   );
 });
 
-test("a job's export formats and backbone output layer override the model's defaults", () => {
+test("the output.formats and model.cut options override the model's defaults", () => {
   const chosen = (spec: Fields) => {
     const { output, model } = resolvedTinyJob({ spec }, { facts: { formats: ['safetensors'], defaultCut: 'last' } });
     return [output.formats, model.cut];
@@ -342,7 +342,7 @@ test("custom head layers are preserved when the job's defaults are filled in", (
   assert.equal(ofTokens.model.head.length, 1);
 });
 
-test('a small dataset gets more epochs for chat, but not for language modeling', () => {
+test('a chat job defaults to more epochs if its dataset is small', () => {
   const epochsOf = (task: string, rows: number, more = ''): unknown => {
     const text = `task: ${task}\nmodel: {source: 'hf:a/b', adapters: {rank: 8}}\ndata: {source: 'file:a.jsonl', shards: 4}\n${more}`;
     const { spec } = parseJobFile(text, 'a.yaml').job;

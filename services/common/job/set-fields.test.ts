@@ -12,7 +12,7 @@ test('a --set override creates missing parent objects', () => {
   assert.equal(job.spec.train.seed, 1);
 });
 
-test('a --set override replaces a parent value that is not an object', () => {
+test('--set train.seed=2 replaces train with an object if train was null, an array or a string', () => {
   for (const train of [null, [5], 'text']) {
     assert.deepEqual(set({ spec: { train } }, ' train.seed = 2'), { spec: { train: { seed: 2 } } });
   }
@@ -47,7 +47,7 @@ test('--epochs sets the epoch count of a preset or of a single-stage schedule', 
   assert.deepEqual(set(withSchedule({ stages }), 'epochs=5'), withSchedule({ stages: [{ name: 'a', epochs: 5 }] }));
 });
 
-test('--epochs caps the epochs of each stage in a multi-stage schedule, and rejects stages measured in steps', () => {
+test('--epochs limits every stage of a multi-stage schedule to that many epochs', () => {
   const withStages = (...stages: object[]) => ({ spec: { train: { schedule: { stages } } } });
   const capped = set(withStages({ epochs: 8 }, { epochs: 2 }, { epochs: 6 }), 'epochs=5');
   assert.deepEqual(capped, withStages({ epochs: 5 }, { epochs: 2 }, { epochs: 5 }));

@@ -137,7 +137,7 @@ for (const { what, value, factsOf, left } of cases) {
       });
     }
 
-    it('exclude only fields that exist', () => {
+    it('have no unknown field name on their exclusion list', () => {
       const unknown = left.filter((field) => !fields.some((path) => path === field || path.startsWith(`${field}.`)));
       assert.deepEqual(unknown, []);
     });
@@ -153,7 +153,7 @@ it("a job's settings hash ignores the paths of explicit train, validation and te
   assert.notEqual(jobSettingsDigest(explicit('file:a'), ''), jobSettingsDigest(job, ''));
 });
 
-it("a stage's settings digest covers the metric that selects its best epoch", () => {
+it("a training stage's hash changes with the metric used to select the best epoch", () => {
   assert.notEqual(stageSettingsDigest(stage, 'accuracy'), stageSettingsDigest(stage, 'loss'));
 });
 
@@ -178,7 +178,7 @@ describe("the cache keys of a stage's epochs", () => {
     });
   }
 
-  it('differ if another metric selects the best epoch', () => {
+  it('change with the metric used to select the best epoch', () => {
     assert.notEqual(epochSettingsDigest(steady, 'loss'), before);
   });
 });

@@ -53,7 +53,7 @@ test('expanding a short-form job leaves malformed values unchanged', () => {
   for (const given of [null, 'text', [1]]) assert.equal(completedJob(given, 'pets.yaml').value, given);
 });
 
-test('the field spec.task is located at the top level of a short-form job file', () => {
+test('the field path spec.task maps to the top-level key "task" in a job file without a spec section', () => {
   const [bare, long] = [completedJob({ task: 'chat' }, 'a'), completedJob({ spec: { task: 'chat' } }, 'a')];
   assert.deepEqual(bare.pathInFile(['spec', 'task']), ['task']);
   assert.deepEqual(bare.pathInFile(['metadata', 'name']), ['metadata', 'name']);

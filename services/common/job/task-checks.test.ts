@@ -74,7 +74,7 @@ test('test-time augmentation is allowed only for image and video classification 
   }
 });
 
-test('object detection rejects a flatten layer in the head, and single-label tasks reject multi-label columns', () => {
+test('a job is rejected if its head layers or label columns do not fit its task', () => {
   const changes = { ...plain, model: { input: undefined, head: [{ dropout: { rate: 0.1 } }, { flatten: {} }] } };
   const { spec } = parseJobFile(aTinyJob({ spec: changes }), 'job.yaml').job;
   const found = (task: typeof spec.task, more: object = {}) =>
@@ -89,7 +89,7 @@ test('object detection rejects a flatten layer in the head, and single-label tas
   assert.deepEqual(found('regression', { data: separated }), ['data.columns.separator: found separator']);
 });
 
-test('mixup is allowed on features for text classification, but is rejected for token classification', () => {
+test('text tasks reject mixup and CutMix, except mixup of features for text classification', () => {
   const ofMixing = (task: string, train: Fields) => problemsOf(task, { train }).filter((one) => /mix/.test(one));
   for (const kind of ['mixup', 'cutmix']) {
     assert.match(

@@ -117,7 +117,7 @@ test('a compressed COCO RLE string is encoded and decoded in the format of pycoc
   assert.deepEqual([encodeCocoRle(counts), decodeCocoRle(text)], [text, counts]);
 });
 
-test('the COCO RLE of a mask that covers the first and last pixel has a leading zero but no trailing zero', () => {
+test('COCO RLE counts start with 0 if a mask covers the first pixel, and do not end with 0', () => {
   assert.deepEqual(rleCountsOf({ height, borders: [0, 3, 30, 35] }, width), [0, 3, 27, 5]);
   assert.ok(isInMask({ height, borders: [0, 3] }, 0, 0));
 });

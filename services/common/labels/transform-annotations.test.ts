@@ -82,7 +82,7 @@ test('a keypoint exactly on the image border stays labeled, but a keypoint outsi
   );
 });
 
-test('a diagonal flip swaps paired keypoints, and a 90-degree rotation does not', () => {
+test('a diagonal flip swaps left and right keypoints, but a 90-degree rotation does not', () => {
   assert.deepEqual(movedPose({ xx: 0, xy: 1, yx: 1, yy: 0 })?.points[2], [2, 5, 1]);
   assert.deepEqual(movedPose({ xx: 0, xy: -1, yx: 1, yy: 0, left: 10 })?.points[1], [8, 5, 1]);
 });

@@ -16,7 +16,7 @@ test('a varint stores seven bits per byte, least significant first', () => {
   assert.deepEqual([reader.number(), reader.isAtEnd], [large[2], true]);
 });
 
-test('a QA answer label is serialized and read back unchanged, with or without its context window', () => {
+test('a question-answering label is unchanged after serialization and deserialization', () => {
   const window = {
     question: 'Wer?',
     text: 'Größe und Gewicht',

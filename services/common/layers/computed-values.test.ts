@@ -55,14 +55,14 @@ for (const [what, kind, config, shape, expected] of moved) {
   test(what, () => assertNear(computed(kind, config, [counted(...shape)]).dataSync(), expected));
 }
 
-test('the JoinWindows layer normalizes the features of each video window, then concatenates the windows', () => {
+test("the JoinWindows layer normalizes and concatenates the feature vectors of a video's segments", () => {
   const windows = tf.tensor([1, 3, 9, 5, 7, 2, 0, 8], [4, 2]);
   const joined = computed('JoinWindows', { windows: 2 }, [windows]);
   assert.deepEqual(joined.shape, [2, 1, 2, 2]);
   assertNear(joined.dataSync(), [-1, 1, 1, -1, 1, -1, -1, 1]);
 });
 
-test('batch normalization uses batch statistics if given, else moving statistics', () => {
+test('batch normalization uses the moving mean and variance unless batch statistics are passed in', () => {
   const weights = { gamma: tf.scalar(2), beta: tf.scalar(1), moving_mean: tf.scalar(3), moving_variance: tf.scalar(3) };
   const by = (moments: Call['moments']) =>
     computed('BatchNormalization', { epsilon: 1 }, [tf.tensor([[11]])], { weights, moments }).dataSync();
@@ -92,7 +92,7 @@ test('a 3D convolution kernel is collapsed to 2D only if it is constant over tim
   }
 });
 
-test('shifted-window attention masks out positions that wrapped around the top or side of the image', () => {
+test('Swin window attention does not attend across the image border after the cyclic shift', () => {
   const [alike, weights] = [tf.zeros([1, 1, 4, 1]), { distances: tf.zeros([9, 1]) }];
   const seen = (wrapped: readonly number[]) => {
     const config = { heads: 1, window: 2, windows: 1, wrapped };
@@ -136,7 +136,7 @@ test('attention over video patches matches a 3D RoPE reference, with and without
   );
 });
 
-test('causal attention treats the queries as the last tokens if there are fewer queries than keys', () => {
+test('causal attention aligns the mask to the last key if there are fewer queries than keys', () => {
   const [queries, keys] = [tf.zeros([1, 2, 1]), tf.zeros([1, 5, 1])];
   const seen = (more: Settings) =>
     computed('Attention', { heads: 1, causal: true, ...more }, [queries, keys, counted(1, 5, 1)]).dataSync();
@@ -195,7 +195,7 @@ for (const [what, kind, config, places, isTaped, convolutions] of [
   });
 }
 
-test('a grouped convolution merges small groups into convolutions of at most 64 channels', () => {
+test('a grouped convolution computes several small groups at once, up to 64 input channels per call', () => {
   for (const [groups, inputs, bundles] of [
     [8, 16, [64, 64]],
     [6, 16, [48, 48]],

@@ -119,7 +119,7 @@ test('exported Keras configs spell out defaults, which differ between Keras vers
   assert.deepEqual(keras('Attention', { heads: 2 }), { heads: 2, causal: false });
 });
 
-test('Keras configs contain exactly the options that affect the output', () => {
+test('each standard layer is exported with the expected Keras config', () => {
   const last = { data_format: 'channels_last' };
   const sliding = { kernel_size: [3, 2], strides: [2, 1], padding: 'same', dilation_rate: [1, 4], ...last };
   const convolving = { ...sliding, activation: 'relu', use_bias: false };
@@ -185,7 +185,7 @@ test('Keras augmentation and noise layers are classified as training-only', () =
   }
 });
 
-test('text layers and primitive ops export only the config options that they use', () => {
+test('text and tensor-operation layers are exported to Keras without unrelated config options', () => {
   const own: Readonly<Record<string, Config>> = {
     Embedding: { input_dim: 9, output_dim: 4 },
     Positions: { input_dim: 9, offset: 2 },
@@ -220,7 +220,7 @@ test('position embedding and RoPE layers accept a sequence of exactly the maximu
   }
 });
 
-test('each layer flag, such as isCustom or takesList, is set on exactly the expected layer types', () => {
+test('each layer trait, such as taking several inputs, is declared by exactly the expected layer types', () => {
   const kindsWith = (trait: keyof LayerKind) =>
     new Set(Object.keys(layerKinds).filter((kind) => layerKinds[kind]?.[trait]));
   const ofAxes = ['Take', 'Table', 'Arithmetic', 'Reduction', 'MatrixProduct'];

@@ -79,7 +79,7 @@ test("TIFF tag values are read in the file's byte order", () => {
   assert.equal(tiffTag(Uint8Array.of(0x49, 0x49), 274), undefined);
 });
 
-test('conflicting image settings are reported at their field paths', () => {
+test('the error for conflicting image options, such as preset and mean, names the offending field', () => {
   const found = (said: object) =>
     imageProblems({ source: 'builtin:inceptionV3', input: {}, augment: [], ...said } as Parameters<
       typeof imageProblems
@@ -197,7 +197,7 @@ test('the data check warns about unreadable images, and about a dataset whose im
   assert.match((await warn([0, 200], 'cut off\nat 5', 'x')).join('\n'), /^2 of 3 train images .*: 1\.png: cut off$/);
 });
 
-test('the model card describes tokenization of single texts and of pairs', () => {
+test('the model card shows how to call the tokenizer for a single text, a text pair and a question', () => {
   const { resizing } = textModality;
   assert.match(resizing({ tokens: 16 }), /^Text .*`AutoTokenizer`\..* 16\.$/);
   assert.match(resizing({ tokens: 16, hasPairs: true }), /text pair .*`tokenizer\(text, text_pair\)`/);

@@ -12,7 +12,7 @@ const side = 16;
 const ofImages = { height: side, width: side, resize: 'crop', ...pixelPresets.unit } as const;
 const ofClips = { ...ofImages, frames: 2, framesPerSecond: 5 };
 
-test('test-time augmentation spaces clips and crops evenly', () => {
+test('test-time augmentation combines evenly spaced video clips with evenly spaced crops', () => {
   assert.deepEqual(framingsOf(), [undefined]);
   assert.deepEqual(framingsOf({ clips: 1, crops: 3 }), [{ crop: 0 }, undefined, { crop: 1 }]);
   assert.deepEqual(
@@ -41,7 +41,7 @@ test('test-time augmentation defaults to one view, and allows at most 32 clips t
   assert.deepEqual([{ clips: 0 }, { clips: 33 }, { clips: 1.5 }, { crops: 0 }, { crops: 4 }].filter(isTaken), []);
 });
 
-test('test-time augmentation can use several clips without spatial cropping', () => {
+test('test-time augmentation with two clips and one crop uses the start and the end of the video', () => {
   assert.deepEqual(framingsOf({ clips: 2, crops: 1 }), [{ moment: 0 }, { moment: 1 }]);
   assert.equal(testViewsText({ clips: 2, crops: 1 }), '2 clips');
 });

@@ -18,7 +18,7 @@ test('image models, including vision transformers, have a fixed inference batch 
   assert.equal(blockSizeOf({ layers: [layer('Conv2D', [16, 16, 384]), layer('Reshape', [256, 384])] }), 32);
 });
 
-test('the inference batch size for video shrinks to a minimum of two as the patches per clip increase', () => {
+test('a video transformer with more patches per clip gets a smaller inference batch, but at least 2', () => {
   const sizeFor = (path: string, patches: number): number => {
     const input = { ...layer('InputLayer', [8, 112, 112, 3]), path };
     return blockSizeOf({ layers: [input, layer('Attention', [patches, 1024])] });

@@ -55,7 +55,7 @@ it("a model's embedding is taken before the final dropout and classifier layers"
   assert.deepEqual(upToEmbedding(graph, layer), layerChain([5, 3], ['hidden', 'Dense', { units: 4 }]));
 });
 
-it('per-token embeddings are the last hidden states before the output layer or token pooling', () => {
+it("per-token embeddings are taken from the model's last hidden states", () => {
   for (const [name, kind] of [
     ['predictions', 'Dense'],
     ['vocabulary', 'Dense'],

@@ -25,7 +25,7 @@ test('for dense prediction, a CNN backbone is cut at its last feature map with t
   }
 });
 
-test('feature map selection ignores layers after the configured last backbone layer', () => {
+test('the feature map for dense prediction never comes from a layer after the configured backbone end', () => {
   const graph = architectureOf('resnet50')?.build({ height: 224, width: 224 }) as Graph;
   const end = findFeatureMap(graph, { stride: 16, until: 'conv3_block4_out' });
   assert.equal(end?.cut, 'conv3_block4_out');
@@ -54,7 +54,7 @@ test('a text model has no spatial feature map', () => {
   );
 });
 
-test('a feature map is selected only if it has the requested stride in both height and width', () => {
+test("a layer with the wrong stride in height or width is not chosen as the backbone's feature map", () => {
   for (const [kind, config, cut] of [
     ['LayerNormalization', {}, 'last'],
     ['MaxPooling2D', { pool_size: [2, 1] }, 'fine'],

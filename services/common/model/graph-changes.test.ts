@@ -46,7 +46,7 @@ test('dropout applies after the position embeddings, in attention, and after bot
   assert.deepEqual(dropped({ attention: 0 }), []);
 });
 
-test("a model's output grid, channel count and regression scale are derived from its last layer", () => {
+test("a model's output size and regression scale are read from the last layer", () => {
   const outputOf = (outputShape: number[], given: Partial<Layer> = {}) =>
     modelOutput(aGraph(aLayer('a'), aLayer('b', { outputShape, ...given })));
   assert.deepEqual(outputOf([7]), { outputs: 7, scale: { scale: 1, offset: 0 } });
@@ -64,7 +64,7 @@ test("a model's output grid, channel count and regression scale are derived from
   }
 });
 
-test('the context length is the minimum over all position embeddings', () => {
+test('a model with several position embeddings has the context length of the shortest one', () => {
   const positions = (config: Layer['config']) => aLayer('p', { kind: 'Positions', config });
   assert.equal(contextLengthOf(aGraph(positions({ input_dim: 514, offset: 2 }))), 512);
   const rotary = aLayer('r', { kind: 'Rotary', config: { places: 100 } });
@@ -84,7 +84,7 @@ test('enabling sequence packing passes the token IDs to each attention layer', (
   assert.deepEqual(withoutPackedAttention(masked), masked);
 });
 
-test("the source model's original loss is inferred from its classifier's final activation", () => {
+test('the pretraining loss is inferred as cross-entropy for softmax, and binary cross-entropy for sigmoid', () => {
   const ending = (given: Partial<Layer>) => previousTaskLoss(aGraph(aLayer('end', given))).kind;
   assert.equal(ending({ config: { activation: 'softmax' } }), 'crossEntropy');
   assert.equal(ending({ kind: 'Softmax' }), 'crossEntropy');
@@ -145,7 +145,7 @@ test('a new sequence length is refused if it exceeds the context length or chang
   );
 });
 
-test("a model's output description includes the keypoint skeleton of its head", () => {
+test('the keypoint skeleton given to a new head can be read back from the model', () => {
   const skeleton = { names: ['nose'], mirrored: [0], sigmas: [0.1], links: [] };
   const head = [{ kind: 'convolution', filters: 10, size: 1, activation: 'linear', skeleton }] as const;
   const graph = replaceHead(layerChain([2, 2, 3]), { cut: 'input', head, inputShape: [2, 2, 3] });

@@ -9,11 +9,11 @@ import { inflate } from './inflate.ts';
 const layers = [kerasInput([6, 5, 3]), convolution('conv', ['input'], 2)];
 const images = readLayersModel(functional(layers), { prefix: 'backbone' }).graph;
 
-test('an image input is described as a single height x width x channels grid', () => {
+test("an image input has one spatial grid, with the image's height, width and channels", () => {
   assert.deepEqual(inputGrids(images), [{ offset: 0, height: 6, width: 5, channels: 3 }]);
 });
 
-test('each frame of a video input is treated as a separate height x width grid', () => {
+test('a video input has one spatial grid per frame', () => {
   const { graph } = inflate(images, new Map(), 2);
   const image = { height: 6, width: 5 };
   assert.deepEqual(inputGrids(graph), [
@@ -29,7 +29,7 @@ test('each frame of a video input is treated as a separate height x width grid',
   ]);
 });
 
-test('cached feature maps of different sizes are not treated as one spatial grid', () => {
+test('cached feature maps have no common spatial grid if they differ in height or width', () => {
   for (const [kind, config] of [
     ['MaxPooling2D', { pool_size: [2, 1] }],
     ['MaxPooling2D', { pool_size: [1, 2] }],

@@ -152,7 +152,7 @@ test('an input size that would change weight shapes is rejected', () => {
   );
 });
 
-test('rejects two layers with the same exported name', () => {
+test('replacing the head fails if a head layer and a backbone layer would be exported under the same name', () => {
   const graph = readLayersModel(
     functional([kerasInput(), convolution('head_output', ['input']), kerasLayer('Flatten', 'flat', ['head_output'])]),
     { prefix: 'backbone' },

@@ -87,7 +87,7 @@ test('inflation adds a time axis of length 1 to the 1x1 Reshape of a squeeze-and
   assert.deepEqual(shapeOf(inflated(graph, 4).graph, 'backbone/pixel'), [1, 1, 1, 3]);
 });
 
-test('a CNN inflated to 3D halves the frame count at every spatial downsampling but the second and third', () => {
+test('a CNN inflated to 3D downsamples time along with space, except at the second and third downsampling', () => {
   const halving = ['MaxPooling2D', { pool_size: 2 }] as const;
   for (const [kind, config, frames] of [
     ['Conv2D', { filters: 1, kernel_size: 1 }, [16, 8, 8]],
@@ -105,7 +105,7 @@ test('a CNN inflated to 3D halves the frame count at every spatial downsampling 
   }
 });
 
-test('inflating a CNN to 3D extends only square kernels along the time axis', () => {
+test('inflating a CNN to 3D turns a 3x3 kernel into 3x3x3, but a 1x3 kernel into 1x1x3', () => {
   for (const [kind, config, shape, kernel] of [
     ['Conv2D', { filters: 2, kernel_size: 3 }, [4, 4, 6, 2], [3, 3, 3, 3, 2]],
     ['Conv2D', { filters: 2, kernel_size: [1, 3], dilation_rate: [1, 2] }, [4, 6, 4, 2], [1, 1, 3, 3, 2]],

@@ -20,7 +20,7 @@ function encoder(...steps: Step[]): Graph {
   return { version: graphVersion, layers: [...layers.values()], input: '0', output: `${all.length - 1}` } as Graph;
 }
 
-test('length bucketing pads a sequence by less than 4 tokens or 25 %', () => {
+test('length bucketing pads a short sequence by a few tokens, and a long one by less than 25%', () => {
   const lengths = new Set<number>();
   for (let tokens = 1; tokens <= 512; tokens++) {
     const length = bucketLength(tokens, 512);
@@ -42,7 +42,7 @@ test('sequence length times batch size is a multiple of 16 for every length buck
   }
 });
 
-test('only a model whose outputs do not depend on the padding supports buckets', () => {
+test('length bucketing is supported only for models whose outputs do not depend on padding', () => {
   const attention = (...inputs: string[]): Step => ['Attention', { num_heads: 2, heads: 2 }, inputs];
   const supported = (...steps: Step[]) => supportsBuckets(encoder(...steps));
   assert.ok(supported(attention('1', '1', '1', '0'), ['MeanTokens', {}, ['2', '0']], ['Flatten', {}]));

@@ -35,6 +35,6 @@ test("export merges the feature mean and variance into the head's kernel and bia
   );
 });
 
-test('features are cached before standardization', () => {
+test('the feature cache stores unstandardized features even if the head has a standardization layer', () => {
   assert.deepEqual(partitionFor(graph, ['head/output/kernel']).boundary, [path]);
 });

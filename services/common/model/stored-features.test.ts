@@ -44,14 +44,14 @@ for (const [features, places, bytes] of [
   });
 }
 
-test('the float16 setting for cached features does not apply to intermediate backbone layers', () => {
+test('features cached from the middle of the backbone stay float32, even if float16 is configured', () => {
   const graph = networkOf({ grid: 2, precision: 'float16' });
   assert.equal(sampleBytesAt(graph, partitionFor(graph, ['backbone/patches/kernel'])), 4 * 49 * 3 * 4);
   const finer = beforeStoredFeatures(graph);
   assert.deepEqual([finer?.boundary, finer && sampleBytesAt(graph, finer)], [['backbone/patches'], 4 * 49 * 10 * 4]);
 });
 
-test('model.features is rejected for image models', () => {
+test('the model.features option is rejected for image models', () => {
   assert.throws(() => networkOf({ grid: 2, precision: 'float16' }, [7, 7, 3]), {
     code: 'JobInvalid',
     message: /^spec\.model\.features: .*\[7,7,10\]; .*clip/,

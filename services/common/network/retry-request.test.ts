@@ -63,7 +63,7 @@ test('disk errors are not retried, but connection errors are', async () => {
   assert.equal((await meeting([failing('ECONNRESET')])).outcome, 'done');
 });
 
-test('Retry-After delays above zero and up to five minutes are honored', async () => {
+test('a Retry-After delay of five minutes is honored, but a delay of zero falls back to the normal backoff', async () => {
   const { outcome, pauses } = await meeting([busy({ 'retry-after': '300' }), busy({ 'retry-after': '0' })]);
   assert.deepEqual([outcome, pauses], ['done', [300_000, 100]]);
 });

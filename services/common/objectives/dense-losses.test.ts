@@ -94,7 +94,7 @@ test("the quality focal loss uses the predicted box's IoU as the score target, w
   assert.deepEqual([...tf.grad(lossWith(0))(outputs).dataSync()].map(Boolean), [true, false, false, false, false]);
 });
 
-test('the quality loss gives small and large objects the same weight', () => {
+test('the quality focal loss gives a small object the same total weight as a large object', () => {
   const target = new Float32Array(12 * 7);
   const boxes = (
     [

@@ -94,7 +94,7 @@ test("a segmentation prediction lists each class's share of the image, largest f
   ]);
 });
 
-test('only dense prediction tasks default to small micro-batches', () => {
+test('the default micro-batch size is 2 for object detection and 4 for token classification', () => {
   const sizes = (['imageClassification', 'objectDetection', 'tokenClassification', 'regression'] as const).map(
     (task) => objectiveOf(task).grid?.microBatch,
   );

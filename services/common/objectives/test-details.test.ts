@@ -182,7 +182,7 @@ test('the chat loss is computed only at positions that predict a reply token', (
 const aRow = (...classes: number[]) =>
   ({ kind: 'mask', width: classes.length, height: 1, classes: Uint8Array.from(classes) }) as const;
 
-test('a spurious entity lowers precision but not recall, and only texts with mistakes are listed', () => {
+test('a falsely predicted entity lowers NER precision but not recall', () => {
   const [outside, begin] = [[1, 0, 0], [0, 1, 0]]; // biome-ignore format: a table
   const answers = [
     { label: aRow(1, 0), outputs: [...begin, ...outside], loss: 1 },

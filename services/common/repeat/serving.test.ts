@@ -24,7 +24,7 @@ for (const [what, own, served, isServed, words] of [
   });
 }
 
-it("the serving decision uses the job's metric", () => {
+it("a new model is not served if it is worse on the job's configured metric, even with higher accuracy", () => {
   const [own, served] = [figures(0.9, 1, { macroF1: 0.5 }), figures(0.8, 1, { macroF1: 0.7 })];
   assert.equal(decideServing({ ...plan, metric: 'macroF1' }, own, served).isServed, false);
 });

@@ -66,7 +66,7 @@ test('a classifier is flagged if its loss is worse than that of predicting unifo
   );
 });
 
-test("a language model is flagged unless its perplexity beats the pretrained model's", () => {
+test("a warning is given if fine-tuning does not lower a language model's perplexity", () => {
   assert.deepEqual(
     [5, 4].map((perplexity) => kindsOf({ perplexity }, { baseline: { perplexity: 4.5 } })),
     [['noBetterThanBaseline'], []],

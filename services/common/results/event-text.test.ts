@@ -166,7 +166,7 @@ test('a job is over when it succeeded, failed or was cancelled, not while it is 
   assert.deepEqual(phases.map(isTerminalPhase), [true, true, true, false, false]);
 });
 
-test('the main metric is the selection metric, or else the first metric other than loss', () => {
+test('the displayed main metric is the one used for model selection, but never the loss', () => {
   const figures = { loss: 1, count: 3, accuracy: 0.5, macroF1: 0.25 };
   assert.deepEqual([mainMetric(figures)?.name, mainMetric(figures, 'macroF1')?.name], ['accuracy', 'macroF1']);
   assert.deepEqual([mainMetric(figures, 'loss')?.name, mainMetric({ loss: 1 })], ['accuracy', null]);
@@ -180,7 +180,7 @@ test('the main metric is the selection metric, or else the first metric other th
   assert.deepEqual(['loss', 'accuracy', 'unknown'].map(isLowerBetter), [true, false, false]);
 });
 
-test("validation metrics are extracted from a job's metrics by their name prefix", () => {
+test("extracting the validation metrics turns validationLoss into loss and drops other splits' metrics", () => {
   const metrics = {
     loss: 9,
     validationLoss: 1,

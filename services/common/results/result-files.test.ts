@@ -3,7 +3,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { resultFiles } from './result-files.ts';
 
-test('output files have the conventional names that other tools and later versions expect', () => {
+test('output files have fixed names, such as model/model.safetensors and report.json', () => {
   const found = Object.values(resultFiles('/out')).map((file) => path.relative('/out', file));
   assert.equal(new Set(found).size, found.length);
   for (const name of [

@@ -5,7 +5,7 @@ import { definedTest } from './undefined-metrics.ts';
 
 const none = Number.NaN;
 
-it('the AUC is undefined for one class, and all metrics for no samples', () => {
+it('the AUC is NaN if the test set has only one class, and every metric is NaN if the test set is empty', () => {
   const ofClass = (support: number) => ({ support }) as ReportedClass;
   const test = { loss: 1, accuracy: 1, auc: 0.5, count: 3, perClass: [ofClass(1), ofClass(2)] };
   assert.deepEqual(definedTest(test), test);

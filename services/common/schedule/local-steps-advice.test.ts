@@ -30,7 +30,7 @@ for (const [name, changes, localSteps, limitedBy] of [
   });
 }
 
-it('the localSteps value advised for the whole job is limited by the shortest stage', () => {
+it('fewer local SGD steps are advised for a job that has a short training stage', () => {
   const common = (steps: number) =>
     commonLocalSteps(task, [
       { localSteps: 1, steps },

@@ -47,7 +47,7 @@ it('the best trainer count drops when large gradients make the exchange dominate
   assert.deepEqual([0, 4e6, 100e6].map(best), [8, 8, 1]);
 });
 
-it('scaling estimates compare trainer counts that are powers of two, plus the maximum count', () => {
+it('scaling is estimated for 1, 2, 4 and 6 trainers if the maximum is 6', () => {
   assert.deepEqual([1, 2, 6, 8].map(trainersToCompare), [[1], [1, 2], [1, 2, 4, 6], [1, 2, 4, 8]]);
 });
 

@@ -15,7 +15,7 @@ test('the steps per epoch equal the number of micro-batches in the largest shard
   );
 });
 
-test("a stage's length comes from its steps or its epochs", () => {
+test("a stage's step count is either given directly or equals epochs times steps per epoch", () => {
   assert.equal(stageStepsMax({ length: { kind: 'steps', steps: 5 } }, 3), 5);
   assert.equal(stageStepsMax({ length: { kind: 'epochs', epochs: 5 } }, 3), 15);
 });

@@ -62,7 +62,7 @@ describe('a sweep', () => {
     assert.deepEqual([done.length, winner], [9, 9]);
   });
 
-  it('continues after a failed trial, and fails after too many', () => {
+  it('tolerates failed trials up to the failure limit, and fails beyond that limit', () => {
     assert.equal(play(aPlan(), (number) => (number === 7 ? null : number)).winner, 9);
     const { failure } = play(aPlan({ failuresMax: 1 }), () => null);
     assert.match(failure ?? '', /^2 trials .*\ntrial 1: out of memory$/);
@@ -102,7 +102,7 @@ describe('a sweep', () => {
     assert.match(failure ?? '', /^2 trials .*\ntrial 1: out of memory$/);
   });
 
-  it('compares trials only after the training stages that all trials share', () => {
+  it('does not pause a trial for comparison during the training stages that all trials share', () => {
     const plan = aPlan();
     const sharing = { ...plan, shape: { ...plan.shape, sharedStages: 2 } };
     const { trials } = advance(sharing, [], { atOnce: 2, seconds: 0 });

@@ -86,7 +86,7 @@ test('successive halving promotes the lower-numbered of two tied trials, regardl
   assert.deepEqual([promoted(trials, rules)?.number, ranked(trials, rules)[0]?.number], [1, 1]);
 });
 
-test('sweep trials are ranked by training progress first, and by metric second', () => {
+test('sweep trials that trained further rank higher, and equally trained trials are ranked by metric', () => {
   const trials = trialsOf([
     ['paused', 0.9],
     ['trained', 0.1, 0.1, 0.2],

@@ -30,7 +30,7 @@ test("a sweep is named after its file, and a trial's parameter values override t
   assert.deepEqual([sweep.metadata.name, train.seed, train.l2], ['my-rates', 2, 0.5]);
 });
 
-test('an invalid value is rejected before training, with its location', () => {
+test('an invalid hyperparameter value in a sweep file is rejected with its line and column', () => {
   assert.throws(() => parsedWith('train.seed: {values: [1, -1]}'), {
     code: 'JobInvalid',
     message: /^my rates\.yaml:5:\d+: train\.seed: -1: /,
@@ -104,7 +104,7 @@ test('out-of-range and unknown sweep fields are rejected with their location', (
   assert.throws(() => parsedWith('train.l2: {logUniform: {min: 0, max: 1}}'), /min: found 0; expected more than 0/);
 });
 
-test('an empty spec is rejected, and at most twenty problems are reported', () => {
+test('an invalid sweep file is rejected with a list of at most 20 problems', () => {
   const empty = { text: 'kind: FineTuneSweep\nspec:\n', fileName: 'a.yaml', named: null, set: [] };
   assert.throws(() => parseSweep(empty), { code: 'JobInvalid' });
   const wrong = Array.from({ length: 25 }, (_, i) => `field${i}: 1`).join(', ');

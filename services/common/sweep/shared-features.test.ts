@@ -36,7 +36,7 @@ it('a sweep trial also caches the features that other trials will need', () => {
   assert.deepEqual(cacheOf(blocks, { [stage]: ['last(1)'] }, { cache: { alsoFor } }), { alsoFor }, 'the user said it');
 });
 
-it('a trial caches no extra features if the other trials train the same layers or use another model', () => {
+it('a sweep trial caches no features for trials that train the same layers or use another model', () => {
   assert.equal(cacheOf({ 'train.l2': { values: [0, 0.1] } }, { 'train.l2': 0 }), undefined);
   const adapters = { 'model.adapters': { values: [{ rank: 4 }, { rank: 8 }] } };
   assert.equal(cacheOf(adapters, { 'model.adapters': { rank: 4 } }), undefined);
@@ -44,7 +44,7 @@ it('a trial caches no extra features if the other trials train the same layers o
   assert.equal(cacheOf(models, { 'model.source': 'file:b', [stage]: ['last(1)'] }), undefined);
 });
 
-it('a sweep trial caches features for a gradual unfreezing trial only for the last two blocks', () => {
+it('a linear-probe trial also caches the features that a ULMFiT trial needs to unfreeze up to two blocks', () => {
   const presets = { 'train.schedule': { values: [{ preset: 'linear-probe' }, { preset: 'ulmfit' }] } };
   assert.deepEqual(cacheOf(presets, { 'train.schedule': { preset: 'linear-probe' } }), {
     alsoFor: [

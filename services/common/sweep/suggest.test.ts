@@ -83,7 +83,7 @@ describe('a hyperparameter search', () => {
     return Array.from({ length: 10 }, (_, i) => suggest(spec, trial(i), observations.toReversed()).settings.x).join('');
   }
 
-  it('samples randomly until ten trials are known', () => {
+  it('behaves like random search until ten trials have results', () => {
     assert.equal(nextAfter('aabaaaaaa'), nextAfter('', { random: {} }));
   });
 

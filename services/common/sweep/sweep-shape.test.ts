@@ -84,7 +84,7 @@ describe('a sweep plan', () => {
   });
 });
 
-it('trials share no stage if they differ in their data or retention settings', async () => {
+it('sweep trials share no training stage if they differ in the data.source or retention option', async () => {
   const { trialJob } = parseSweep({ text, fileName: 'digits-sweep.yaml', named: null, set: [] });
   const firstOf = (settings: Settings) => stagesOfJob(trialJob('one', settings).job).facts[0];
   const changes: Settings[] = [{}, { 'data.source': 'file:other' }, { retention: { source: 'file:old-task' } }];

@@ -51,7 +51,7 @@ it('the sweep time estimate accounts for trial concurrency and the time limit', 
   assert.equal(sweepSeconds({}, { epochs: 9 }, price, 1), null, 'the pace is not known');
 });
 
-it('the sweep time estimate adds feature extraction for each parameter value that changes the features', () => {
+it('the sweep time estimate counts one feature extraction pass per distinct set of features', () => {
   const passing = (features: string, passSeconds: number) => {
     const stages = [{ trainSeconds: 9, features, passSeconds, isStoredBefore: false }];
     return { times: { startSeconds: 5, testSeconds: 3, stages }, epochs: 9 };

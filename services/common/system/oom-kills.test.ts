@@ -39,7 +39,7 @@ describe('a process killed by SIGKILL', () => {
     assert.match(said ?? '', /probably .*memory/);
   });
 
-  it('is not reported as out of memory if other processes account for all recorded OOM kills', () => {
+  it('is not reported as out of memory if every OOM kill was already attributed to another process', () => {
     const [first, second, third] = [version2, version2, version2].map((files) => afterKills(0, files));
     kills += 2;
     assert.deepEqual(

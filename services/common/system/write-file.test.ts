@@ -55,7 +55,7 @@ test('two concurrent atomic writes leave the complete content of one writer', as
   assert.match(await readFile(file, 'utf8'), /^(first|second)$/);
 });
 
-test("a failure to create a folder reports the real cause, which Node's recursive mkdir hides", async (context) => {
+test('creating a nested folder on a read-only file system fails with EROFS instead of ENOENT', async (context) => {
   const folder = await temporaryFolder(context);
   const mkdir = context.mock.method(files, 'mkdir', async (made: string, options?: object) => {
     throw Object.assign(new Error(made), { code: options ? 'ENOENT' : 'EROFS' });

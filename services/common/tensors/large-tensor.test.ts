@@ -18,7 +18,7 @@ test('float32, float16 and bfloat16 values are stored little-endian, and can be 
   }
 });
 
-test('the two most recently used lazy tensors are cached until the next event loop iteration', async () => {
+test('the two most recently read lazy tensors are not reloaded within one event loop iteration', async () => {
   await nextTurn();
   let made = '';
   const tensors = Array.from('abc', (name) =>
@@ -35,7 +35,7 @@ test('the two most recently used lazy tensors are cached until the next event lo
   assert.equal(made, 'abcaa');
 });
 
-test('a large in-memory tensor is streamed in chunks, unless it is stored transposed', () => {
+test('a large tensor is streamed in several chunks, but a transposed tensor in a single chunk', () => {
   const values = Float32Array.from({ length: 2 ** 14 + 2 }, (_, i) => i % 251);
   const form = { type: 'BF16', bytes: bytesOfFloats(values, 'BF16') } as const;
   const piecesOf = (isTransposed: boolean) => [

@@ -47,7 +47,7 @@ test('a lazily loaded tensor and its transpose have different cache keys', () =>
   assert.equal(transposed(transposed(large)), large);
 });
 
-test('transposing a lazily loaded tensor does not add a cache key', () => {
+test('a lazily loaded tensor without a cache key still has none after transposing', () => {
   const { shape, data } = counted(3, 3);
   const large = largeTensor(shape, { type: 'F32' }, () => data);
   for (const moved of [transposed(large), channelsLast(large)]) assert.deepEqual(storedFormOf(moved), { type: 'F32' });

@@ -121,7 +121,7 @@ for (const [what, file, message] of refused) {
   });
 }
 
-test('a safetensors header may list an empty tensor after another tensor with the same offset', () => {
+test('the safetensors reader accepts an empty tensor that starts at the same offset as another tensor', () => {
   const { tensors } = readSafetensors(fileWith({ a: f32(0, 8), empty: f32(0, 0) }), 'file');
   assert.deepEqual(Object.fromEntries([...tensors].map(([name, { shape }]) => [name, shape])), { a: [2], empty: [0] });
 });
@@ -193,7 +193,7 @@ test('16-bit floats are read as float32', () => {
   }
 });
 
-test('the safetensors reader accepts an unsupported dtype in a tensor that the caller skips', () => {
+test('the safetensors reader rejects a BOOL tensor unless the caller asks to skip that tensor', () => {
   const file = fileWith({ a: f32(0, 4), mask: { dtype: 'BOOL', shape: [4], data_offsets: [4, 8] } });
   assert.throws(() => readFloatTensors(file, 'file'), /file: mask: found dtype "BOOL"; expected F32, /);
   assert.deepEqual([...readFloatTensors(file, 'file', (name) => name === 'mask').keys()], ['a']);

@@ -24,7 +24,7 @@ async function changeUnseen(file: string, bytes: Uint8Array): Promise<void> {
   await utimes(file, atime, mtime);
 }
 
-test('a value derived from model weights is cached until the weights change', async (context) => {
+test('a hash computed from model weights is cached until the weights change', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const file = path.join(cacheDirectory, 'model.safetensors');
   await writeFile(file, bytesOf(1));

@@ -29,6 +29,6 @@ test('a letter and its combining mark count as one character only if offsets are
   }
 });
 
-test('an LF line ending still counts as one character when offsets count CRLF as one', () => {
+test('character offsets are converted correctly in a text that mixes LF and CRLF line endings', () => {
   assert.equal(offsetConverter(`b\n${windows}Ann`, 'plainCharacters')(4), 5);
 });

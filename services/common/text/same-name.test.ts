@@ -17,7 +17,7 @@ test('names are treated as equal if they differ only in Unicode normalization or
   assert.equal(new Set(['a', 'A', 'ab', 'a b', '1', '01', 'å'].map(nameKey)).size, 7);
 });
 
-test('names are normalized only if the same name occurs in two different spellings', () => {
+test("a name's trailing space is removed only if the name also occurs in another spelling", () => {
   assert.deepEqual(unifySpellings(['b ', 'a\u0301', 'b ', 'c']), ['b ', 'a\u0301', 'b ', 'c']);
   assert.deepEqual(unifySpellings(['b ', 'b', 'b ', 'c\u00A0']), ['b', 'b', 'b', 'c\u00A0']);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mayRepeat, textKey } from './text-key.ts';
 
-test('duplicate strings are detected at any position', () => {
+test('the duplicate check finds a repeated string in an array, and accepts an array of distinct strings', () => {
   assert.equal(mayRepeat(['a', 'b', 'c', 'a']), true);
   assert.equal(mayRepeat(['a', 'b', 'ab', 'ba', '']), false);
   assert.equal(mayRepeat([]), false);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findElement, findElements, findText, parseXml } from './xml.ts';
 
-test('the XML parser decodes text, and leaves entities that are not predefined unchanged', () => {
+test('the XML parser decodes standard entities such as &amp;, and leaves others such as &nbsp; unchanged', () => {
   for (const [xml, text] of [
     ['<a> x &amp; &#233;&#xE9; &lt;c&gt; </a>', 'x & éé <c>'],
     ['<a>R&D &nbsp;</a>', 'R&D &nbsp;'],

@@ -96,7 +96,7 @@ for (const [said, from, caller, address] of [
   [':7002', '127.0.0.1:5', '127.0.0.1:6', '127.0.0.1:7002'],
   [':7002', '127.0.0.1:5', '192.0.2.9:5', undefined],
 ] as const) {
-  it(`Locate returns ${address ?? 'no peer'} to a caller at ${caller} if a peer at ${from} advertises the address ${said}`, async (context) => {
+  it(`a blob lookup from ${caller} returns ${address ?? 'no peer'} if a peer at ${from} advertises the address ${said}`, async (context) => {
     const { store, ask } = await aService(context);
     await store.put('hello blob');
     await ask('Hold', { holder: peer('a', said), stored: [digest], fetching: [] }, from);

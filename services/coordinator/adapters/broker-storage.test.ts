@@ -37,7 +37,7 @@ describe("the coordinator's storage in the NATS broker", () => {
     for (const ending of endings) await ending();
   });
 
-  it('a job state write that conflicts with the stored state succeeds only if both are identical', async () => {
+  it('a job state write with an outdated revision fails unless the broker already holds identical content', async () => {
     const options = { uid: 'TWICE', monotonic: () => 0, isAlone: true, isFull: async () => true };
     const [key, twin] = [await openJobKey(broker, options), await openJobKey(broker, options)];
     await key.take(stateOf('TWICE', 'a'));
@@ -89,7 +89,7 @@ describe("the coordinator's storage in the NATS broker", () => {
     assert.deepEqual([lines[0], lines.length, written], ['{"sequence":3}', linesMax, linesMax + 2]);
   });
 
-  it('of two coordinators that start together, only the one with the higher leader term may write', async () => {
+  it('if two coordinators start at the same time, only the one with the higher leader term can save state', async () => {
     const options = { uid: 'RACE', monotonic: () => 0, isAlone: true };
     const keys = [await openJobKey(broker, options), await openJobKey(broker, options)];
     const states = await Promise.all(keys.map((key, i) => key.take(stateOf('RACE', `reign${i}`))));

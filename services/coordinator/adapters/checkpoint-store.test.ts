@@ -35,7 +35,7 @@ async function store(step: number): Promise<RestorePoint> {
 
 const fileOf = (digest: string): string => path.join(folder, fileNameOf(digest));
 
-it('findCheckpoint loads a stored checkpoint with its bad samples', async () => {
+it('findCheckpoint returns a stored checkpoint and the unreadable samples recorded in it', async () => {
   const point = await store(7);
   const found = await findCheckpoint(diskBlobStore(folder), [point]);
   assert.deepEqual([found.checkpoint?.step, found.checkpoint?.sums.totals.loss, found.badSamples], [7, 7, seen]);

@@ -164,7 +164,7 @@ describe('serving samples from a bucket', () => {
     );
   });
 
-  it('samples for measuring catastrophic forgetting are still read from local files', async (context) => {
+  it('the dataset for measuring forgetting is served from local disk, not from the bucket', async (context) => {
     const { fetch } = await aService(context, {}, bucket);
     assert.equal(String((await fetch({ set: 'retention' })).bytes), 'abc');
   });

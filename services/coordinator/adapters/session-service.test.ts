@@ -46,7 +46,7 @@ it('a trainer that reconnects is not reported as disconnected when the old strea
   assert.deepEqual([heard, sessions.open()], [['hello of 1', 'hello of 2', 'hello of 1', 'ready of 1'], 2]);
 });
 
-it('a closed trainer stream is reported exactly once, whatever closed it', () => {
+it("the disconnect handler runs exactly once when a trainer's stream ends, fails or is cancelled", () => {
   for (const ending of ['end', 'error', 'close', 'cancelled']) {
     const { sessions, heard, open } = someSessions();
     const stream = open(hello(1));

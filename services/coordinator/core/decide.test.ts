@@ -20,7 +20,7 @@ import { directiveMessage } from './membership/directive.ts';
 import { encodeState, stateBytesMax } from './state/stored-form.ts';
 
 describe('a job that waits for trainers', () => {
-  it('welcomes trainers, and starts when the requested number is ready', () => {
+  it('starts training once the requested number of trainers is ready', () => {
     const play = new JobDriver(aPlan());
     play.dispatch({ kind: 'started' });
     assert.deepEqual(play.dispatch({ kind: 'hello', hello: aHello(0) }), [{ kind: 'welcome', to: incarnationOf(0) }]);
@@ -218,7 +218,7 @@ describe('training stages', () => {
     assert.equal(play.kinds().at(-1), 'jobSucceeded');
   });
 
-  it('delete superseded best weights, but keep the best weights of each earlier stage', () => {
+  it('each keep only the weights of their best epoch', () => {
     const play = new JobDriver(aPlan({ stages: twoStages.map((stage) => ({ ...stage, steps: 12 })) })).gather(2);
     play.runToEnd([1, 2, 3, 4, 5, 6]);
     const discarded = play.effects.flatMap((effect) => (effect.kind === 'discard' ? [effect.digest.slice(-1)] : []));
@@ -290,7 +290,7 @@ describe('a job fails', () => {
     assert.match(play.state.failure?.message ?? '', /3 of 100 train samples.*2 %:\n {2}a\.png: truncated\n/);
   });
 
-  it('on an error only if the job has not already been cancelled', () => {
+  it('on an error, unless the job was already cancelled', () => {
     const play = new JobDriver(aPlan()).gather(2);
     play.dispatch({ kind: 'cancel', reason: 'Ctrl-C' });
     const { state } = play;

@@ -110,7 +110,7 @@ it('a language model generates sample completions both before and after training
   assert.equal(play.kinds().filter((kind) => kind === 'sourceTested').length, 1);
 });
 
-it('thresholds are chosen on the validation set with the best weights, before the test', () => {
+it('decision thresholds are tuned on the validation set with the best weights before the test evaluation', () => {
   const play = new JobDriver(aPlan({ calibrate: 'thresholds' })).gather(2);
   const isChoosing = () => directiveMessage(play.state)?.evaluate?.isForThresholds;
   while (!isChoosing() && play.kind() !== 'finish') play.reportAll([8, 5]);

@@ -96,7 +96,7 @@ it('the live page does not call a trainer a straggler for delays during evaluati
   assert.doesNotMatch(textOf(await page.make()), /wait for/);
 });
 
-it('the live page plots retention of the previous task, and marks the exported epoch', async () => {
+it("the live page shows the previous task's metrics and which epoch was exported", async () => {
   const { page, play, write } = showRun(path.join(folder, 'retention.jsonl'), {
     retention: { classes: 2, maxDrop: null, onExceed: 'stop' },
     samples: { train: 100, validation: 20, test: 20, retention: 10 },

@@ -27,7 +27,7 @@ async function aPage(context: TestContext, isOutElsewhere = false) {
   return { ...run, page, warnings, ask };
 }
 
-it('the live page on a cluster has all sections and a port-forward hint for lost connections', async (context) => {
+it("on a cluster, the live page's lost-connection message suggests kubectl port-forward", async (context) => {
   const { ask } = await aPage(context, true);
   const document = await text(await ask('/'));
   const sections = [...document.matchAll(/<section id="(\w+)"/g)].map(([, id]) => id);

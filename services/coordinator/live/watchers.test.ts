@@ -65,7 +65,7 @@ it('a slow client skips page updates, and a stalled client is disconnected', () 
   assert.deepEqual([slow.isDestroyed, gone.isDestroyed], [false, true]);
 });
 
-it('a slow client shows the current page once it has read all pending updates', () => {
+it('a slow client that skipped updates receives the current page once it catches up', () => {
   const second = fc.record({
     texts: fc.tuple(fc.nat(2), fc.nat(2)),
     title: fc.constantFrom('digits', 'digits failed'),

@@ -140,7 +140,7 @@ test('Prometheus metrics include the current stage, the epoch, and separate metr
   }
 });
 
-test('blob traffic, sample traffic and refused calls increment their counters', async () => {
+test('Prometheus counters track transferred blob bytes, served samples and refused calls', async () => {
   const registry = new Registry();
   const blobs = blobMetrics(registry);
   blobs.served(3);

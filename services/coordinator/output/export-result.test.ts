@@ -122,7 +122,7 @@ it('the export writes the best weights, the preprocessing and the dataset metada
   });
 });
 
-it('a model that outputs probabilities is exported with the fitted temperature', async (context) => {
+it('the exported SavedModel contains the calibration temperature', async (context) => {
   const { state } = new JobDriver(aPlan({ calibrate: 'temperature' })).gather(2).runToEnd();
   const graph = tinyGraph({
     head: [{ kind: 'globalAveragePooling' }, { ...tinyOutput, units: 2 } as typeof tinyOutput],

@@ -15,7 +15,7 @@ function exportedBias(stored: Readonly<Record<string, number>>): number | undefi
   return finalWeights(graph, weights, tensors, 'the state').get(bias)?.data[0];
 }
 
-test('the exported weights use the EMA of a trained tensor if there is one', () => {
+test("the export prefers a tensor's moving average (EMA) to its raw trained value", () => {
   assert.equal(exportedBias({}), 0.5);
   assert.equal(exportedBias({ [bias]: 7, [`slot/m/${bias}`]: 9 }), 7);
   assert.equal(exportedBias({ [bias]: 7, [`average/${bias}`]: 8 }), 8);

@@ -24,7 +24,7 @@ test("a run's model and data files are found after its project folder was moved"
   assert.equal(jobFolder(given, path.join(folder, 'out')), old);
 });
 
-test('only a SourceNotFound error gets the hint on how to resume a moved project', () => {
+test('a hint on resuming a moved project is appended to SourceNotFound errors, but not to other errors', () => {
   const { code, message } = withMovedHint(new ThawError('SourceNotFound', 'no photos'), '/out/a b') as ThawError;
   assert.equal(code, 'SourceNotFound');
   assert.match(message, /^no photos; .*`thaw run JOB --resume '\/out\/a b'`/);

@@ -33,7 +33,7 @@ it("claimOutput rejects another job's folder unless overwrite is set", async () 
   await claimOutput(out, { ...other, overwrite: true });
 });
 
-it('claimOutput reports a changed job file if the name matches but the digest differs', async () => {
+it('claimOutput rejects the folder of a job with the same name if the job file has changed', async () => {
   await claimOutput(out, claim);
   await assert.rejects(claimOutput(out, { ...claim, jobDigest: 'sha256:b' }), {
     data: { out, found: 'sha256:a', wanted: 'sha256:b' },
@@ -183,7 +183,7 @@ it('claimOutput rejects a folder whose job marker has an unknown version, even w
   assert.deepEqual([await readJobMarker(resultFiles(jobMark).jobMark), await readRunAddress(jobMark)], [null, null]);
 });
 
-it('overwriting keeps the blobs of the same job, but deletes those of another job', async () => {
+it('overwriting an output folder deletes the stored blobs only if the job has changed', async () => {
   await claimOutput(out, claim);
   const { blobs } = resultFiles(out);
   await writeFile(path.join(blobs, 'sha256-a'), 'x');

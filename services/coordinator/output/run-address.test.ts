@@ -8,7 +8,7 @@ import { readRunAddress, removeRunAddress, writeRunAddress } from './run-address
 
 const where = { address: '127.0.0.1:4711', pid: 7, uid: '01TEST' };
 
-it("a run's coordinator address file can be read until the process that wrote it removes it", async (context) => {
+it('the coordinator address file can be removed only by the process that wrote it', async (context) => {
   const out = path.join(await temporaryFolder(context), 'out');
   assert.equal(await readRunAddress(out), null);
   await writeRunAddress(out, where);

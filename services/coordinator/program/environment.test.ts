@@ -35,7 +35,7 @@ test('a coordinator without environment settings uses loopback addresses and a 1
   });
 });
 
-test('all environment variables are read, and relative paths resolve against the working directory', () => {
+test('readEnvironment parses every supported variable and makes relative paths absolute', () => {
   assert.deepEqual(readEnvironment(all), {
     ...{ jobFile: path.resolve('a.yaml'), out: path.resolve('out'), sources: path.resolve('sources') },
     ...{ certificates: path.resolve('certs'), cacheDirectory: '/cache' },
@@ -47,7 +47,7 @@ test('all environment variables are read, and relative paths resolve against the
   });
 });
 
-test('the coordinator treats empty environment variables, and flags other than "1", as unset', () => {
+test('an environment variable counts as unset if it is empty, or if it is a boolean that is not "1"', () => {
   const empty = Object.fromEntries(Object.keys(all).map((name) => [name, '']));
   const switches = { THAW_LAUNCHED: 'true', THAW_REPLACED: '0', THAW_INSECURE_PLAINTEXT: 'yes' };
   const env = { ...empty, ...least, ...switches, THAW_LOG_FILE: undefined, THAW_TOKEN: ' \n' };

@@ -48,7 +48,7 @@ test("the coordinator's options come from the environment variables and the job 
   assert.match(options.newUid(), /^[\dA-Z]{26}$/);
 });
 
-test('each field in the THAW_JOB_OVERRIDES variable changes exactly one coordinator option', async (context) => {
+test('THAW_JOB_OVERRIDES sets coordinator options such as resume, overwrite and finish', async (context) => {
   const { optionsWith } = await aCoordinator(context);
   const pause = { stage: 1, epochs: 2 };
   const flags = ['overwrite', 'resume', 'takeOver', 'finish', 'allowEngineChange'].map((name) => ({ [name]: true }));
@@ -138,7 +138,7 @@ test('on a cluster, SIGTERM to the coordinator does not stop the job', async (co
   assert.deepEqual(await happened(), []);
 });
 
-test('a new coordinator automatically takes over an already started job only on a cluster', async (context) => {
+test('the takeOver option is enabled automatically for an already started job on a cluster, but not locally', async (context) => {
   const { at, root, optionsWith } = await aCoordinator(context);
   await writeFiles(root, { [path.relative(root, resultFiles(at('out')).givenJob)]: '{}' });
   await writeJobMarker(at('out'), { uid: 'uid' } as never);

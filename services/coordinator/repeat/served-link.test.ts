@@ -25,7 +25,7 @@ it('the serving symlink resolves only to an existing run of the same job', async
   assert.deepEqual((await readdir(folder)).sort(), ['films', runOf(1), 'songs-300101-020000']);
 });
 
-it('an old output folder is renamed when the serving symlink needs its path', async (context) => {
+it("an existing output folder at the serving symlink's path is renamed to NAME.1", async (context) => {
   const folder = await temporaryFolder(context);
   const link = await writeRun(path.join(folder, 'films'), once);
   await requireLinkPath(link);
@@ -36,7 +36,7 @@ it('an old output folder is renamed when the serving symlink needs its path', as
   assert.equal(await servedRun(link), runOf(1));
 });
 
-it('the serving symlink may not replace an unrelated folder or be placed under a file', async (context) => {
+it('a serving symlink path is rejected if an unrelated folder is there or its parent is a file', async (context) => {
   const folder = await folderWith(context, { 'films/holiday.mp4': '', file: '' });
   await assert.rejects(requireLinkPath(path.join(folder, 'films')), { code: 'OutputConflict' });
   await assert.rejects(requireLinkPath(path.join(folder, 'file', 'films')), { code: 'StorageFailed' });

@@ -101,7 +101,7 @@ it('an incompatible served model is not tested, and the plan records the reason'
   assert.match(await whyNot(nightly), /tensors cannot be read/);
 });
 
-it('a served regression model is rescaled to the new label scale, so that its predictions stay the same', async (context) => {
+it('a served regression model keeps its predictions when the new run normalizes labels differently', async (context) => {
   const { out, second } = await afterFirstRun(context, scaledBy(2, 9));
   // The served model predicts 2 (6 x + 2) + 9, which is 12 x + 13.
   for (const [scale, offset, values] of [
@@ -118,7 +118,7 @@ it('a served regression model is rescaled to the new label scale, so that its pr
   assertMatches(plan.repeat?.served?.unlike, new RegExp(`scale.* ${kernel}$`));
 });
 
-it('a served model is tested with its own thresholds, and with 0.5 for labels that have none', async (context) => {
+it('a label without a saved decision threshold gets 0.5 when the served model is tested', async (context) => {
   const { out, second } = await afterFirstRun(context);
   await writeFile(resultFiles(out).thresholds, JSON.stringify({ version: 1, thresholds: { yes: 0.25 } }));
   const { plan } = await second({ ...nightly, plan: { ...nightly.plan, calibrate: 'thresholds' } });

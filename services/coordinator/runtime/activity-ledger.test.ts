@@ -42,7 +42,7 @@ it("the job's time breakdown excludes time while the job is suspended or finishe
   assert.deepEqual(ledger.advance({ phase: 'Succeeded' }, 70_000), only({ startup: 1, export: 2 }));
 });
 
-it('startup time is never negative, even if trainers report more time than has elapsed', () => {
+it("the job's time breakdown has no negative entry if a trainer reports more time than has elapsed", () => {
   const ledger = aLedger();
   ledger.observe(state, first, { steps: 6 });
   assert.deepEqual(ledger.advance(state, 2000), only({ steps: 3 }));
@@ -55,7 +55,7 @@ it('time per activity is not counted twice after a coordinator failover', () => 
   assert.deepEqual(ledger.advance(state, 3000), only({ steps: 102, startup: 6 }));
 });
 
-it('the coordinator saves the time per activity that trainers report in the job state', async () => {
+it('the job state includes the time that trainers spent on training steps and on evaluation', async () => {
   const { coordinator } = aWorld({ ...state, outbox: [] }, { startedAt: -10_000 });
   const say = (message: object) => coordinator.message(first, message as TrainerMessage__Output);
   say({ heartbeat: { phase: 'compute', ticks: 1, step: 0, activitySeconds: {} } });

@@ -23,7 +23,7 @@ function holds(holders: BlobHolders, holder: Holder, now = 0): void {
   holders.hold(holder, { stored: [digest], fetching: [], now });
 }
 
-it('trainers that request a blob at the same time each download it from the previous requester', () => {
+it('concurrent downloads of a blob form a chain, in which each trainer downloads from the previous one', () => {
   const holders = createBlobHolders();
   const first = [1, 2, 3].map((index) => locate(holders, trainer(index)));
   assert.deepEqual(first, ['coordinator', 'trainer-1', 'trainer-2']);
@@ -49,7 +49,7 @@ it('a failed, silent or unreachable peer is never offered as a download source',
   }
 });
 
-it('a peer whose download began before a coordinator restart is not offered as a download source', () => {
+it("a peer is not offered as a download source if the coordinator did not assign the peer's own download", () => {
   const holders = createBlobHolders();
   holders.hold(trainer(1), { stored: [], fetching: [digest], now: 0 });
   assert.equal(locate(holders, trainer(2)), 'coordinator');

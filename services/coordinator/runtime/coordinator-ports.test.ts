@@ -44,7 +44,7 @@ it('a bad sample recorded in a cached stage is not counted again when a trainer 
   );
 });
 
-it('a checkpoint is stored with the unreadable samples', async () => {
+it('a stored checkpoint records the unreadable samples that trainers have reported', async () => {
   const { state } = training(1);
   const kept: unknown[] = [];
   const keep: CoordinatorPorts['checkpoints']['keep'] = async ({ step }, badSamples) =>

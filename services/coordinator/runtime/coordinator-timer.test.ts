@@ -83,7 +83,7 @@ it('the coordinator saves the job state every second, with the highest step that
   assert.deepEqual([written(), coordinator.heartbeat(incarnationOf(1))?.step], [[3], 2]);
 });
 
-it('a slow gradient exchange is logged only once, but shown in the status whenever it occurs', async (context) => {
+it('a recurring slow gradient exchange appears in the status each time, but in the event log only once', async (context) => {
   const plan = aPlan({ usesAllTrainers: true, stages: [aStage({ stepsPerEpoch: 10_000, steps: 10_000 })] });
   const { coordinator, saved, pass, says } = await takenOver(context, plan);
   const train = async (exchangeSeconds: number): Promise<void> => {

@@ -61,7 +61,7 @@ describe("the coordinator's event loop", () => {
     ]);
   });
 
-  it('numbers its state writes, and does not rewrite an unchanged state', async () => {
+  it('does not save the job state again if it has not changed', async () => {
     const { coordinator, saved } = aWorld(freshState());
     const run = coordinator.run();
     await settled();
@@ -102,7 +102,7 @@ describe("the coordinator's event loop", () => {
     assert.deepEqual(journal, []);
   });
 
-  it('logs the resume before the cancellation if SIGINT arrives while a job is resuming', async () => {
+  it('logs jobResumed and then jobCancelled if SIGINT arrives while a job is resuming', async () => {
     const { state } = new JobDriver(aPlan()).gather(2);
     const nothing = { checkpoint: null, restorePoints: [], badSamples: [], damaged: [] };
     const firstEvent: FirstEvent = {
@@ -142,7 +142,7 @@ describe('a coordinator that loses its broker', () => {
     assert.deepEqual(journal, ['finish Failed to 0', 'file jobFailed', 'close sessions']);
   });
 
-  it('exits without side effects if another coordinator will take over', async () => {
+  it('exits without failing the job if another coordinator will take over', async () => {
     const brokerLost = new ThawError('BrokerLost', 'not reachable for 600 s');
     const unreachable = { save: () => Promise.reject(brokerLost) };
     for (const store of [undefined, unreachable]) {
@@ -159,7 +159,7 @@ describe('a coordinator that loses its broker', () => {
     }
   });
 
-  it('deletes no blob that the stored state may still reference', async () => {
+  it('does not delete old checkpoints', async () => {
     const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
     const kept = (step: number): CoreEvent => {
       const taken = aCheckpointReport(play.state, { step, member: 0 });
@@ -196,7 +196,7 @@ describe('a coordinator that loses its broker', () => {
 });
 
 describe('the export', () => {
-  it('starts after the Exporting state is stored, and its result ends the job', async () => {
+  it('runs after the job is saved as Exporting, and before it is saved as Succeeded', async () => {
     const { state, last } = aJobNearItsEnd();
     const { coordinator, journal } = aWorld(state);
     const run = coordinator.run();
@@ -206,7 +206,7 @@ describe('the export', () => {
     assert.deepEqual(steps, ['store Exporting', 'export', 'store Succeeded']);
   });
 
-  it('completes even if a cancel request arrives together with the last training report', async () => {
+  it('still runs if a cancel request arrives just as training finishes', async () => {
     const { state, last } = aJobNearItsEnd();
     const { coordinator, journal } = aWorld(state);
     const run = coordinator.run();
@@ -347,7 +347,7 @@ describe('training progress', () => {
     assert.deepEqual(kept, [['head', samples]]);
   });
 
-  it('is restored from a checkpoint only after a pending checkpoint write has finished', async () => {
+  it('is restored from a checkpoint that was still being written when the last trainer was lost', async () => {
     const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
     const taken = aCheckpointReport(play.state, { step: 10, member: 0 });
     const [keep] = play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });

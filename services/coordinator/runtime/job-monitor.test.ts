@@ -169,7 +169,7 @@ it('no speedup is predicted from more trainers if the job is at trainers.max or 
   assert.equal(aPass(1, {}, 8).run(100, { spentOn: 'decoding' }).doublingSavedSeconds, 0);
 });
 
-it("the test evaluation's progress ignores late progress reports from the preceding validation", () => {
+it('a late heartbeat from validation does not advance the progress of the test evaluation', () => {
   const { play, run, progress } = aPass(1, { usualTimes: { ...usualTimes, testSeconds: 270, cachedTestSeconds: 270 } });
   run(1001);
   while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll();

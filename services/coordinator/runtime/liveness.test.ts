@@ -92,12 +92,12 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.deepEqual(losses, [`${100 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('a short stall before waiting for a peer does not increase the hang timeout', () => {
+  it('the timeout restarts with the same length after the trainer briefly waits for a peer', () => {
     const losses = watched(3 * limit, (second) => ({ waitingFor: second === 50 ? 'trainer-1' : '' }));
     assert.deepEqual(losses, [`${51 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('a coordinator stall during trainer startup does not increase the hang timeout', () => {
+  it('the timeout stays the same if the coordinator stalls while the trainer is loading', () => {
     const liveness = createLiveness();
     const says = (second: number, phase: string, ticks: number) =>
       liveness.observe('a', 1000 * second, { phase, ticks, waitingFor: '' });
@@ -133,7 +133,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.deepEqual(losses, [`${30 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('the timeout grows to ten times the longest interval between progress updates', () => {
+  it('the timeout grows to 200 seconds for a trainer that makes progress only every 20 seconds', () => {
     const slow = (second: number) => ({ ticks: Math.min(3, Math.floor(second / 20)) });
     assert.deepEqual(watched(300, slow), ['260 s: hung in compute: no progress for 200 s']);
     assert.deepEqual(

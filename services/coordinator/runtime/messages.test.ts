@@ -20,7 +20,7 @@ test('the coordinator counts an unreadable sample once per split, even across a 
   assert.equal(seen.all().length, 2);
 });
 
-test('all trainer messages except heartbeats and repeated bad-sample reports become coordinator events', () => {
+test('a trainer message is converted to a coordinator event, unless it is a heartbeat or a duplicate', () => {
   const event = (message: object) => coreEvent('x', message as never, (samples) => samples.slice(1));
   const hello = aHello(1);
   assert.deepEqual(event({ hello }), { kind: 'hello', hello });

@@ -43,7 +43,7 @@ it('no scaling is advised until every requested trainer has reported a current s
   assert.equal(adviceOn({ state: { ...play.state, wanted: 3 } }, beats()), null);
 });
 
-it('scaling down is advised only if the trainers share one feature cache', () => {
+it('scaling down is not advised if each trainer has its own feature cache', () => {
   const slow = beats({ ownSeconds: 0.004, exchangeSeconds: 10 });
   assert.equal(adviceOn({ state: { ...aJob().state, firstUnsharedStage: 0 } }, slow), null);
   assert.equal(adviceOn(aJob(), slow)?.trainers, 1);
@@ -62,7 +62,7 @@ it('scaling advice for feature extraction appears only after three seconds of me
   assert.equal(advisor.advice, null);
 });
 
-it('scaling advice persists through an evaluation, but not through a suspension', () => {
+it('scaling advice stays during an evaluation, and is cleared when the job is suspended', () => {
   const play = aJob();
   const advisor = scaleAdvisor();
   advisor.observe(play.state, beats(), 0, extraction);
@@ -84,7 +84,7 @@ it('scaling advice is unchanged if one trainer lags a few steps behind', () => {
   assert.equal(adviceOn(play, beats({ step: 999 })), null, 'the last step is over before another trainer has started');
 });
 
-it('feature extraction counts as running while any trainer is still extracting', () => {
+it('scaling advice targets feature extraction while any trainer is still extracting features', () => {
   const observe = unlike({ phase: 'features', total: 1030, done: 30 }).map((beat) => {
     return { ...beat, done: beat.done ?? 0, phaseSeconds: 3 };
   });
@@ -134,7 +134,7 @@ it('a gradient exchange is reported as slow only after it has been slow for ten 
   assert.equal(advisor.slowExchange, null);
 });
 
-it('the advised value for the localSteps option is proportional to the current value', () => {
+it("the advised localSteps value doubles if the job's current localSteps value doubles", () => {
   const advised = (localSteps: number) => {
     const { state } = aJob({ stages: [aStage({ stepsPerEpoch: 512, steps: 5120, localSteps })] });
     const advisor = scaleAdvisor();
@@ -156,7 +156,7 @@ function observing(play: JobDriver) {
   return { play, advisor, train };
 }
 
-it('the advisor waits two minutes before testing whether adding an idle trainer speeds up training', () => {
+it('the advisor tries activating an idle trainer only after two minutes of training', () => {
   const { play, advisor, train } = observing(aJob({ stageSeconds: [[10, 100]] }).reportAll());
   const generation = play.state.generation?.number ?? 0;
   assert.deepEqual([train(1, 120, { generation }), advisor.advice], [null, null]);
@@ -168,7 +168,7 @@ it('one unusually fast step does not shrink the trainer group', () => {
   assert.deepEqual([train(1, 20, {}), train(21, 21, { ownSeconds: 1 })], [null, null]);
 });
 
-it('a job with a slow gradient exchange idles one trainer, and then advises scaling down', () => {
+it('with a slow gradient exchange, scaling down is advised only after a trial with one trainer idle', () => {
   const { play, advisor, train } = observing(aJob());
   const slow = { ownSeconds: 0.4, exchangeSeconds: 10 };
   const [early, size] = [train(1, 12, slow), train(13, 13, slow)];
@@ -180,7 +180,7 @@ it('a job with a slow gradient exchange idles one trainer, and then advises scal
   assert.deepEqual([train(16, 26, alone), advisor.advice?.trainers], [null, 1]);
 });
 
-it('idle trainers are reactivated when many features remain to be extracted', () => {
+it('idle trainers are activated if feature extraction has 1,000 seconds left, but not if it has 5', () => {
   const { state } = aJob({ stageSeconds: [[10, 100]] }).reportAll();
   const sizes = [5, 1000].map((secondsLeft) => {
     const filling = beats({ phase: 'features', done: 50, total: 100, phaseSeconds: 5 }).slice(1);
@@ -192,7 +192,7 @@ it('idle trainers are reactivated when many features remain to be extracted', ()
   );
 });
 
-it('more replicas are not advised if they would stay idle', () => {
+it('scaling up is not advised after fewer trainers were measured to be faster', () => {
   const [advisor, { state }] = [scaleAdvisor(), aJob()];
   const eight = new JobDriver({ ...state.plan, replicas: 8 }).gather(8).state;
   advisor.observe(eight, new Array(4).fill(beats({ ownSeconds: 6 })).flat(), 0, extraction);

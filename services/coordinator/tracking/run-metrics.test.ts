@@ -25,7 +25,7 @@ const news = (sequence: number, event: object, points: readonly object[] = []) =
   return { at: 1000 * sequence, event: { sequence, ...event }, points };
 };
 
-test("MLflow updates use conventional metric names, and include the run's outcome", () => {
+test('an MLflow update contains the losses, named loss, val_loss and batch_loss, and the run status', () => {
   const point = { set: 'validation', epoch: 3, metrics: { loss: 0.5 } };
   const events = [
     news(1, { kind: 'x' }, [point]),

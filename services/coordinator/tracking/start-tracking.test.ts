@@ -73,7 +73,7 @@ test("an unwritable MLflow folder causes a warning that the run's outcome was no
   assertMatches([warnings.length, warnings.at(-1)], [2, missed]);
 });
 
-test('the environment may select an MLflow experiment by id, or an existing run', async (context) => {
+test('a run is logged to the MLflow experiment with the configured ID', async (context) => {
   const { out } = await tracked(context, (folder) => path.join(folder, 'runs'), { experimentId: '7' });
   const [run = ''] = await readdir(path.join(out, 'runs', '7'));
   const read = (name: string) => readFile(path.join(out, 'runs', '7', run, name), 'utf8');

@@ -38,7 +38,7 @@ function listener(): Tracker & { readonly heard: RunUpdate[] } {
 }
 
 for (const kind of ['stageReused', 'stageContinued']) {
-  test(`epochs reused from an earlier run are sent to experiment trackers only once (${kind})`, async () => {
+  test(`experiment trackers receive the metrics of each earlier epoch exactly once after a ${kind} event`, async () => {
     const tool = listener();
     const { run, write } = aRun({ [kind]: tool });
     await write({ kind, stage: 0 });
@@ -68,7 +68,7 @@ test('step losses are sent to trackers, and are subsampled in a long run', async
   assert.ok((steps.at(-1) ?? 0) >= 4994);
 });
 
-test('step losses are not tracked if they are invalid or the job is not training', async () => {
+test('experiment trackers do not receive step losses that are 0, NaN or from outside the training phase', async () => {
   const tool = listener();
   const { run, job, progress } = aRun({ losses: tool });
   for (const [phase, loss] of [
@@ -105,7 +105,7 @@ test('an unreadable event log causes one warning', async () => {
   assertMatches(warnings, [/event log/]);
 });
 
-test('metrics on the retention dataset are tracked separately from validation metrics', async () => {
+test('experiment trackers receive metrics on the previous task\'s dataset under the name "retention"', async () => {
   const tool = listener();
   const { run, write } = aRun({ retention: tool });
   await write({ kind: 'epochEvaluated', epoch: 2, validation: { loss: 2 }, retention: { accuracy: 0.5 } });

@@ -69,7 +69,7 @@ test('a language model is rejected for text classification', async (context) => 
   });
 });
 
-test('unreadable texts are reported, and skipped up to the limit', async (context) => {
+test('tokenization skips unreadable texts with a warning, unless they exceed the data.maxBadSamples limit', async (context) => {
   const folder = await aFolder(context);
   await writeFiles(folder, {
     'texts/calm/empty.txt': ' \n',
@@ -156,7 +156,7 @@ test('remote texts are tokenized again after they change', async (context) => {
   }
 });
 
-test('prompts for sample generation are taken evenly from the usable texts of the test set', async (context) => {
+test('the prompts for generating example text are taken from the test set', async (context) => {
   const { prompts, questions } = await chunkRemote(await temporaryFolder(context), '1', {
     promptOf: (bytes) => (String(bytes) === 'h1 ' ? [] : [...bytes.subarray(0, 1)]),
     questionOf: () => null,
@@ -191,7 +191,7 @@ test('the cache key of tokenized data depends on the texts and on the tokenizati
   }
 });
 
-test('tokenizer setup sees only the readable texts of the training set', async (context) => {
+test('the tokenizer is initialized with texts from the training set only', async (context) => {
   const seen: unknown[] = [];
   const openChunker = async ({ some, labels, input, dataRules }: ChunkerOptions) => {
     for await (const bytes of some()) seen.push(String(bytes));

@@ -67,7 +67,7 @@ test('evaluation videos are cut into chunks that do not overlap', () => {
   ]); // biome-ignore format: a part in a line
 });
 
-test('overlapping video chunks do not inflate the reported size of a split', () => {
+test('the reported size of a video split does not count the overlap between chunks twice', () => {
   const sets = { train: videos, validation: videosOf({ seconds: 15, moments: [] }), test: videosOf() };
   const counts = windowCounts(chunkVideos({ classes: [], sets, digest: '' }, windowing), windowing);
   assert.deepEqual(counts, { train: 8 + 3, validation: 8, test: 0, ofSample: 4, seconds: 2 });
@@ -98,7 +98,7 @@ test('an action that ends exactly at a chunk boundary does not appear in the nex
   ]); // biome-ignore format: a part in a line
 });
 
-test('a 10-second training video is cut into 6-second chunks that start at 0 s and 4 s', () => {
+test('the last chunk of a training video is aligned with the end of the video', () => {
   const two = videosOf({ seconds: 10, moments: [] }, { seconds: 0.5, moments: [] });
   const { ids, byteLengths } = chunksIn(two, 'train', { ...windowing, count: 3 });
   assert.deepEqual(

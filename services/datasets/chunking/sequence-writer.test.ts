@@ -20,7 +20,7 @@ async function threeRows(folder: string) {
   return sets;
 }
 
-test('token sequences of all splits are written to one file and located by their offsets', async (context) => {
+test('the token sequences of all splits are concatenated into one file', async (context) => {
   const folder = await temporaryFolder(context);
   const { train, validation, test } = await threeRows(folder);
   const bytes = await readFile(path.join(folder, rowsFile(digest)), 'utf8');

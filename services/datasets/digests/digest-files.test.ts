@@ -76,7 +76,7 @@ test('the digest of a file that was just modified is not cached', async (context
   assert.deepEqual(await readdir(cacheDirectory).catch(() => []), []);
 });
 
-test('digests stay correct if the cache is outdated or unwritable', async (context) => {
+test('file digests are correct even if the digest cache has an old format or is unwritable', async (context) => {
   const { digested, kept, cacheDirectory } = await begun(context);
   await digested();
   await forge(await kept(), 'one');

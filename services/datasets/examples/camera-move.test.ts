@@ -32,7 +32,7 @@ const changes: readonly (readonly [move: MoveName, place: number, size: number])
   ['zoom-out', 0, 1],
 ];
 for (const [move, index, size] of changes) {
-  test(`${move} changes the position and size of the crop window as expected`, async () => {
+  test(`the simulated camera move ${move} shifts or zooms the view in the expected direction`, async () => {
     const found = await windows(move);
     const [first, last] = [found[0], found.at(-1)] as [(typeof found)[0], (typeof found)[0]];
     const changeOf = (from: number, to: number): number => (Math.abs(to - from) < 6 ? 0 : Math.sign(to - from));

@@ -18,7 +18,7 @@ function optionOf(name: string, changes: Partial<typeof scene>, number = 0): str
   return options[options.indexOf(name) + 1] ?? '';
 }
 
-test('the random start frame of an example clip leaves room for all 16 frames', () => {
+test('a 16-frame example clip starts at a random frame at least 16 frames before the source video ends', () => {
   const firstFrames = (length: number) =>
     new Set(Array.from({ length: 30 }, (_, number) => Math.round(15 * Number(optionOf('-ss', { length }, number)))));
   assert.deepEqual(

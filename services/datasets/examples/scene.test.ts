@@ -53,7 +53,7 @@ test('the same random seed generates the same synthetic scene', () => {
   assert.notDeepEqual(scenes[4], scenes[3]);
 });
 
-test('the transform recorded for an object in a synthetic scene matches where the object is drawn', () => {
+test('a synthetic scene records the affine transform with which an object was drawn', () => {
   const marked = square(24, [0, 0, 255]);
   for (let row = 0; row < 12; row++) marked.pixels.set(square(12, [255, 0, 0]).pixels.subarray(0, 48), 4 * 24 * row);
   for (let i = 0; i < 8; i++) {

@@ -7,7 +7,7 @@ import { bitmapFile } from '../../../test/support/fixtures/bitmap-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { pairsIn, sideBySide, writePairs } from './skin-patches.ts';
 
-test('the skin-patches example dataset uses up to two pairs of patches from each photograph', () => {
+test('the skin-patches example dataset takes at most four image patches from each photograph', () => {
   const similar = [0, 1, 2, 3, 4, 10, 11, 12, 13, 14];
   const files = similar.flatMap((pair) => [`patch${pair}a.bmp`, `patch${pair}b.bmp`]);
   assert.deepEqual(pairsIn(files), [0, 1, 10, 11]);

@@ -11,7 +11,7 @@ async function namesIn(dataPath: DataPath): Promise<string[][]> {
   return [[...files], [...folders]];
 }
 
-test('the folder that contains a data file is listed recursively, in byte order', async (context) => {
+test('a folder listing includes the files in subfolders and is sorted in byte order', async (context) => {
   const folder = await folderWith(context, { 'b/c/1': '', 'b/Z': '', 'a\uFFFD': '', 'list.csv': '' });
   const { isFile, above } = await DataPath.at(path.join(folder, 'list.csv'), 'data');
   assert.deepEqual([isFile, above.isFile, above.field, above.location], [true, false, 'data', folder]);

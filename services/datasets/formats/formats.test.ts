@@ -88,7 +88,7 @@ test('the error for an empty dataset folder lists the formats that the task supp
   await assert.rejects(findData(dataPath, { of, labels: 'tags' }), /found nothing; expected a CSV\/JSONL[^:]*$/);
 });
 
-test('each label type declares which formats it can be read from and exported to', () => {
+test('the supported import and export formats depend on the label type, such as classes or entities', () => {
   const kinds = Object.keys(formats) as (keyof typeof formats)[];
   assert.deepEqual(
     kinds.filter((kind) => supportsTables(kind)),
@@ -115,7 +115,7 @@ test('language modeling rejects a text folder that has train/ and test/ subfolde
   });
 });
 
-test('dataset formats are tried in a fixed order during format detection', () => {
+test('dataset format detection tries formats in a fixed order, such as COCO before Pascal VOC and YOLO', () => {
   const [inTars, tables, list] = ['tar shards', tableFolder.title, sampleTable.title];
   for (const [kind, ...titles] of [
     ['classes', inTars, splitFlags.title, tables, 'one folder per class', list],

@@ -204,7 +204,7 @@ test('Label Studio timelines and BORIS exports are inferred as action detection'
   assert.deepEqual([task, ...Object.keys(alternatives)], ['videoClassification', 'actionDetection']);
 });
 
-test('text tasks and multi-label tasks are inferred from the files', async (context) => {
+test("language modeling, text classification and multi-label tasks are inferred from a dataset's files", async (context) => {
   const tagged = 'path,label\n1.png,run|jump\n2.png,run\n3.png,jump\n';
   for (const [files, name, expected] of [
     [{ 'a.txt': 'Once', 'b.txt': '' }, '.', 'languageModeling: 2 texts'],
@@ -346,7 +346,7 @@ test('the task is inferred from a variety of CSV and text file layouts', async (
     assert.equal((await guessed(context, files)).slice(0, expected.length), expected);
 });
 
-test('task inference on a table with ambiguous label columns reports the alternatives', async (context) => {
+test('task inference suggests text regression as an alternative for a table of star ratings', async (context) => {
   const folder = await temporaryFolder(context);
   await writeVideos(folder, { 'a.mp4': 20 });
   await writeFiles(folder, {

@@ -85,7 +85,7 @@ test('unlabeled texts are not included in the reported number of samples', async
   assert.equal(found, '40 texts in 2 classes');
 });
 
-test('a table with two possible label columns is inferred as single-label classification', async (context) => {
+test('task inference chooses single-label classification if two columns could each be the label column', async (context) => {
   const rows = (...cells: readonly string[]) => [...cells, ...cells].map((cell, i) => `${i}.png,${cell}`);
   const flags = await guessed(context, 'path,ill,seen', ...rows('1,1', '0,1', '1,0'));
   const cells = await guessed(context, 'path,does,wears', ...rows('a|b,x|y', 'a,x', 'b,y'));

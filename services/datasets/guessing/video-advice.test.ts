@@ -71,7 +71,7 @@ for (const [i, [kind, nameOf]] of Object.entries(names).entries()) {
   });
 }
 
-it('frame numbers given as times are diagnosed in clip and action tables', async (context) => {
+it('a video table with frame numbers instead of seconds gets the advice to divide by the frame rate', async (context) => {
   const several = table('video,label,t_start,t_end', (i) =>
     range(3).map((s) => `take${i},c${s},${s * 150 + 1},${s * 150 + 99}`),
   );
@@ -213,7 +213,7 @@ it('clips in tar shards that come from the same video stay in one split', async 
   );
 });
 
-it('a metadata field that is unique to each clip does not affect the splits', async (context) => {
+it('adding a unique URL to the metadata of each video clip does not change the test set', async (context) => {
   let count = 0;
   const key = (v: number, c: number) => String(100 + 7 * v + c);
   const testIds = async (fieldsOf: () => object) => [

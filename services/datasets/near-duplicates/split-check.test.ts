@@ -49,7 +49,7 @@ function manifestOf(files: Readonly<Record<SplitName, readonly string[]>>, bytes
 /** Something that the other image lacks. */
 const spot = Buffer.from('<svg width="40" height="40"><circle cx="20" cy="20" r="14" fill="#fd0"/></svg>');
 
-it('the near-duplicate search finds exactly the resized, recompressed or brightened copies', async () => {
+it('the near-duplicate search finds resized, recompressed and brightened copies, but no other images', async () => {
   const train = ['a', 'b', 'c', 'd', 'e', 'f'];
   const files = {
     train: await Promise.all(train.map((name) => written(`${name}.png`, syntheticImage(name).png()))),

@@ -117,13 +117,13 @@ test('tars in a brace pattern are read in name order, and must all exist', async
   });
 });
 
-test('a bucket with both tars and loose samples is read as class folders', async (context) => {
+test('a tar in a bucket is ignored if the bucket also has class folders with images', async (context) => {
   assert.deepEqual((await listed(context, { '0.tar': tar, 'a.png': '', 'cat/1.png': '' })).lines, ['cat/1.png cat']);
   const objects = { '0.tar': tarFile({ 'a.txt': 'Hello', 'a.cls': '1' }), 'classes.txt': 'spam\nham' };
   assert.deepEqual((await listed(context, objects, { of: textModality })).lines, ['0.tar/a.txt ham']);
 });
 
-test('a remote file without an extension is read as a table if data.format is csv or the URL is HTTP', async (context) => {
+test('a remote CSV file without a file extension can be read from S3 or over HTTP', async (context) => {
   const objects = { list: 'path,label\n1.png,cat', '1.png': 'a' };
   const address = `${await smallBucket(context, objects)}/data/list`;
   for (const spec of [{ source: 's3://data/list', format: 'csv' }, { source: address }] as const) {
@@ -132,7 +132,7 @@ test('a remote file without an extension is read as a table if data.format is cs
   }
 });
 
-test('class folders in a bucket are read when the data.split.group option is set to path', async (context) => {
+test('the data.split.group option accepts the value "path" for class folders in a bucket', async (context) => {
   const { lines } = await listed(context, { 'cat/1.png': '' }, { split: { ...split, group: 'path' } });
   assert.deepEqual(lines, ['cat/1.png cat']);
 });
@@ -149,7 +149,7 @@ test('a tar that changes while it is listed is rejected', async (context) => {
   });
 });
 
-test('a missing file in a bucket does not shift the groups or line numbers of other table rows', async (context) => {
+test("table rows keep their groups and line numbers if an earlier row's file is missing from the bucket", async (context) => {
   const objects = {
     'a.csv': 'path,label,farm\ngone.png,cat,x\n1.png,cat,y\nin/2.png,dog,z',
     '1.png': 'a',
@@ -219,7 +219,7 @@ for (const [what, objects, spec, code, message] of refusals) {
   test(`rejected in a bucket: ${what}`, (context) => assert.rejects(listed(context, objects, spec), { code, message }));
 }
 
-test('folders, bounding boxes and inline texts are rejected as sources on a web server', async (context) => {
+test('an HTTP data source is rejected for class folders, box annotations and tables that contain texts', async (context) => {
   const address = `${await smallBucket(context, { 'a.csv': 'text,label\nHello,ham' })}/data`;
   const directories = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
   for (const [spec, code, message] of [

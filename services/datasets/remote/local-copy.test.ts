@@ -19,7 +19,7 @@ function aRemote(content: Buffer) {
   return { read, counts };
 }
 
-it('a large tar member is copied in chunks, to a file that is deleted afterwards', async () => {
+it('a large file in a remote tar is downloaded in chunks to a temporary file', async () => {
   const tar = Buffer.alloc(40e6, 'abcdefg');
   const remote = aRemote(tar);
   const copy = await withLocalCopy(remote, { path: '0.tar', offset: 513, bytes: 39e6 }, async (file) => {
@@ -35,7 +35,7 @@ for (const [title, name, options, isPartial] of [
   ['a fragmented MP4 file', 'a.mp4', ['-movflags', 'frag_keyframe+empty_moov'], false],
   ['a WebM recording without a duration', 'a.mkv', ['-live', '1'], false],
 ] as const) {
-  it(`the duration of ${title} is read ${isPartial ? 'without its frames' : 'from a full copy'}`, async (context) => {
+  it(`the duration of a remote video is read ${isPartial ? 'without its frames' : 'from a full copy'} if the video is ${title}`, async (context) => {
     const file = path.join(await temporaryFolder(context), name);
     const noise = ['-f', 'lavfi', '-i', 'color=gray:s=256x256:r=10:d=9,noise=alls=100:allf=t'];
     await ffmpeg([...noise, '-c:v', 'mjpeg', '-q:v', '1', ...options, file]);

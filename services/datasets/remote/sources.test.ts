@@ -99,7 +99,7 @@ describe('a bucket', () => {
     });
   }
 
-  it('can hold a CSV dataset with its sample files', async (test) => {
+  it('can hold a CSV dataset and the sample files that the CSV names', async (test) => {
     if (!server) return test.skip(why);
     const found = await indexed('s3://data/sets/one/set.csv', server.reader);
     assert.deepEqual([found.format, found.manifest.classes], ['csv', ['cat', 'odd, one']]);
@@ -113,7 +113,7 @@ describe('a bucket', () => {
     });
   });
 
-  it('may be missing some of the files in its CSV table, up to the maxBadSamples limit', async (test) => {
+  it('may lack sample files that the CSV names, up to the limit set by the maxBadSamples option', async (test) => {
     if (!server) return test.skip(why);
     const address = 's3://data/sets/one/gaps.csv';
     const { manifest, missing } = await indexed(address, server.reader, 0.25);
@@ -134,7 +134,7 @@ describe('a bucket', () => {
     assert.ok(!address.href.includes(server.reader.secretAccessKey as string));
   });
 
-  it('that cannot be listed causes an error with the reason, such as denied access', async (test) => {
+  it('is reported with the cause, such as denied access, if listing its files fails', async (test) => {
     if (!server) return test.skip(why);
     for (const [source, who, message] of [
       ['s3://data/sets/one', server.stranger, /spec\.data\.source: s3:\/\/data\/sets\/one\/ cannot be read: .*403/],
@@ -207,7 +207,7 @@ describe('a table on a web server', () => {
   }
 });
 
-it('a missing sample file in a bucket does not change the classes of a multi-label dataset', async (context) => {
+it('a multi-label dataset in a bucket skips a sample whose file is missing', async (context) => {
   const files = Array.from({ length: 10 }, (_, i) => `${i}.png`);
   const listOf = (names: readonly string[]) =>
     names.map((path) => JSON.stringify({ path, label: ['run', 'jump'] })).join('\n');

@@ -92,7 +92,7 @@ test('only the headers of tars on a web server are read, and only once', async (
   assert.equal(sent.bytes, Object.keys(tars).length);
 });
 
-test('a brace pattern may name the folders of tars on a web server', async (context) => {
+test('a dataset URL such as {train,val,test}/0.tar reads one tar from each folder', async (context) => {
   const { address } = await serving(context);
   const found = await indexed(`${address}/{train,val,test}/0.tar`, await temporaryFolder(context));
   assert.equal(found.manifest.sets.test.paths.at(0), 'test/0.tar');

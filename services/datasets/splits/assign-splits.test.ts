@@ -62,7 +62,7 @@ test('clips cut from the same video file stay in one split, even if they are in 
   assert.equal(tornOf(assignSplits(list, { split, of: clipModality }), film), 0);
 });
 
-test('a leakage warning is given if an inferred group ends up in several splits', () => {
+test('a warning is given if samples with the same value in the group column end up in several splits', () => {
   const few = samples(64, (i) => ({ likelyGroup: i < 32 ? 'one' : 'two' }));
   few.groupColumn = 'group';
   const divided = assignSplits(few, { split, of: anySample });
@@ -82,7 +82,7 @@ test('an auto-detected group column is ignored if grouping would leave a class o
   assert.deepEqual([wholeBy('classes'), wholeBy('numbers')], [undefined, 'film']);
 });
 
-test('samples with an empty group value do not form a group of their own', () => {
+test('samples with an empty group cell may be in different splits without a leakage warning', () => {
   const sets = ['train', 'validation', 'test'] as const;
   const warnings = (more: (i: number) => Partial<ListedSample>) => {
     const list = samples(30, (i) => ({ ...((i === 0 || i === 3) && { likelyGroup: 'pair' }), ...more(i) }));
@@ -104,7 +104,7 @@ for (const [other, counts, warning] of [
   ['validation', [80, 20, 20], /no test set: .*half.*validation/],
   ['test', [72, 8, 40], /no validation set: .*10%.*training/],
 ] as const) {
-  test(`the missing third split is created for data that has only train and ${other}`, () => {
+  test(`a dataset with only train and ${other} splits gets the third split automatically`, () => {
     const list = samples(120, (i) => ({ set: i < 40 ? other : 'train' }));
     const { sets, notes, dividedBy } = assignSplits(list, { split, of: anySample });
     assert.deepEqual([countsOf(sets), dividedBy], [counts, 'column']);
@@ -153,7 +153,7 @@ test('a validation set created for action detection includes the rare classes', 
   for (const first of [0, 1, 2]) assert.deepEqual([sets[first], sets[first + 3]].sort(), ['train', 'validation']);
 });
 
-test('questions with the same context in several splits are moved into one split, preferring training', () => {
+test('questions about the same passage are moved into one split to prevent leakage', () => {
   const divided = (...questions: readonly (readonly [text: string, set: SplitName])[]) => {
     const list = samples(questions.length, (i) => ({
       group: questions[i]?.[0] as string,
@@ -177,7 +177,7 @@ test('questions with the same context in several splits are moved into one split
 
 const inFold = (number: number, of: number) => ({ ...split, fold: { number, of } });
 
-test('cross-validation rejects predefined splits, with a remedy', () => {
+test('cross-validation rejects a dataset that already has split folders or a split column', () => {
   const list = samples(8, (i) => ({ set: i < 6 ? 'train' : 'test' }));
   const divide = () => assignSplits(list, { split: inFold(1, 2), of: anySample });
   assert.throws(divide, {

@@ -69,14 +69,14 @@ for (const [what, before, after] of [
   ['gives only its own groups in return', 'test:a train:a train:a validation:b', 'test validation train train'],
   ['takes no group if it already has every class', 'train:ab train:a test:b', 'train train test'],
 ] as const) {
-  test(`when groups of samples are moved to get every class into training, the training set ${what}`, () => {
+  test(`to contain every class, the training set ${what}`, () => {
     const { sets, ...groups } = groupsOf(before);
     coverTrainingClasses(sets, groups);
     assert.equal(sets.join(' '), after);
   });
 }
 
-test('samples are swapped between splits to add missing classes without changing the split sizes', () => {
+test('a class missing from the validation set is swapped in from training, keeping both split sizes', () => {
   const { sets, ...groups } = groupsOf('train:a train:b train:b validation:a validation:a train:c');
   coverClasses(sets, groups, { train: 4, validation: 2, test: 0 });
   assert.equal(sets.join(' '), 'train validation train train validation train');

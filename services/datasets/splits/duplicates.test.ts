@@ -56,7 +56,7 @@ it('the warning about duplicates with conflicting labels lists at most three exa
   assert.deepEqual(duplicateWarnings(twice.map((sample, start) => ({ ...sample, timeRange: { start } }))), []);
 });
 
-it('samples whose digests share only a prefix are not treated as duplicates', () => {
+it('two samples count as duplicates only if their entire content hashes match', () => {
   const repeated = (...ends: readonly string[]) => [
     ...duplicateIndices(new DigestColumn(Buffer.from(ends.map((end) => end.padStart(32, '0')).join(''), 'hex'), 32)),
   ];

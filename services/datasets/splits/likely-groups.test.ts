@@ -21,7 +21,7 @@ const groupsOf = (samples: SampleList): (string | undefined)[] | null => {
   return groups && Array.from(samples, (sample) => groups.of(sample));
 };
 
-test('a column is used for grouping only if at least two files share a value', () => {
+test("a table's group column is ignored unless at least two files have the same value in that column", () => {
   assert.equal(likelyGroups(new SampleList('/', []), {}), null);
   assert.equal(groupsOf(inColumn({ file: '/1', likelyGroup: 'x' }, { file: '/2', likelyGroup: 'y' })), null);
   assert.equal(groupsOf(inColumn({ file: '/1', likelyGroup: 'x' }, { file: '/1', likelyGroup: 'x' })), null);
@@ -41,7 +41,7 @@ test('clips in a tar are grouped by the source video in their member names', () 
   );
 });
 
-test('groups with clips from the same video file are merged into one group', () => {
+test('two groups are merged if both contain clips from the same video file', () => {
   const timeRange = { start: 0, end: 1 };
   const samples = inColumn(
     { file: '/1', likelyGroup: 'd', timeRange },
@@ -70,7 +70,7 @@ test('clips are grouped by the source video in their file names', () => {
   assert.equal(likelyGroups(files('a.mp4', 'b.mp4'), { sourceOf }), null);
 });
 
-test('automatic grouping overwrites the group that a sample had before', () => {
+test("regrouping a dataset discards each sample's previous group", () => {
   const list = inColumn({ file: '/1', group: 'old' }, { file: '/2', group: 'old' });
   const other = regrouped(list, { what: '', of: ({ file }) => (file === '/1' ? 'new' : undefined) });
   assert.deepEqual(

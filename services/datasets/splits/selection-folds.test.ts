@@ -54,7 +54,7 @@ it('model selection never divides a group of related samples between folds', () 
   }
 });
 
-it('a small subsample for model selection is a subset of any larger subsample', () => {
+it('raising the sample limit for model selection keeps all previously chosen samples', () => {
   const taken = (samplesMax: number) => [...selectionFolds(listOf(), spec, { folds: 5, samplesMax }).foldOf.keys()];
   const [few, more] = [taken(10), taken(100)];
   const rareIn = (ids: readonly string[]): number => ids.filter((id) => Number(id) % 20 === 0).length;
@@ -74,7 +74,7 @@ it('model selection folds do not stratify regression targets', () => {
   assert.equal(selectionFolds(list, { ...spec, labels: 'numbers' }, { folds: 2, samplesMax: 10 }).foldOf.size, 10);
 });
 
-it('model selection subsamples a dataset deterministically, by the hash of each sample ID', () => {
+it('model selection with a sample limit chooses the samples whose IDs have the lowest hashes', () => {
   const [list, numbers] = [listOf(), { ...spec, labels: 'numbers' } as const];
   const taken = (samplesMax: number) => [...selectionFolds(list, numbers, { folds: 2, samplesMax }).foldOf.keys()];
   const hashed = taken(200).map((id) => `${createHash('sha256').update(`taken ${id}`).digest('hex')} ${id}`);

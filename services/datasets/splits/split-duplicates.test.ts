@@ -43,14 +43,14 @@ test('cross-validation tests each sample exactly once, even if the dataset has d
   assert.ok(samples.every((_, i) => folds.filter((sets) => sets[i] === 'test').length === 1));
 });
 
-test('duplicate detection moves no samples if all copies are in one split or make up a whole class', () => {
+test('duplicates that are already in the same split do not change any split assignment', () => {
   const plain = splitOf(samples, {});
   const together = samples.filter((_, i) => plain[i] === 'test').map(({ id }) => [id, 'same'] as const);
   assert.deepEqual(splitOf(samples, {}, new Map(together)), plain);
   assert.deepEqual(splitOf(samples, {}, new Map(samples.map(({ id, label }) => [id, label]))), plain);
 });
 
-test('identical texts are assigned to the same split, unless the job uses the legacy defaults', async (context) => {
+test('identical texts in a CSV file are assigned to the same split by default', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = samples.map(({ label }, i) => `text number ${i % 60},${label}`);
   await writeFile(path.join(folder, 'a.csv'), ['text,label', ...rows].join('\n'));

@@ -145,7 +145,7 @@ test('a stable split assigns each sample by the hash of its id or its group', ()
   );
 });
 
-test('a test set that stratification leaves under half of its configured size gets extra samples', () => {
+test('a stratified split tops up the test set if it would have less than half its configured size', () => {
   const tested = (singles: number): number => {
     const samples = Array.from({ length: 8 + singles }, (_, i) => ({ id: `${i}`, label: i < 8 ? 'usual' : `${i}` }));
     return splitSamples(samples, { train: 6, validation: 1, test: 1 }).filter((set) => set === 'test').length;
@@ -168,11 +168,11 @@ test('a stratified train/validation split puts a sample of a rare class into the
   assert.equal(countsIn('validation', [90, 2], shares)[1], 1);
 });
 
-test('a test set too small for all classes is not enlarged to include them', () => {
+test('a stratified split keeps a small test set at its configured size, even if classes are left out', () => {
   assert.deepEqual(countsIn('test', [31, 3, 3, 3], { train: 0.65, validation: 0.3, test: 0.05 }), [2, 0, 0, 0]);
 });
 
-test('split sizes of 5.5 training and 2.5 test samples are rounded to 5 and 3', () => {
+test('10 samples split 55/20/25% give 5 training, 2 validation and 3 test samples', () => {
   const counts = ['train', 'validation', 'test'].flatMap((set) =>
     countsIn(set, [10], { train: 11, validation: 4, test: 5 }),
   );

@@ -23,7 +23,7 @@ test('a group of samples with mixed classes is stratified by its most frequent c
   assert.deepEqual([hasGroups, showSeveral], [true, false]);
 });
 
-test('stratification counts all classes that occur in a group of multi-label samples', () => {
+test('stratification counts how often each label occurs in a group of multi-label samples', () => {
   const samples = [
     ['run', 'jump'],
     ['run', 'fall'],

@@ -17,7 +17,7 @@ for (const [what, begun, listed, requests] of [
   ['needs no request if it is complete', content, { sha256: null, blob }, []],
   ['is restarted if it exceeds the listed size', `${content}!`, { sha256, blob }, [name]],
 ] as const) {
-  test(`a Hub download left by an earlier run ${what}`, async (context) => {
+  test(`a Hub download that was interrupted in an earlier run ${what}`, async (context) => {
     const { endpoint, commit, asked, close } = await smallHub({ [name]: Buffer.from(content) });
     context.after(close);
     const cacheDirectory = await temporaryFolder(context);

@@ -30,7 +30,7 @@ test('a token from `hf auth login` is no longer sent after the Hub rejects it', 
   });
 });
 
-test('the Hub client keeps sending a token after a 401 for a missing repository or an invalid HF_TOKEN', async (context) => {
+test('the Hub client does not fall back to anonymous access if HF_TOKEN is rejected', async (context) => {
   assert.deepEqual((await askedTwice(context, 'Invalid credentials', 'own')).askers, ['Bearer own', 'Bearer own']);
   assert.deepEqual((await askedTwice(context, 'Repository not found')).askers, ['Bearer login', 'Bearer login']);
 });

@@ -93,7 +93,7 @@ describe('a Hub model', () => {
     assert.equal((await open('hf:owner/net', { commit })).commit, commit);
   });
 
-  it("loads from the container image's cache if the Hub is unreachable", async () => {
+  it('loads from a copy bundled in the container image if the Hub is unreachable', async () => {
     const shipped = path.join(cacheDirectory, 'image');
     await bytesOf(await open('hf:owner/net', { cacheDirectory: shipped }));
     await hub.close();
@@ -190,7 +190,7 @@ it('an invalid HF_ENDPOINT is rejected without showing its password', async () =
   });
 });
 
-it('a small file with the listed size but the wrong Git blob digest is rejected', async () => {
+it('a config.json downloaded from the Hub is rejected if its Git blob hash is wrong', async () => {
   const snapshot = await open();
   hub.files = { 'config.json': Buffer.from(config).reverse() };
   await assert.rejects(snapshot.fetch('config.json'), {

@@ -54,7 +54,7 @@ for (const [registry, client] of [
   ['pypi', 'python3 with pip'],
   ['npm', 'npm'],
 ] as const) {
-  test(`without ${client}, the error names the missing client and the example that needs it`, async (context) => {
+  test(`downloading an example fails with an error that names ${client} if that is not installed`, async (context) => {
     const folder = await temporaryFolder(context);
     const { PATH } = process.env;
     process.env.PATH = folder;

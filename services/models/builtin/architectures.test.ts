@@ -33,7 +33,7 @@ const cases: readonly (readonly [name: string, withoutTop: number, withTop: numb
   ['efficientnetB0', 4_049_571, 5_330_571, 18],
 ];
 
-test('the parameter count tests cover every built-in architecture', () => {
+test('every built-in architecture has an expected parameter count in this test file', () => {
   assert.deepEqual(
     cases.map(([name]) => name),
     builtinNames,
@@ -55,7 +55,7 @@ for (const [name, withoutTop, withTop, blocks] of cases) {
   });
 }
 
-test('padding before a stride-2 convolution depends on the input size, as in Keras', () => {
+test('MobileNetV2 pads odd and even input sizes differently before a stride-2 convolution, as in Keras', () => {
   const paddingAt = (size: number): unknown =>
     built('mobilenetV2', { height: size, width: 224 }).layers.find(({ path }) => path === 'backbone/block_1_pad')
       ?.config.padding;
@@ -172,7 +172,7 @@ test('InceptionV3’s factorized kernels and concatenated branches are in Keras 
   ]);
 });
 
-test('the official EfficientNet weights are recognized by their input normalization variances', () => {
+test('EfficientNet weights are recognized as the official ones by their input normalization statistics', () => {
   const arePublished = (...variance: number[]) =>
     architectures.efficientnetB0.arePublished(
       new Map([['backbone/normalization/variance', { shape: [3], data: Float32Array.from(variance) }]]),

@@ -22,7 +22,7 @@ test('loading PyTorch weights skips num_batches_tracked and strips DDP\'s "modul
   );
 });
 
-test('weights loaded from example:vgg16-imagenet are reported by that name, not by their file name', async (context) => {
+test('the example VGG16 weights are described as "example:vgg16-imagenet", not by their cache path', async (context) => {
   const folder = await folderWith(context, { 'examples/vgg16-imagenet-v1/vgg16.safetensors': fileOf('conv/bias') });
   const { layers, what } = await readStoredWeights('example:vgg16-imagenet', {
     baseDirectory: folder,

@@ -80,7 +80,7 @@ it('GGUF export derives the token scores of a SentencePiece vocabulary from its 
   assert.match(vocabularyProblem(other) ?? '', /the normalizer Replace/);
 });
 
-it('GGUF export rejects a SentencePiece pre-tokenizer that does anything but split at spaces', () => {
+it('GGUF export accepts a SentencePiece pre-tokenizer only if it just splits text at spaces', () => {
   const problemOf = (...pretokenizers: { readonly type: string }[]) =>
     vocabularyProblem({ pre_tokenizer: { type: 'Sequence', pretokenizers }, model: { ...model, byte_fallback: true } });
   const atSpaces = (type: string) => ({ type, pattern: { String: ' ' } });

@@ -20,7 +20,7 @@ for (const [name, source] of [
   ['writes the last turn first', '{% for one in messages | reverse %}{{ one.content }};{% endfor %}'],
   ['rejects a system message', `{% if messages[0].role == 'system' %}{{ raise_exception('no') }}{% endif %}${turns}`],
 ] as const) {
-  it(`a Modelfile replaces TEMPLATE with a comment if the chat template ${name}`, () => {
+  it(`an Ollama Modelfile has no TEMPLATE instruction if the chat template ${name}`, () => {
     assert.doesNotMatch(written(source), /^TEMPLATE/m);
     assert.match(written(source), /^# No TEMPLATE/m);
   });

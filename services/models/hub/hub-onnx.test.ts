@@ -29,7 +29,7 @@ async function hubWithOnnx(context: TestContext) {
   };
 }
 
-test('a Hub ONNX file opens by name or page URL, with its external data and preprocessing', async (context) => {
+test('an ONNX model on the Hub can be opened by its hf: name or by its web page URL', async (context) => {
   const { open } = await hubWithOnnx(context);
   const { digest, pretrained, preprocessing } = await open('hf:owner/net/onnx/model.onnx');
   assert.deepEqual(

@@ -8,7 +8,7 @@ import { chain } from '../../../test/support/layer-cases.ts';
 import { caseValues, layerOutput } from '../../../test/support/layer-gradients.ts';
 import { relativeDistance } from '../../../test/support/tensor-distance.ts';
 
-test('Keras export rewrites a Conv3D only if it uses replicate padding along the time axis', () => {
+test('Keras export converts a Conv3D with replicate padding in time to one with "valid" padding', () => {
   const settings = { filters: 2, kernel_size: 3, padding: 'same' };
   const graph = layerChain(
     [4, 4, 4, 2],

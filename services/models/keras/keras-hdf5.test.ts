@@ -40,7 +40,7 @@ test('HDF5 groups may be nested at most 32 levels deep', async () => {
   await assert.rejects(read(nested, below(33)), { code: 'ModelInvalid', message: /nested .*\b32\b/ });
 });
 
-test('a compressed array may be larger than its file, but not a hundred times larger', async () => {
+test('the HDF5 reader rejects a compressed array that expands to over 100 times the file size', async () => {
   const packed =
     (length: number): Write =>
     (file) =>

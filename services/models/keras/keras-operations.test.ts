@@ -117,7 +117,7 @@ test('unary activation operations are imported as Activation layers, and other f
 const ellipsis = { class_name: '__ellipsis__' };
 const backwards = { start: null, stop: null, step: -1 };
 
-test('a slice is imported as a channel reversal only if it is x[..., ::-1]', () => {
+test('Keras import treats the slice x[..., ::-1] as a reversal of the channel order', () => {
   const sliced = (...slices: object[]) => read(operation('GetItem', 'o', tensor('input'), slices));
   assert.deepEqual(sliced(ellipsis, { class_name: '__slice__', config: backwards }).channelOrders, [
     { after: 'b/input', order: 'reversed' },
@@ -177,7 +177,7 @@ test('a Keras Stack operation is rejected unless its inputs are single-channel s
   }
 });
 
-test('an operation with invalid operands is rejected', () => {
+test('Keras import rejects an operation with invalid operands, such as a Stack of no tensors', () => {
   for (const odd of [
     operation('Stack', 'o', []),
     operation('Stack', 'o', tensor('input')),

@@ -89,7 +89,7 @@ test("a model whose first layer is a nested model uses the nested model's input"
   ]);
 });
 
-test('a Keras 3 layer is imported only if all its call arguments are tensors', () => {
+test('Keras 3 import rejects a layer that is called with a number instead of a tensor', () => {
   const tensor = (name: string): object => ({
     class_name: '__keras_tensor__',
     config: { shape: [null, 8, 8, 4], dtype: 'float32', keras_history: [name, 0, 0] },

@@ -78,7 +78,7 @@ const matched: readonly (readonly [what: string, names: readonly string[], layer
 ];
 
 for (const [what, names, layers] of matched) {
-  test(`stored weights are matched to layers with ${what}`, () => {
+  test(`the weights in a Keras file are loaded into the right layers, given ${what}`, () => {
     assert.deepEqual(
       kernelsOf(chainOf(...names), layers),
       names.map((_, i) => i + 1),
@@ -123,7 +123,7 @@ test('loading weights fails if the file has more auto-named layers (conv2d_N) th
   assert.throws(() => matchLayers(chainOf('conv2d', 'conv2d_1'), layers, 'm.h5'), /conv2d is missing/);
 });
 
-test('loading weights fails if a layer has several matches in the file, or only one of another type', () => {
+test('loading weights fails if a model layer has no unambiguous match in the weights file', () => {
   for (const [names, layers] of [
     [['a'], [stored('m/a', 1, first), stored('n/a', 2, first)]],
     [

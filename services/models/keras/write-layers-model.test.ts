@@ -58,7 +58,7 @@ test('a tfjs export stores the weights in the order of its manifest', () => {
   assert.deepEqual([input_layers, output_layers], [[['x_input', 0, 0]], [['x_layer0', 0, 0]]]);
 });
 
-test('a tfjs export does not read a tensor until that tensor is written', () => {
+test('a tfjs export reads weight tensors lazily, one at a time', () => {
   const weights = new Map([
     ['x/layer0/kernel', { shape: [2, 1], data: Float32Array.of(1, 2) }],
     ['x/layer0/bias', largeTensor([1], { type: 'F32' }, () => assert.fail('it is asked too early'))],

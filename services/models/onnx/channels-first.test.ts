@@ -30,7 +30,7 @@ test('constants are converted to the channels-first layout for ONNX export', () 
   assert.deepEqual(channelsFirstConstant(counting(3)), counting(3, 1, 1));
 });
 
-test('an ONNX depthwise kernel has one filter per output channel', () => {
+test('a depthwise kernel is converted to the ONNX layout [output channels, 1, height, width]', () => {
   assert.deepEqual(depthwiseKernel(counting(1, 2, 2, 2)), {
     shape: [4, 1, 1, 2],
     data: Float32Array.of(0, 4, 1, 5, 2, 6, 3, 7),

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { constantValue, inputValue } from '../program/values.ts';
 import { graphBuilder } from './graph-builder.ts';
 
-test('the ONNX graph builder adds one Transpose per tensor, however often the transposed form is used', () => {
+test('the ONNX graph builder reuses the Transpose node when a tensor is transposed twice the same way', () => {
   for (const [held, wanted, perm] of [
     ['last', 'first', [0, 3, 1, 2]],
     ['first', 'last', [0, 2, 3, 1]],

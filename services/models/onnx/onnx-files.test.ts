@@ -64,7 +64,7 @@ test('an ONNX classifier export has its metadata and the files that transformers
   assert.deepEqual(config, { model_type: 'mobilenet_v4', ...labels });
 });
 
-test('an ONNX export has a config.json only if transformers.js would reproduce its predictions', async (context) => {
+test('an ONNX export includes a config.json only if the model is compatible with transformers.js', async (context) => {
   const byPlace: Step[] = [['Conv2D', { filters: 2, kernel_size: 1, activation: 'softmax' }]];
   for (const [task, wishes, expected] of [
     ['semanticSegmentation', { steps: byPlace }, ['SegformerImageProcessor', true]],
@@ -81,7 +81,7 @@ test('an ONNX export has a config.json only if transformers.js would reproduce i
   }
 });
 
-test('a GPT-2 export omits the extra ONNX file without a KV cache if the model is too large', () => {
+test('the ONNX export of a very large GPT-2 writes one model.onnx instead of two', () => {
   const filesWith = (tokens: number) => {
     const config = { model_type: 'gpt2', n_layer: 1, n_head: 2, n_embd: 1024, n_positions: 16, vocab_size: tokens };
     const graph = textGraph(transformerFacts(config, 'a test') as TextFacts, { sequenceLength: 4, isPooled: false });

@@ -100,7 +100,7 @@ for (const { what, layers, isSame } of [
     isSame: false,
   },
 ]) {
-  test(`GPT-2 adapters on ${what} round-trip through the fused attention module`, async (context) => {
+  test(`GPT-2 LoRA adapters on ${what} are unchanged by PEFT export and import`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeTinyTexts(folder);
     const train = { schedule: { stages: [{ name: 'some', trainable: ['adapters'], steps: 2 }] } };
@@ -210,7 +210,7 @@ test('PEFT import rejects adapters whose initialization changed the base model, 
   for (const init of [true, false, 'gaussian', 'eva', 'orthogonal']) await read({ init_lora_weights: init });
 });
 
-test('LoRA scales round-trip through PEFT even for similar module names (conv1 and layer1.conv1)', async (context) => {
+test('modules named conv1 and layer1.conv1 keep their different LoRA scales through PEFT export and import', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const network = await prepared(folder, { model: { head: [{ globalAveragePooling: {} }] } });

@@ -79,7 +79,7 @@ test('loading PEFT adapters skips a saved timm head with a different number of c
   await assert.rejects(readPeftAdapters('file:.', options), { code: 'ModelInvalid', message: /found no lora_A/ });
 });
 
-test('the PEFT config has the task type, which selects the model class', async (context) => {
+test("an exported PEFT config has the task_type of the job's task, such as CAUSAL_LM for chat", async (context) => {
   const out = await temporaryFolder(context);
   for (const [task, type] of [
     ['chat', 'CAUSAL_LM'],
@@ -92,7 +92,7 @@ test('the PEFT config has the task type, which selects the model class', async (
   }
 });
 
-test('a module in modules_to_save has its weight and bias in PyTorch names and shapes', async (context) => {
+test("PEFT export saves the classifier's weight and bias under their PyTorch names and shapes", async (context) => {
   const out = await temporaryFolder(context);
   await writeForPeft(out, network, plain, network.weights);
   const tensors = readFloatTensors(await readFile(resultFiles(out).adapterWeights), 'it');

@@ -47,7 +47,7 @@ test('query and value LoRA adapters round-trip through PEFT as one adapter on th
   assert.deepEqual(read, { adapters, weights });
 });
 
-test('an untrained LoRA adapter on a fused QKV module is imported as query, key and value adapters', () => {
+test('PEFT import splits an all-zero LoRA adapter on a fused QKV module into three adapters', () => {
   const untrained = { name: 'attention', rank: 3, scale: 1, down: drawn('a', 3, 4) };
   const up = { shape: [15, 3], data: new Float32Array(45) };
   const { adapters, weights } = fromPeftModules(new Map([['attention', { ...untrained, up }]]), layers, moduleOf);
@@ -80,7 +80,7 @@ test("a LoRA adapter on a convolution round-trips through PEFT's channels-first 
   assert.deepEqual(read, { adapters: [adapter], weights });
 });
 
-test('PEFT conversion returns null for an adapter on a layer without a PyTorch module', () => {
+test('a LoRA adapter cannot be converted to PEFT if its layer has no PyTorch equivalent', () => {
   const adapters = [{ layer: 'output', rank: 2, scale: 1 }];
   assert.equal(
     toPeftModules(adapters, weightsOf(adapters), () => null),

@@ -139,7 +139,7 @@ test('an action detection model cannot be traced for ONNX or SavedModel export',
   assert.throws(() => answers({ task: 'actionDetection' }, [['Flatten']], []), { code: 'NotSupported' });
 });
 
-test('an exported text model replaces token IDs by -1 where attention_mask is 0', () => {
+test('an exported text model marks padding tokens (attention_mask 0) with the token ID -1', () => {
   const { inputs, enter } = textInputs(4);
   const ops = recordingOps(startRecording({ input: inputs[0] }));
   const program = { dynamicAxes: new Map([[samples, 'batch']]), inputs, outputs: { y: enter(ops) } };
@@ -157,7 +157,7 @@ test('an exported text model has a dynamic sequence length unless a layer such a
   assert.equal(withDynamicLength(chain('x', [['ReLU']], [6]).graph), null);
 });
 
-test('export traces a text model with a sequence length that cannot be mistaken for a weight dimension', () => {
+test("export traces a text model with a prime sequence length below the model's maximum length", () => {
   const primeFor = (places: number) => {
     const steps: Step[] = [
       ['Embedding', { input_dim: 8, output_dim: 4 }],

@@ -39,7 +39,7 @@ const cases: readonly (readonly [what: string, value: Value, expected: unknown])
   ['one pair of matrices', ops.matMul(ops.reshape(table, [1, 2, 3]), ops.tensor([1, 0, 2], [1, 1, 3]), false, true), [[[19], [88]]]],
 ];
 
-test('traced operations give the expected shapes and values in ONNX and SavedModel exports', () => {
+test('tensor operations exported to ONNX and SavedModel compute the expected values', () => {
   const outputs = Object.fromEntries(cases.map(([, value], i) => [`y${i}`, value]));
   const program = { dynamicAxes: new Map([[samples, 'batch']]), inputs: [x], outputs };
   tf.tidy(() => {
@@ -64,7 +64,7 @@ test('export tracing omits no-ops, such as a cast to the same type', () => {
   assert.equal(ops.transpose(ops.transpose(x, [1, 2, 0]), [2, 0, 1]), x);
 });
 
-test('export tracing rejects a constant that depends on the sequence length, except a causal mask', () => {
+test('a causal mask is the only constant of shape [sequence length, sequence length] that can be exported', () => {
   const matrix = (at: (row: number, column: number) => number): number[] =>
     Array.from({ length: tokens * tokens }, (_, i) => at(Math.floor(i / tokens), i % tokens));
   const [later, earlier] = [

@@ -114,5 +114,6 @@ const cases: readonly (readonly [what: string, topology: unknown, cut: string])[
 ];
 
 for (const [what, topology, cut] of cases) {
-  test(`the head is attached to the layer "${cut}" (${what})`, () => assert.equal(cutOf(topology), cut));
+  test(`by default a new head is attached after the layer "${cut}" (${what})`, () =>
+    assert.equal(cutOf(topology), cut));
 }

@@ -31,7 +31,7 @@ test('the backbone of the example MobileNetV2 ends before its pretrained classif
   assert.equal(graph.layers.find(({ path }) => path === 'backbone/out_relu')?.outputShape.join(), '3,3,1280');
 });
 
-test('MobileNetV2 is split into the first convolutions, 16 bottleneck blocks and the last convolution', () => {
+test('MobileNetV2 has 20 unfreezable blocks, of which 16 are named block_1 to block_16', () => {
   const bottlenecks = Array.from({ length: 16 }, (_, i) => `block_${i + 1}`);
   assert.deepEqual(
     blocksOf(graph).map(({ name }) => name),

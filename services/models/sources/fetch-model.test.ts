@@ -80,7 +80,7 @@ test('the checksum in a layers-model URL covers both model.json and its weight f
   });
 });
 
-test('cached weight files count toward the total size limit', async (context) => {
+test('a tfjs model is rejected if its weight files exceed the size limit, even if some are already cached', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   for (const name of ['a.bin', 'b.bin']) {
     modelJson = withPaths(name);

@@ -37,7 +37,7 @@ for (const [name, last] of [
   ['vit_base_patch16_siglip_224', ['block_11', 'pool_block1']],
   ['swin_tiny_patch4_window7_224', ['block_10', 'block_11']],
 ] as const) {
-  test(`the last blocks of ${name} are ${last.join(' and ')}`, () => {
+  test(`the last two unfreezable blocks of ${name} are ${last.join(' and ')}`, () => {
     const blocks = blocksOf(timmGraph(name)({ ...size, classes: undefined }));
     assert.deepEqual(blocks.slice(-2).map((block) => block.name), last); // biome-ignore format: one line
   });

@@ -52,7 +52,7 @@ test("preprocessing fields missing from a timm config get timm's defaults", () =
   assert.deepEqual(readTorchConfig(short, 'm').processor, { size: 224, preprocessing });
 });
 
-test("a transformers ResNet bottleneck has a quarter of its block's channels, rounded down", () => {
+test('a ResNet config with a hidden size of 11 gives a bottleneck of 2 channels (11 / 4, rounded down)', () => {
   const { build } = readTorchConfig({ ...ofTransformers, depths: [1, 1, 1, 1], hidden_sizes: [11, 16, 24, 32] }, 'm');
   const narrow = build({ height: 32, width: 32 }).graph.layers.find(({ path }) => path.endsWith('conv2_block1_1_conv'));
   assert.equal(narrow?.config.filters, 2);
@@ -103,7 +103,7 @@ test("a transformers config without layer sizes builds the family's default mode
   }
 });
 
-test('an unsupported transformers setting is rejected by name', () => {
+test('the error for an unsupported setting in a transformers config names the setting', () => {
   const ofAll = { num_channels: 1, hidden_act: 'silu' };
   for (const [model_type, settings] of Object.entries({
     resnet: { ...ofAll, downsample_in_first_stage: true, depths: [1, 1, 1] },

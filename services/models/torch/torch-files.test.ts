@@ -108,7 +108,7 @@ for (const [name, format, build] of [
   });
 }
 
-test('the "transformers" export format is rejected if unsupported or already covered by safetensors', () => {
+test('the "transformers" export format is rejected for a model that matches no transformers class', () => {
   const small = ofTransformers({ model_type: 'swin' })({ height: 96, width: 96, classes: 2 }).graph;
   assert.throws(() => requireFormats({ ...network, graph: small }, ['transformers']), /no transformers class/);
   assert.throws(
@@ -117,7 +117,7 @@ test('the "transformers" export format is rejected if unsupported or already cov
   );
 });
 
-test('a transformers config has the problem type, and class names or numbered labels', async (context) => {
+test("an exported transformers config has the problem_type, id2label and label2id for the job's task", async (context) => {
   const out = await temporaryFolder(context);
   const small = ofTransformers({ model_type: 'siglip', vision_config: { ...sizes, patch_size: 4 } })({
     height: 8,

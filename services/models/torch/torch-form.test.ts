@@ -16,7 +16,7 @@ for (const name of [
   'convnextv2_atto',
   'vit_tiny_patch16_224',
 ]) {
-  it(`${name} is recognized, and its weights round-trip through timm bitwise identically`, () => {
+  it(`exporting ${name} to timm preserves the architecture name and the exact weights`, () => {
     const built = timmModel(name)(size);
     const weights = readTorchWeights(built, syntheticTensors(built), name);
     const form = timmForm(built.graph);
@@ -30,14 +30,14 @@ it('a timm export sets img_size if the weights depend on the image size', () => 
   assert.deepEqual(config, { architecture: 'vit_tiny_patch16_224', model_args: { img_size: [64, 96] } });
 });
 
-it('a model is not recognized as a timm or transformers architecture if its layers differ', () => {
+it('a model whose layers match no timm or transformers architecture gets no config for that library', () => {
   assert.equal(timmForm(mobilenetV2(size)), null);
   assert.equal(timmForm(timmGraph('resnet18')({ ...size, classes: undefined })), null);
   assert.equal(transformersClassForm(timmGraph('resnet18d')(size)), null);
   assert.equal(Object(transformersClassForm(timmGraph('resnet18')(size))?.config).layer_type, 'basic');
 });
 
-it('an image model is exported as a transformers class only if the layers match, apart from dropout', () => {
+it('an image model with an extra Dropout in its head can still be exported as a transformers class', () => {
   const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 1, num_attention_heads: 2 };
   const { build } = readTorchConfig({ model_type: 'siglip', vision_config: sizes }, 'it');
   const { graph } = build({ height: 32, width: 32 });

@@ -145,7 +145,7 @@ test("a language model's maximum sequence length is capped at its sliding attent
   assert.deepEqual(longest({ ...window, use_sliding_window: true, layer_types: ['full_attention'] }), 10_000);
 });
 
-test('RoPE settings are read from old and new configs', () => {
+test('RoPE settings are read from rope_theta, rope_scaling or rope_parameters in config.json', () => {
   const rotary = (config: object) => some({ ...llama, ...config }, 'rotary')[0];
   assert.deepEqual(rotary({}), { base: 10_000 });
   assert.deepEqual(rotary({ rope_theta: 5e5 }), { base: 5e5 });
@@ -178,7 +178,7 @@ test("Gemma 3's sliding window and RoPE settings are read from the older config 
   ]);
 });
 
-test('an unsupported language model is rejected by name, with the alternatives', () => {
+test('the error for an unsupported language model names its architecture and lists the supported ones', () => {
   const known = '.* Llama, .*, Gemma 3 or GPT-2$';
   for (const [type, name, more, said] of [
     ['phi3', 'Phi3ForCausalLM', {}, `an unsupported architecture; ${known}`],

@@ -35,14 +35,14 @@ test('the exported config of a text model names the transformers class that matc
   assert.deepEqual(exportedConfig(texts, bert, [])?.config, { ...bert, ...inFloats, architectures: ['BertModel'] });
 });
 
-test('a text model is exported as a transformers class only if the heads match, apart from dropout', () => {
+test('a text model gets no transformers config if its head is nonstandard, such as two Dense layers', () => {
   assert.ok(ofTexts('pooler', [{ kind: 'dropout', rate: 0.1 }, dense('softmax')], labels));
   assert.equal(ofTexts('pooler', [dense('linear'), dense('softmax')], labels), undefined);
   assert.equal(ofTexts('pooler', [dense('sigmoid')], labels), undefined);
   assert.equal(exportedConfig(texts, { model_type: 'unknown' }, []), null);
 });
 
-test('a ViT config has the training image size, which must be a square of at least one patch', () => {
+test('an exported ViT config sets image_size to the size of the training images', () => {
   const facts = { ...(transformerFacts(vit, 'a test') as ImageFacts), labels };
   const configAt = (height: number, width: number) =>
     exportedConfig(imageGraph(facts, { height, width }), vit, labels)?.config;

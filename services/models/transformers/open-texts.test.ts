@@ -89,7 +89,7 @@ test('a loaded text model reports its weight digest, dropout rate and EOS token'
   assert.deepEqual([digest, dropout?.mixed, tokenizer?.endId], [digestOfModel(graph, weights), 0.25, 7]);
 });
 
-test('an exported BERT has token type embeddings: the trained ones, or else zeros', () => {
+test('a BERT trained without token type embeddings is exported with all-zero token type embeddings', () => {
   const facts = transformerFacts(bert, 'a test') as TextFacts;
   const written = (separator?: number) => {
     const graph = textGraph(facts, { sequenceLength: 8, isPooled: false, separator });

@@ -16,7 +16,7 @@ test("position embeddings are upsampled with Keys' bicubic filter, which oversho
   assert.deepEqual(resized([2, 4], false), [7, ...row, ...row.map((value) => value + 100)]);
 });
 
-test('antialiased resizing of position embeddings gives the expected values at the borders', () => {
+test('antialiased resizing of position embeddings renormalizes the filter weights at the borders', () => {
   // With a = -0.5 the filter is 111, 29 and -9 parts of 128 at the distances 0.25, 0.75 and 1.25.
   const row = [-9 / 102, 29 / 140, 111 / 140, 111 / 102].map((share) => Math.round(32_000 * share) / 1000);
   assert.deepEqual(resized([2, 4], true).slice(0, 5), [7, ...row]);

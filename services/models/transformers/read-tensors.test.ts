@@ -54,7 +54,7 @@ test('a safetensors index is rejected if it lists a missing shard or a file outs
   await assert.rejects(readFrom(context, { 'model.safetensors': fileOf({ a: Number.NaN }) }), /the model: a/);
 });
 
-test('a non-finite value is reported with its offset in the whole tensor', async (context) => {
+test('the error for an infinite value in a large weight tensor gives the index of that element', async (context) => {
   const data = new Float32Array(600_000).with(599_998, Number.POSITIVE_INFINITY);
   const file = writeSafetensors(new Map([['a', { shape: [600, 1000], data }]]));
   await assert.rejects(readFrom(context, { 'model.safetensors': file }), /a: found Infinity at element 599998;/);

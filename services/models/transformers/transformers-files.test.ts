@@ -27,7 +27,7 @@ test('an exported config.json writes 1.0 instead of 1 for fields that transforme
   assert.deepEqual(JSON.parse(text), config);
 });
 
-test('a ViT is exported for transformers only if an image processor can reproduce its preprocessing', async (context) => {
+test('a ViT is not exported for transformers if it needs BGR or padded input images', async (context) => {
   const out = await temporaryFolder(context);
   const files = resultFiles(out);
   await mkdir(files.modelFolder);

@@ -19,7 +19,7 @@ function pod(name: string, resourceVersion: string): KubernetesObject {
 }
 const event = (type: string, object: unknown): string => `${JSON.stringify({ type, object })}\n`;
 
-it('the object cache follows watch events, and relists when its resource version has expired', async () => {
+it("the operator's object cache lists all objects again when its watch expires with 410", async () => {
   const lists = [
     { metadata: { resourceVersion: '5', continue: 'more' }, items: [pod('a', '1')] },
     { metadata: { resourceVersion: '5' }, items: [pod('b', '2')] },
@@ -70,7 +70,7 @@ it('the object cache follows watch events, and relists when its resource version
   assert.deepEqual([...objects.keys()], ['team/c', 'team/d']);
 });
 
-it('the object cache keeps the newest version of an object, whether from a write or a watch event', async () => {
+it("the operator's object cache never replaces an object with an older resource version", async () => {
   const told: ((line: string) => void)[] = [];
   const api = {
     get: async () => ({ metadata: { resourceVersion: '9' }, items: [pod('a', '8'), pod('b', '9')] }),

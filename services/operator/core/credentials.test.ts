@@ -10,7 +10,7 @@ const resting = { replicas: { broker: 0, coordinator: 0, trainer: 0 }, pods: [],
 const pause = '{"stage":0,"epochs":1,"comparedBy":"loss"}';
 const foreign = (changes: SomeFacts) => reconcile(someFacts({ isForeign: true, says: null, ...changes }));
 
-it("a job's credentials Secret is renewed at start or resume, but never while the job has pods", () => {
+it("a job's credentials Secret is renewed only while the job has no pods", () => {
   assert.equal(reconcile({ ...someFacts(resting), deployments: new Map() }).needsCredentials, true);
   assert.equal(reconcile(someFacts(resting)).needsCredentials, true);
   assert.equal(reconcile(someFacts({ ...resting, pods: [aPod('broker')] })).needsCredentials, false);

@@ -50,7 +50,7 @@ for (const [what, gone, reason] of cases) {
     const found = partitionByLiveness([gone], now);
     const alone = (changes: SomeFacts) => reconcile(someFacts({ ...found, ...changes }));
 
-    it('marks the job Degraded for ten minutes, without affecting the trainer count', () => {
+    it('marks its job as Degraded for ten minutes', () => {
       const { status, replicas } = reconcile(someFacts({ gone: found.gone }));
       assert.equal(condition(status, 'Degraded'), `True ${reason}`);
       assert.equal(condition(status, 'Running'), 'True Training');
@@ -73,7 +73,7 @@ for (const [what, gone, reason] of cases) {
   });
 }
 
-it('a terminating pod still counts as live 20 seconds after its grace period ends', () => {
+it('a pod stuck in Terminating is not yet considered lost 20 seconds after its grace period', () => {
   const { pods, gone } = partitionByLiveness([pod('trainer', running, at(-20)), pod('trainer', running, at(20))], now);
   assert.deepEqual([pods.length, gone.length], [2, 0]);
 });
@@ -114,7 +114,7 @@ describe('trainers that are evicted one after the other', () => {
   const stateWith = (gone: SomeFacts['gone'], pods = [aPod('coordinator')]) =>
     reconcile(someFacts({ gone: gone ?? [], pods, says: { trainersReady: 0, state: 'Gathering' } })).status.state;
 
-  it('fail the job if seven exceed a resource limit soon after starting and no trainer is running', () => {
+  it('fail the job after seven evictions in a row for exceeding a resource limit soon after startup', () => {
     assert.equal(stateWith(evicted(overLimit, 7)), 'Failed');
     assert.equal(stateWith(evicted(overLimit, 6)), 'Gathering');
     assert.equal(stateWith(evicted(overLimit, 7), [aPod('trainer')]), 'Gathering', 'another one is at work');
@@ -146,7 +146,7 @@ it('a pod whose volumes stay unmounted is reported with a kubectl describe hint'
   );
 });
 
-it('a terminating pod counts as lost 30 seconds after its grace period ends', () => {
+it('a pod stuck in Terminating is considered lost 30 seconds after its grace period', () => {
   const lost = [-29.999, -30].map(
     (seconds) => partitionByLiveness([pod('trainer', running, at(seconds))], now).gone.length,
   );

@@ -21,12 +21,12 @@ for (const [what, other, isLeft] of [
   ['an operator installed there that serves only other namespaces', operator('team', { value: 'lab' }), false],
   ['an operator that claims it from another namespace', operator('lab', { value: 'team' }), false],
 ] as const) {
-  it(`the operator ${isLeft ? 'cedes' : 'does not cede'} a namespace to ${what}`, () => {
+  it(`the operator ${isLeft ? 'cedes' : 'does not cede'} control of a namespace to ${what}`, () => {
     assert.equal(isLeftToOther('team', 'thaw-system', [other]), isLeft);
   });
 }
 
-it('an operator does not cede a namespace to itself', () => {
+it('an operator does not mistake its own Deployment for another operator in its namespace', () => {
   assert.equal(isLeftToOther('team', 'team', [operator('team', {})]), false);
 });
 

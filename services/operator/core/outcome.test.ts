@@ -26,7 +26,7 @@ for (const [what, reason, isEnd] of [
   });
 }
 
-it('a JobInvalid error from a trainer or an already replaced coordinator does not fail the job', () => {
+it('a JobInvalid error fails the job only if it comes from the current coordinator', () => {
   assert.equal(endWith('JobInvalid', { isRunning: true }), null, 'started again');
   assert.equal(endWith('JobInvalid', { isDeleting: true }), null, 'replaced');
   assert.equal(endWith('JobInvalid', {}, { says: {} }), null, 'another one answers');

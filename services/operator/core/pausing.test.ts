@@ -20,7 +20,7 @@ describe('a trial of a sweep', () => {
   const says = { state: 'Suspended', trainersReady: 0, standing };
   const pausing = reconcile(someFacts({ job: aTrial(pauseAt(3)), says }));
 
-  it('is scaled to zero and reports its score when the sweep pauses it at a given epoch', () => {
+  it('stops its pods and reports its validation score at the epoch where the sweep pauses it', () => {
     assert.deepEqual([pausing.replicas.trainer, pausing.request], [0, null]);
     assert.equal(pausing.status.state, 'Suspending');
     assert.deepEqual(pausing.status.paused, { at: pauseAt(3), epochs: 3, value: 0.9, loss: 0.4, isTrained: false });

@@ -55,7 +55,7 @@ describe('the reported reason why a pod is not running', () => {
     assert.match(found?.message ?? '', /memory\.; .*memory: 2Gi.*spec\.trainers\.resources\.requests\.memory /);
   });
 
-  it('names a missing user-provided PVC, but not the workspace PVC that the operator creates', () => {
+  it('names the missing PersistentVolumeClaim if the user supplied that claim', () => {
     const lacking = (claimName: string) => {
       const status = unscheduled(`0/1 nodes are available: persistentvolumeclaim "${claimName}" not found. not found`);
       const spec = { volumes: [{ persistentVolumeClaim: { claimName } }] };
@@ -147,7 +147,7 @@ it('the error for a quota that requires resource limits names the job fields tha
   );
 });
 
-it('a container that ran for less than ten minutes is reported as exiting soon after its start', () => {
+it('a container exit counts as an early exit if the container ran for less than ten minutes', () => {
   const factsAfter = (finishedAt: string) => {
     const terminated = { exitCode: 0, startedAt: '2026-01-01T00:00:00Z', finishedAt };
     const containerStatuses = [{ name: 'coordinator', restartCount: 2, lastState: { terminated } }];
@@ -204,7 +204,7 @@ it('the message for an unschedulable pod suggests only the fixes that apply to t
   );
 });
 
-it('a pod without a sandbox is reported as WaitingForVolume after 20 seconds', () => {
+it('a Pending pod is reported as WaitingForVolume if PodReadyToStartContainers is still False after 20 s', () => {
   const reason = (sandbox: string, now: number) => {
     const conditions = [{ type: 'PodReadyToStartContainers', status: sandbox }];
     const status = { phase: 'Pending', startTime: '1970-01-01T00:00:00Z', conditions };

@@ -19,7 +19,7 @@ function after(facts: Facts, changes: SomeFacts, seconds: number): Facts {
 }
 
 describe('a starting job', () => {
-  it('gets a workspace volume only once its broker runs and its coordinator needs the volume', () => {
+  it('gets its workspace volume only after the broker is running and the coordinator pod is waiting', () => {
     const needs = (isRunning: boolean, awaitsWorkspace: boolean, job = aJob()): boolean => {
       const pods = [aPod('broker', { isRunning }), aPod('coordinator', { isRunning: false, awaitsWorkspace })];
       return reconcile(someFacts({ job, pods, says: null })).needsWorkspace;
@@ -43,7 +43,7 @@ describe('a starting job', () => {
     assert.deepEqual(gathering.replicas, { broker: 1, coordinator: 1, trainer: 2 });
   });
 
-  it('reports what blocks it, such as an image pull error, a quota or missing trainers', () => {
+  it('reports why it cannot start, such as an image pull error or an exceeded quota', () => {
     const blocked = (changes: SomeFacts): string => condition(reconcile(someFacts(changes)).status, 'Running');
     const problem = { reason: 'ImagePullBackOff', message: 'no such image' };
     const pod = aPod('coordinator', { isReady: false, isRunning: false, problem });
@@ -132,7 +132,7 @@ describe('unschedulable trainers', () => {
     assert.deepEqual(asked([placed, held]), [one, 2]);
   });
 
-  it('delay the start of training if they are needed to reach trainers.min', () => {
+  it('delay the start of training if fewer than trainers.min trainers can be scheduled', () => {
     assert.deepEqual(asked([placed, pending], {}, 2), [null, 2]);
     assert.deepEqual(asked([pending, pending]), [one, 2]);
     assert.deepEqual(asked([placed, placed]), [null, 2], 'these start');
@@ -165,7 +165,7 @@ describe('trainer scaling', () => {
     assert.equal(replicas({ says: { trainersAsked: 1, trainersWanted: 1, trainersReady: 1 }, pods }), 1);
   });
 
-  it('removes trainer pods in excess of the maximum that the coordinator reports', () => {
+  it('reduces the trainer pods to the maximum that the coordinator allows', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 3 } });
     const pods = [aPod('coordinator'), aPod('trainer'), aPod('trainer', { isReady: false })];
     const says = { trainersAsked: 3, trainersMax: 1, trainersWanted: 1, trainersReady: 1 };
@@ -211,7 +211,7 @@ describe('an unreachable coordinator', () => {
     assert.equal(status.state, 'Unreachable');
   });
 
-  it('is reported as Unreachable rather than starting after an operator restart', () => {
+  it('sets the state of a previously running job to Unreachable', () => {
     const { status } = reconcile(after(someFacts(), { says: null }, 1));
     assert.deepEqual([status.state, condition(status, 'Running')], ['Unreachable', 'Unknown CoordinatorUnreachable']);
   });

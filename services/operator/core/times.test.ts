@@ -102,7 +102,7 @@ test('a job that ends while its coordinator is unreachable keeps its last metric
   assert.deepEqual([progress?.loss, progress?.now, progress?.estimatedRemaining], ['0.5000', undefined, undefined]);
 });
 
-test("a job's progress omits an unknown phase and a remaining time that rounds to zero", () => {
+test("a job's status omits the estimated remaining time if it rounds to zero seconds", () => {
   const shown = (changes: Partial<CoordinatorProgress>) => {
     const progress = { ...(someFacts().coordinator.reported?.progress as CoordinatorProgress), ...changes };
     return statusOf(someFacts({ says: { progress } }), null).progress ?? assert.fail('no progress');
@@ -113,7 +113,7 @@ test("a job's progress omits an unknown phase and a remaining time that rounds t
   assert.deepEqual(left, [undefined, '1s']);
 });
 
-test("a job's cancellation timeout starts when the cancellation is requested", () => {
+test("a job's Running condition gets a new lastTransitionTime when the job starts cancelling", () => {
   const conditions = conditionsOf(someFacts({ now: startedAt, says: { state: 'Gathering' } }), null);
   const job = annotated({ 'thaw.dev/cancelled': '' }, aJob({}, { conditions } as never));
   const [running] = conditionsOf(someFacts({ job, now: startedAt + 500 * second }), null);

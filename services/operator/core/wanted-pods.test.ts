@@ -13,7 +13,7 @@ for (const [what, job] of [
   ['suspended', aJob({ suspend: true })],
   ['cancelled', cancelled],
 ] as const) {
-  it(`a ${what} job keeps its pods and sends no request while its coordinator is unreachable`, () => {
+  it(`the operator does not add or remove pods of a ${what} job while the coordinator is unreachable`, () => {
     const facts = someFacts({ job });
     const wanted = wantedPods({ ...facts, coordinator: { ...facts.coordinator, isReachable: false } }, null);
     assert.deepEqual(wanted, { replicas: { broker: 1, coordinator: 1, trainer: 2 }, request: null });
@@ -39,7 +39,7 @@ it('a starting job waits only for the trainers that fit in the resource quota', 
   );
 });
 
-it('a suspended job without a coordinator stops its broker without waiting for a checkpoint', () => {
+it('suspending a job that has no coordinator pod scales the broker to zero at once', () => {
   const job = aJob({ suspend: true }, reconcile(someFacts()).status);
   const facts = someFacts({ job, pods: [aPod('broker')], says: null, replicas: { coordinator: 0, trainer: 0 } });
   assert.equal(wantedPods(facts, null).replicas.broker, 0);
@@ -54,7 +54,7 @@ it('a finished job gets no new Kubernetes objects and is not autoscaled', () => 
   assert.equal(reconcile(someFacts({ says, pods: [] })).isDone, false);
 });
 
-it('a cancelled job creates no volume, and a finished job without a TTL is never deleted', () => {
+it('a cancelled job gets no workspace volume, and a finished job without a TTL is never deleted', () => {
   const pods = [aPod('broker'), aPod('coordinator', { awaitsWorkspace: true })];
   assert.equal(reconcile(someFacts({ job: cancelled, pods })).needsWorkspace, false);
   const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));

@@ -135,7 +135,7 @@ describe('a Kueue Workload', () => {
     assert.equal(queueFacts(queued(), { ...aWorkload(), status: status ?? {} })?.workload?.state, 'waiting');
   });
 
-  it('holds quota for fewer trainers after a scale-down, but requests the full count when requeued', () => {
+  it('marks the quota of removed trainers as reclaimable after a scale-down', () => {
     const smaller = shrunk(placed(aWorkload(), 'spot'), 1);
     const trainers = (workload: Workload) => queueFacts(queued(), workload)?.workload?.trainers;
     assert.deepEqual(smaller.status?.reclaimablePods, [{ name: 'trainer', count: 1 }]);
@@ -158,7 +158,7 @@ describe('a Kueue Workload', () => {
     assert.deepEqual([dated, { ...dated, status: 'False' }, is('PodsReady')].map(timeAfter), [earlier, later, later]);
   });
 
-  it('has the job labels of both the operator and Kueue, and is owned by its job', () => {
+  it("is labeled with its job's name and UID, and has an owner reference to the job", () => {
     const { uid } = aJob().metadata;
     const { labels, ownerReferences } = aWorkload().metadata;
     assert.deepEqual(labels, {
@@ -208,7 +208,7 @@ describe('an extra Workload for more trainers', () => {
     assert.equal(canGrow(placed(first, 'spot', [{ name: 'broker', annotations: { booking: 'one' } }])), true);
   });
 
-  it("is not reported as a resource flavor mismatch until the job's original Workload is admitted", () => {
+  it("causes no resource flavor mismatch while the job's original Workload is still pending", () => {
     assert.equal(queueFacts(urgent, aWorkload(), [placed(addition, 'spot')])?.additions[0]?.isElsewhere, false);
   });
 

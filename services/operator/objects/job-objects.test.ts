@@ -139,7 +139,7 @@ test("a sweep trial's pause annotation is passed to the coordinator in an enviro
   assert.equal(overridesTemplate(paused, coordinatorObjects(paused, settings).at(-1) as Deployment), null);
 });
 
-test("a job's network policies open each port, except the metrics port, only to the pods that need it", () => {
+test('the allow-engine-change annotation is passed to the coordinator in an environment variable', () => {
   const job = aJob();
   const deployment = coordinatorObjects(job, settings).at(-1) as Deployment;
   const patchFor = (value: string) => {
@@ -172,7 +172,7 @@ test('network policies restrict every port except metrics to the roles that need
   ]);
 });
 
-test("a job's Deployments start with zero replicas, use the Recreate strategy and select by UID and role", () => {
+test("the coordinator's network policy allows connections from operator pods in the operator's namespace", () => {
   const operatorIn = (namespace: string) => ({
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
     podSelector: { matchLabels: { 'app.kubernetes.io/name': 'thaw-operator' } },
@@ -200,7 +200,7 @@ test('a Deployment starts with zero replicas, uses Recreate, and selects pods by
   assert.deepEqual(Object(service).spec.selector, matchLabels);
 });
 
-test('the certificate files mounted in a pod have the same names as those that `thaw certs` writes', () => {
+test('the workspace PVC has the configured size and storage class, and is not owned by any job', () => {
   const [claim] = workspaceObjects(aJob(), { ...settings, storageClass: 'fast', workspaceSize: '5Gi' });
   const labels = { 'app.kubernetes.io/managed-by': 'thaw-operator', 'app.kubernetes.io/part-of': 'thaw' };
   assert.deepEqual(claim?.metadata, { name: 'thaw', namespace: 'team', labels }, 'no job owns it');
@@ -212,7 +212,7 @@ test('the certificate files mounted in a pod have the same names as those that `
   assert.deepEqual(workspaceObjects(aJob({ workspace: { pvc: 'own' } }), settings), []);
 });
 
-test("a role's certificate files have the same names as in `thaw certs`", () => {
+test("a trainer's certificate files are named ca.pem, trainer.pem and trainer-key.pem", () => {
   assert.deepEqual(certificateKeys('trainer'), ['ca.pem', 'trainer.pem', 'trainer-key.pem']);
 });
 

@@ -64,7 +64,7 @@ describe("a trainer's cache budgets", () => {
     });
   });
 
-  it("are derived from the pod's resource requests until the coordinator has estimated the job's needs", () => {
+  it("default to a quarter of the pod's memory request and half of the pod's disk request", () => {
     const job = jobWith({ resources: { requests: { memory: 1003, 'ephemeral-storage': 2001 } } });
     assert.deepEqual(trainerSize(job, null).environment, { THAW_FEATURE_BYTES: '250', THAW_DISK_BYTES: '1000' });
   });

@@ -261,7 +261,7 @@ it('a recurring job creates a child job for its run, and no pods of its own', as
   assert.deepEqual([current()?.status?.state, current()?.status?.repeat?.lastRun], ['Queued', run?.metadata.name]);
 });
 
-it('a job ignores the pods and Deployments of another job', async (context) => {
+it('reconciling a job does not modify the pods and Deployments of another job', async (context) => {
   const { api, job, start, current } = await aCluster(context, { suspend: true });
   const other = { ...job, metadata: { ...job.metadata, name: 'other', uid: 'another' } };
   await makeObjects(api, other, { settings, key: someKey });

@@ -47,7 +47,7 @@ test('the operator writes job progress at most every ten seconds, but a state ch
   );
 });
 
-test('job status updates are throttled for training progress, but not for a new stage or other messages', async () => {
+test("a job's status is written immediately when a new training stage starts, despite throttling", async () => {
   const isWritten = async (before: FineTuneJobStatus, status: FineTuneJobStatus): Promise<boolean> => {
     const { written, writer } = aWriter();
     await writer.write(aJob(), before);
@@ -79,14 +79,14 @@ test('a job whose objects are rejected by the API server stays Pending and repor
   assert.deepEqual(events, ['QuotaExceeded', 'Refused']);
 });
 
-test('API paths depend on the object kind and the optional namespace and name', () => {
+test("a Kubernetes API path is built from an object's kind, namespace and name", () => {
   assert.equal(pathOf('Pod', 'team', 'a b'), '/api/v1/namespaces/team/pods/a%20b');
   assert.equal(pathOf('FineTuneJob', null), '/apis/thaw.dev/v1alpha1/finetunejobs');
   assert.equal(pathOf('Deployment', 'team'), '/apis/apps/v1/namespaces/team/deployments');
   assert.throws(() => pathOf('Node', null), /kind Node/);
 });
 
-test("an API rejection changes only the reason and message in a job's status", async () => {
+test("a request rejected by the API server changes only the reason and message in the job's status", async () => {
   const { written, writer } = aWriter();
   const before = statusOf(someFacts({ says: { state: 'Gathering' } }), null);
   await writer.refused(aJob({}, before), { reason: 'Forbidden', message: 'no' }, new Date(0));

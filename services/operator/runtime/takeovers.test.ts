@@ -59,7 +59,7 @@ it('an operator takes a job back from another operator only after the job is unc
   assert.deepEqual([lostAfter(400), lostAfter(299), lostAfter(1), one.isForeign(later)], [true, true, false, true]);
 });
 
-it('an operator forgets that it lost a job to another operator once the job is deleted', async () => {
+it("an operator's record that another operator took over a job can be cleared", async () => {
   const { operator } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -82,7 +82,7 @@ it('an operator that loses a long-running job to another operator does not take 
   assert.equal(one.isLost(job), true);
 });
 
-it('a job needs a takeover if one of its Deployments is not marked as belonging to this operator', async () => {
+it("an operator must take over a job if one of the job's Deployments does not name that operator", async () => {
   const { operator, held } = aCluster();
   const one = operator('one');
   await one.finish(job);

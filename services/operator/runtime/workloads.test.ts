@@ -89,7 +89,7 @@ it("a job's Kueue Workload is updated to match the job's queue, priority and pod
   assert.deepEqual(await step('withdraw', aJob()), []);
 });
 
-it("the operator updates a job's Kueue Workload when the job starts, shrinks, releases quota or ends", async (context) => {
+it("a Kueue Workload's status is updated when the job starts, scales down, releases quota or ends", async (context) => {
   const { step, admit } = aKueue(context);
   await admit();
   assert.equal(said((await step('start'))[0], 'PodsReady'), 'True Started: the required pods are running');

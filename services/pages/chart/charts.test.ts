@@ -59,7 +59,7 @@ test('a line chart draws larger values higher, and highlights the best points', 
   assert.deepEqual(shapes(chart, 'line class="mark"', 'x1')[0], [best[0]]);
 });
 
-test('a narrow stage band is labeled with a truncated name, the stage number, or nothing', () => {
+test("a chart shortens or omits a stage's label if the stage is too narrow for its full name", () => {
   // An epoch is a pixel wide, a letter 6.4, and the margins are 4.
   const lastEpochs = Object.entries({ head: 30, block: 60, third: 89, fourth: 106, fifth: 122, all: 338 });
   const bands = lastEpochs.map(([name, to], i) => ({ name, from: (lastEpochs[i - 1]?.[1] ?? 0) + 1, to }));
@@ -313,7 +313,7 @@ test('a confusion matrix cell shows its share of the row, and long column labels
   );
 });
 
-test("a running job's charts show only the stages that have started, and mark no epoch as exported", () => {
+test("a running job's charts omit the stages that have not started", () => {
   const run = {
     epochs: [anEpoch(0, 0)],
     stages: ['head', 'all'].map((name) => ({ name, bestEpoch: null })),

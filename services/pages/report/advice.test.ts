@@ -205,7 +205,7 @@ function sloped(from: number, to: number, { accuracy = 0.5, steps = 500 } = {}):
   return { ...(trained(epochs).stages[0] as StageReport), steps };
 }
 
-test('a model that does not beat the baseline is diagnosed from its training curves', () => {
+test('the report names a likely cause, such as divergence, if a model does not beat the baseline', () => {
   const concerns = [{ kind: 'noBetterThanBaseline', reason: '' }] as const;
   for (const [stage, cause, set] of [
     [sloped(1, 2), /diverged/, undefined],

@@ -37,7 +37,7 @@ it('the model card escapes pipes and newlines in class names inside tables', () 
   assert.equal(card.match(/^\| (a\\\|b|c d) \| 90\.0 %/gm)?.length, 2, card);
 });
 
-it('the model card lists training samples per class, and no metrics for a class without test samples', () => {
+it('the model card shows dashes instead of metrics for a class without test samples', () => {
   const { job, report } = someData({ test: someTest(['a', 'b']) });
   const [a, b] = report.test.perClass ?? [];
   assert.ok(a && b);
@@ -96,7 +96,7 @@ for (const [format, words] of [
   });
 }
 
-it("the model card explains how to rescale a PEFT adapter's output if the head has a rescaling layer", () => {
+it("the model card gives the scale and offset to apply to a PEFT model's output if the head rescales it", () => {
   const { job, report } = usual;
   const card = (head: typeof job.model.head) =>
     modelCard({ ...job, model: { ...job.model, head } }, report, { origin: '', isForPeft: true });
@@ -115,7 +115,7 @@ it('the model card describes test-time augmentation, adapters and temperature ca
   assert.match(card(['onnx', 'h5', 'savedModel']), /predict` .* onnx and savedModel /);
 });
 
-it('the model card lists only the loading methods that apply to the model', () => {
+it('the model card has loading instructions only for formats that the model was exported to', () => {
   assert.deepEqual(paragraph(cardOf({ output: { ...usual.job.output, formats: ['h5'] } }), '- Keras'), [
     '- Keras 2 and 3: `keras.models.load_model("model/model.h5")`.',
     '- `thaw predict THIS-FOLDER FILE…`',

@@ -11,7 +11,7 @@ const onGpu = { blocksAhead: 3, positionOf };
 const never = () => new Promise<never>(() => {});
 
 for (const stage of ['atEarly', 'atPixels'] as const) {
-  test(`a GPU trainer loads several sample batches concurrently, a CPU trainer only one (stage ${stage})`, async (context) => {
+  test(`a GPU trainer loads four batches at once, while a CPU trainer loads one (stage ${stage})`, async (context) => {
     const { aTrainer } = await aMachine(context);
     for (const [setup, expected] of [
       [onGpu, 4],

@@ -66,7 +66,7 @@ test('feature extraction fills its batches to about 90% on a dataset of 20,000 s
   assert.ok(all.length / (blocks.length * blockSize) > 0.89, `${blocks.length} blocks`);
 });
 
-test("touching a sample's file does not change the sample's position in a feature extraction batch", () => {
+test("a sample's position in a feature extraction batch does not depend on its file's modification time", () => {
   assert.equal(new Set(first(50).map(positionsOf({ ids, contents: ids.map(() => 'same') }))).size, 1);
   const modifiedAt = (time: string) => first(50).map(positionsOf({ ids, stamps: ids.map(() => time) }));
   assert.deepEqual(modifiedAt('1'), modifiedAt('2'));

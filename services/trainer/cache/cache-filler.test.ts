@@ -96,7 +96,7 @@ test('filling the cache skips features that another trainer stores in the meanti
   assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7']);
 });
 
-test("feature extraction computes an earlier layer's output even if a later layer's is already cached", async (context) => {
+test("feature extraction caches an early layer's output even if a deeper layer's output is already cached", async (context) => {
   const onHost = await aCluster(context);
   await (await onHost()).atLateOnly.fill(0, 1, 2);
   const { atLate, store } = await onHost();
@@ -111,7 +111,7 @@ for (const [rows, room] of [
   [7, 'stage'],
   [3, 'none'],
 ] as const) {
-  test(`a ${rows}-entry shared cache reports capacity "${room}" for a job with two stages of 4 entries each`, async (context) => {
+  test(`a shared cache of ${rows} entries reports how much of a job with two 4-entry stages fits: "${room}"`, async (context) => {
     const { atLate, store } = await (await aCluster(context, roomFor(rows)))();
     await atLate.source.beginSharing(range(0, 4));
     assert.equal(store.sharedRoom, room);

@@ -7,7 +7,7 @@ const all = [0, 1, 2, 3, 4, 5, 6, 7];
 const earlyRows = all.map((index) => 2 * (index + 10));
 
 for (const same of [{ writer: 'this' }, { check: 'job' }]) {
-  test(`features cached by the same process or a verified equivalent are not recomputed (same ${Object.keys(same)} ID)`, async (context) => {
+  test(`a trainer reuses cached features without verifying them if they have its own ${Object.keys(same)} ID`, async (context) => {
     const { aTrainer } = await aMachine(context);
     await aTrainer(same).atEarly.fill(...all);
     const { atEarly, loaded } = aTrainer(same);
@@ -61,7 +61,7 @@ test('if one process cached wrong features, only those features are recomputed',
 });
 
 for (const error of [0, 1]) {
-  test(`a trainer builds on an earlier layer's cached output only if that output is exact (injected error: ${error})`, async (context) => {
+  test(`a trainer resumes the forward pass from a cached layer output only if it is correct (error: ${error})`, async (context) => {
     const { aTrainer } = await aMachine(context);
     await aTrainer({ drift: () => error }).atEarly.fill(...all);
     const { atLateOnly, counts } = aTrainer();
@@ -73,7 +73,7 @@ for (const error of [0, 1]) {
   });
 }
 
-test('spot checks of cached features prefer samples that are already downloaded', async (context) => {
+test('a trainer verifies cached features on samples that it has already downloaded, where possible', async (context) => {
   const { aTrainer } = await aMachine(context);
   const onGpu = { positionOf, drift: (position: number) => position };
   await aTrainer(onGpu).atEarly.fill(...all);
@@ -82,7 +82,7 @@ test('spot checks of cached features prefer samples that are already downloaded'
   assert.deepEqual(loaded, ['7,5,0,2']);
 });
 
-test('a spot check of cached features does not pass if no entry could be compared', async (context) => {
+test("another trainer's cached features stay unverified if every sample to compare is unreadable or corrupt", async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   await aTrainer().atEarly.fill(0, 1);
   await damage(early, 1);

@@ -80,7 +80,7 @@ test('no cache-full message is logged if the features fill the cache exactly', a
   assert.deepEqual(said, []);
 });
 
-test('samples whose features do not fit in the cache are loaded once, a step before they are needed', async () => {
+test('samples whose features do not fit in the cache are prefetched one training step ahead', async () => {
   const { source, counts, refs, loaded } = aSource(4);
   await source.fill(refs(0, 1, 2, 4, 5, 6));
   await source.prepare(refs(0, 1, 2), refs(4, 5));

@@ -47,7 +47,7 @@ function aTrainer(root: string) {
   return { counts, epoch };
 }
 
-test('images cached by another process are reused after one batch is decoded again and matches', async (context: TestContext) => {
+test('a trainer reuses images decoded by another process after verifying one batch of them', async (context: TestContext) => {
   const root = await temporaryFolder(context);
   const first = aTrainer(root);
   await first.epoch(0, 1, 2, 3);

@@ -42,7 +42,7 @@ test('augmentation settings affect the cache keys of training samples, but not o
   assert.equal(keys[3], plain(ref(0, { set: 'validation' })));
 });
 
-test('a cache hit requires that everything affecting the features is the same', () => {
+test('the feature cache key changes with the frozen layers, weights, preprocessing, engine or batch size', () => {
   const layer = (path: string) => ({
     path,
     kind: 'Dense',
@@ -118,7 +118,7 @@ test("the job's disk cache size limit overrides the machine's default limit", ()
   assert.deepEqual([budget(0, 5), budget(7, 5), budget(undefined, 5)], [0, 7, 5]);
 });
 
-test('a request for a prefetched batch does not read the batch again, but a repeated request does', async () => {
+test('the first request for a prefetched batch is served without loading the batch again', async () => {
   const read: string[] = [];
   const ahead = blockPrefetcher(async (refs) => {
     read.push(refs.map(({ index }) => index).join());
@@ -163,7 +163,7 @@ test('each test-time crop has its own cache key, independent of the split', () =
   assert.equal(keyOf(ref(2, { framing: { moment: 0 } })), keys[0]);
 });
 
-test('a video window has the cache key of a clip with the same content and time range', () => {
+test('a time window of a longer video clip has the same cache key as a clip of just that time range', () => {
   const train = set(['a', 'a'], { timeRanges: [0, 8000, 2000, 4000] });
   const ofStretches = { sets: { train } } as unknown as typeof manifest;
   const keyOf = sampleKeys({ manifest: ofStretches, data: { augment: [] }, seed: 1 });

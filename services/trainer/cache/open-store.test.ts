@@ -80,7 +80,7 @@ for (const [what, opening, rows] of [
   });
 }
 
-test("GPU trainers trust each other's cached features only if their determinism checks agree", () => {
+test('GPU trainers tag cached features with the same ID only if their determinism check results are equal', () => {
   const [first, same, other] = ['a', 'a', 'b'].map((digest) => originOf(['probe', digest], null));
   assert.deepEqual(first, same);
   assert.ok(first?.check !== other?.check && first?.machine !== other?.machine);

@@ -27,7 +27,7 @@ test('overlapping segments of a video share cache entries for the overlapping pa
   assert.equal(short?.length, 2);
 });
 
-test('a video segment with too few time windows is padded with zero features', async () => {
+test('the features of a short video segment are zero-padded to a fixed length', async () => {
   const asked: string[] = [];
   const ofWindows: FeatureSource = {
     ...noFiller,
@@ -73,7 +73,7 @@ function windowsOfParts(...parts: readonly { start: number; end?: number }[]) {
   return { manifest, found: windowsIn(manifest, { seconds: 2, count: 4, settings: {} }) };
 }
 
-test('a long video segment is truncated to the maximum number of time windows', () => {
+test('a video segment that is longer than the maximum length is truncated at the end', () => {
   const { found } = windowsOfParts({ start: 3, end: 7 }, { start: 2.9, end: 3 }, { start: 4 }, { start: 0, end: 20 });
   assert.deepEqual(
     [0, 1, 2, 3].map((index) => numbersOf(found.of(sample(index)))),

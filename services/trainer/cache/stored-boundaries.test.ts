@@ -103,7 +103,7 @@ for (const stage of ['atEarly', 'atPixels'] as const) {
   });
 }
 
-test('filling the cache copies features from the shared cache to memory', async (context) => {
+test('a trainer preloads features from the shared cache into its memory cache', async (context) => {
   const { aTrainer } = await aMachine(context);
   const apart = { diskBytes: 0, sharedRoot: await temporaryFolder(context) };
   await aTrainer(apart).atEarly.fill(...ten);

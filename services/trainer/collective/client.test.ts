@@ -44,7 +44,7 @@ test('opening the collective client again cancels an open() that is still pendin
   await collective.close();
 });
 
-test('a broker failure while the collective client closes is reported when the client is reopened', {
+test('reopening the collective client fails with BrokerLost if the broker was lost during close()', {
   timeout: 30_000,
 }, async (context) => {
   const { port1, port2 } = new MessageChannel();

@@ -42,7 +42,9 @@ test('a trainer reads the shared memory of peers on the same machine without cop
   closeSync(second.descriptor);
 });
 
-test("a peer's file descriptor is not opened unless it is the expected memory file", { skip }, async () => {
+test("reading a peer's shared memory fails if the file descriptor refers to another file or a pipe", {
+  skip,
+}, async () => {
   const loan = lend();
   const others = machine!.open(place(1));
   assert.throws(() => others.view({ ...loan, name: 0xfeedn }, 0, 4), /fd.\d+ is .memfd:thaw-/);

@@ -17,7 +17,7 @@ const size = { length: 1001, shards: 3 };
 const windows = windowsIn(allocate(size, null));
 
 for (const reached of [7, 2, 0]) {
-  test(`all-reduce buffers do not overlap when ${reached} of 7 fit in WebAssembly memory`, () => {
+  test(`the seven all-reduce buffers do not overlap if ${reached} of them are in WebAssembly memory`, () => {
     const reachableBytes = windows.byteOffset + windows.length + reached * pageBytes;
     const memory = allocate(size, null, { reachableBytes });
     const shared = [0, 1].flatMap((step) =>
@@ -63,7 +63,7 @@ test('an all-reduce buffer that does not fit in WebAssembly memory is allocated 
   assert.throws(() => gradientVector(memory, 3), /gradient 3 of at most 3/);
 });
 
-test('an all-reduce buffer cannot be overwritten while it is shared with peers', () => {
+test('refilling an all-reduce buffer throws while the buffer is still shared with peers', () => {
   const { fill, share, free } = bufferWords(allocate(size, null), 4);
   fill(buffers.sums, 7);
   fill(buffers.sums, 8);

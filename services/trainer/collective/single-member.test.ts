@@ -54,7 +54,7 @@ test('a single member sums the sample counts, weights, losses and statistics of 
   await collective.close();
 });
 
-test('a single-member all-reduce accepts gradients in any buffer and does not modify them', async () => {
+test('a single-member all-reduce sums gradients from caller-allocated arrays as well as its own buffers', async () => {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(4, 'alone');
   await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards: 4 });
@@ -117,7 +117,7 @@ test('a single-member collective frees the memory of gradient buffers that it no
   }
 });
 
-test('a non-finite gradient is reported with its tensor', async () => {
+test('an all-reduce reports the index of the tensor whose gradient contains NaN', async () => {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(1, 'alone');
   await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards: 1 });

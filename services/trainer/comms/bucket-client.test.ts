@@ -104,7 +104,7 @@ test('a broken download resumes at the same byte, unless the object has changed'
   }
 });
 
-test('a write is retried with its whole body and its length', async (context) => {
+test('a bucket upload that fails with HTTP 503 is retried with the complete body', async (context) => {
   const bytes = Buffer.alloc(300_000, content);
   const received: unknown[] = [];
   const { client, locate } = await aBucket(context, async (request, response) => {

@@ -84,7 +84,7 @@ for (const [what, message, error] of interruptions) {
   });
 }
 
-test('a coordinator command that the trainer has already read does not interrupt later work', async () => {
+test("a coordinator command that was already delivered does not cancel the trainer's next operation", async () => {
   const inbox = createInbox();
   inbox.receive({ kind: 'directive', directive });
   assert.equal(await inbox.nextDirective(), directive);
@@ -121,7 +121,7 @@ test('after several fatal errors, the inbox rejects later calls with the first e
   await assert.rejects(inbox.nextDirective(), gone);
 });
 
-test("the inbox returns the coordinator's welcome message whether it is requested before or after arrival", async () => {
+test("the inbox delivers the coordinator's welcome message to both early and late callers", async () => {
   const inbox = createInbox();
   const welcome = { term: 1 } as Welcome__Output;
   const early = inbox.welcome();
@@ -131,7 +131,7 @@ test("the inbox returns the coordinator's welcome message whether it is requeste
   assert.deepEqual(await Promise.all([early, late]), [welcome, welcome]);
 });
 
-test("finishing or failing one pending operation does not affect the trainer's other pending operations", async () => {
+test("a fatal error still rejects the inbox's pending operations after another operation has finished", async () => {
   const inbox = createInbox();
   await assert.rejects(inbox.interruptible(Promise.reject(gone)), gone);
   const endless = [0, 1].map(() => inbox.interruptible(new Promise(() => {})));

@@ -8,7 +8,7 @@ test('a manually started trainer waits 10 s for its first connection and 10 minu
   assert.deepEqual(seconds(true), [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]);
 });
 
-test('the broker reconnect timeout is one minute, or ten minutes under a launcher', () => {
+test('a manually started trainer waits one minute for a lost broker, and a managed trainer ten minutes', () => {
   assert.deepEqual(
     [false, true].map((launched) => brokerMilliseconds({ launched })),
     [60_000, 600_000],

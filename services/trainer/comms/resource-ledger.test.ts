@@ -21,7 +21,7 @@ function aTrainer(context: TestContext) {
 }
 
 for (const phase of ['features', 'compute', 'evaluate'] as const) {
-  it(`time spent waiting for samples is reported as download time or decoding time (${phase} phase)`, async (context) => {
+  it(`waiting for samples counts as download time during a download, else as decoding time (${phase} phase)`, async (context) => {
     const { board, ledger, pass, spent } = aTrainer(context);
     board.enter(phase);
     ledger.setDownloading(true);

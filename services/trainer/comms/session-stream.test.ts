@@ -74,7 +74,7 @@ for (const code of [status.UNAUTHENTICATED, status.PERMISSION_DENIED]) {
 }
 
 for (const ending of ['end', 'error', 'a second']) {
-  test(`a deliberately closed stream to the coordinator is not reopened (close completes after: ${ending})`, async (context) => {
+  test(`a stream to the coordinator does not reconnect after close() (stream ends after: ${ending})`, async (context) => {
     const { world, stream, pass } = aStream(context, true);
     const closing = stream.close();
     pass(900);

@@ -41,7 +41,7 @@ it('duplicate and outdated checkpoint requests from the coordinator are ignored'
   assert.deepEqual(plans, [3]);
 });
 
-it('the latest checkpoint notification is resent after a reconnect', () => {
+it('a trainer resends its latest "checkpoint taken" message after a reconnect', () => {
   const { session, open, sent } = aSession();
   open();
   for (const step of [7, 9]) session.send({ checkpointTaken: { step } });
@@ -179,7 +179,7 @@ const of = (...incarnations: string[]) => ({
   generation: { members: incarnations.map((one) => ({ incarnation: one })) },
 });
 
-it('the session reports whether the trainer is ready, and why not, throughout its lifecycle', () => {
+it("a trainer's session gives a reason whenever the trainer is not ready", () => {
   const ignore = (): void => undefined;
   const handlers = { welcome: ignore, directive: ignore, syncPoint: ignore, chunks: ignore, fatal: ignore };
   const session = createSession({ incarnation: self, name: 'trainer-0', pid: 1 }, handlers);

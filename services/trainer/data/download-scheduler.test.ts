@@ -79,7 +79,7 @@ test('an on-demand download evicts the prefetched file that is needed last', asy
   assert.equal(started.join(''), 'abxb');
 });
 
-test('the number of prefetched files shrinks as the files get larger', () => {
+test('the download scheduler prefetches fewer files if the files are large', () => {
   for (const [bytes, expected] of [
     [3 * mebibyte, readAhead.files],
     [2 ** 14, 256],
@@ -107,7 +107,7 @@ test('a failed download rejects its readers, and the next request tries again', 
   assert.equal(started.join(''), 'abab');
 });
 
-test('a file of unknown size is budgeted as the largest file so far', async () => {
+test('the download scheduler assumes that a file of unknown size is as large as the largest file so far', async () => {
   const { scheduler, started, finish } = aScheduler(24);
   scheduler.request(
     Array.from('abcdefghij', (key) => ({ key, bytes: undefined })),

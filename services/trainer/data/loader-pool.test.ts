@@ -121,7 +121,7 @@ test('a crashed loader thread fails the pending batch and all later batches', as
   await assert.rejects(loadBlock(refs(0)), reason);
 });
 
-test('the data loader uses all threads even if the sample indices are evenly spaced', () => {
+test('samples are spread over all loader threads even if every index is a multiple of the thread count', () => {
   for (const stride of [1, 2, 8, 16]) {
     const samples = refs(...Array.from({ length: 64 }, (_, i) => stride * i));
     assert.equal(new Set(samples.map((ref) => threadOf(ref, 8))).size, 8);

@@ -66,7 +66,7 @@ test('trainers on one host download each sample only once, and only if it is not
 });
 
 for (const isRead of [true, false]) {
-  test(`a sample corrupted on disk is downloaded again (hashed beforehand: ${isRead})`, async (context) => {
+  test(`a downloaded sample that is corrupted on disk is downloaded again (checksum known: ${isRead})`, async (context) => {
     const { asked, readAll, folder } = await aHost(context, { isRead });
     await readAll();
     const cached = path.join(folder, sampleCacheFolder);

@@ -183,7 +183,7 @@ test('a sample file of 2 GiB is skipped as unreadable, but a file one byte small
   assert.deepEqual(present, [false, true]);
 });
 
-test('a request for part of a video clip decodes from the start of that part', async () => {
+test("a time window within a video clip is decoded from the window's start time, not the clip's", async () => {
   const { loadBlock } = aSourceOfStarts({ timeRanges: [0, 1000, 3000, 9000, 0, 1000] });
   const whole = { set: 'train', index: 1, view: 0 } as const;
   const { input } = await loadBlock([whole, { ...whole, window: { number: 2, timeRange: { start: 4, end: 6 } } }]);

@@ -96,7 +96,7 @@ test('every view of a corrupt video is marked as a bad sample', async (context) 
   );
 });
 
-test('a batch of video clips still loads if the earlier batch that was prefetching those clips fails', async (context) => {
+test('a batch of video clips still loads after the prefetch of those clips has failed', async (context) => {
   const source = await aSource(context);
   const [first, ...others] = viewsOf(0, 3) as [SampleRef, ...SampleRef[]];
   const failing = source.loadBlock([first, { set: 'train', index: 7, view: 0 }], others);
@@ -116,7 +116,7 @@ test('the video prefetch buffer has a size limit and evicts clips that are never
   assert.equal(buffer.reserve(viewsOf(1)).length, 2);
 });
 
-test('video clips are decoded together only if they come from the same sample', () => {
+test('augmented copies of a video are decoded together only if they share a sample and a time window', () => {
   const [ref, sibling] = viewsOf(3, 2) as [SampleRef, SampleRef];
   const window = { number: 1, timeRange: { start: 0, end: 1 } };
   assert.deepEqual(

@@ -68,7 +68,7 @@ test('each model family applies dropout at the same layers as transformers', () 
     assert.deepEqual(run(withDropout(graphOf(family), own), () => 1).asked, expected, family.title);
 });
 
-test('a block whose residual branches are dropped returns its input unchanged', () => {
+test('a transformer block returns its input unchanged if dropout zeroes the attention and MLP outputs', () => {
   const graph = withDropout(graphOf(gpt2), rates);
   const adapted = withAdapters(graph, adaptersFor(graph, { rank: 2, alpha: 2, layers: ['block_*_output'] }));
   for (const network of [graph, adapted]) {

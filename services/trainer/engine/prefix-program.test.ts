@@ -69,7 +69,7 @@ test('one forward pass extracts features at several layers, bitwise identical to
   assert.equal(tensors(), before);
 });
 
-test("a convolution's output cannot be extracted in a forward pass that fuses it with batch norm", async () => {
+test('features cannot be extracted between a convolution and the batch norm that is fused with it', async () => {
   const { model } = await theModel();
   const whole = partitionOf(['head/**']);
   const atConvolution = partitionFor(graph, ['backbone/block3_bn/gamma']);

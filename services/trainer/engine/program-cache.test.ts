@@ -33,7 +33,7 @@ test('a compiled program is reused until a frozen weight that it embeds as a con
   assert.equal(open('stage', ['frozen']).number, 3);
 });
 
-test('a compiled program made stale by a weight change is not freed until the caller releases it', () => {
+test('a compiled program that is in use when the weights change is freed only after it is released', () => {
   const { shelf, freed, open } = aShelf();
   const used = open('stage', ['frozen']);
   shelf.changed(['frozen']);

@@ -117,7 +117,7 @@ test('a softmax in the middle of a model is not mistaken for the output activati
   assert.notDeepEqual(middle.gradient, end.gradient);
 });
 
-test("cross-entropy with a mixed target is the weighted mean of both targets' losses and gradients", () => {
+test('the cross-entropy loss and gradient for a mixup label are the weighted mean of those for each label', () => {
   const graph = aGraph({ activation: 'softmax' });
   const others = Float32Array.of(1, 1, 0, 2);
   const share = 0.375;

@@ -118,7 +118,7 @@ test("an image's embedding comes from the cache when the same image is embedded 
 
 const engineClass = { engine: 'cpu' } as EngineClass;
 
-test('embedding and training use the same cache key for the output of the same frozen layer', () => {
+test('embeddings use the same cache key as the features that training caches for the same layer', () => {
   const [graph, { weights, preprocessing }] = [smallGraph(), ofImages];
   const facts = { graph, preprocessing, engineClass, blockSize: 32, rules: imageModality.rules };
   const key = prefixKey(facts, partitionFor(graph, ['head/dense/kernel']), weightDigests(weights));
@@ -166,7 +166,7 @@ for (const [change, same] of [
   ['trimmed', 'Abc'],
   ['lowered', 'abc'],
 ] as const) {
-  test(`the input " Abc " is embedded as "${same}" if texts are ${change ?? 'unchanged'} before embedding`, async () => {
+  test(`a model that expects ${change ?? 'unchanged'} text embeds " Abc " as "${same}"`, async () => {
     const [expected] = await (await openEmbedder(ofTexts)).embed([Buffer.from(same)]);
     const { embed } = await openEmbedder(placed(ofTexts, { texts: change }));
     assert.deepEqual(await embed([Buffer.from(' Abc ')]), [expected]);
@@ -194,7 +194,7 @@ const positionEngine: typeof createEngine = async (options) => {
   };
 };
 
-test('on a GPU, each sample has the same batch position during embedding as during training', async (context) => {
+test('on a GPU, embedding puts an image at the same index in the batch as training does', async (context) => {
   const model = { ...ofImages, cacheDirectory: await temporaryFolder(context) };
   const images = await Promise.all([...'abcdefghijkla'].map(image));
   const train = { ids: [], paths: [], labels: [], byteLengths: [], contents: images.map(contentOf) };

@@ -65,7 +65,7 @@ test('an undecodable sample is reported, has no features, and is not counted', {
   assert.equal(computed, 2);
 });
 
-test('sampling a feature map at every grid cell and averaging gives the same result as average pooling', {
+test('features sampled at all positions of a feature map have the same mean as the whole map', {
   skip,
 }, async (context) => {
   const cacheDirectory = await temporaryFolder(context);

@@ -65,7 +65,7 @@ test('a canceled generation ends after the current token', async (context) => {
   assert.deepEqual([text, isEnded], ['a', false]);
 });
 
-test('generation replaces an empty prompt with the EOS token, and truncates a prompt that is too long', async (context) => {
+test('generation truncates an overlong prompt and starts an empty prompt with the EOS token', async (context) => {
   const write = await saying(context, 'a');
   assert.equal((await write('')).given, String.fromCodePoint(end));
   const letters = 'abcdefghijklmnopqrstuvwx';
@@ -88,7 +88,7 @@ test('a chat prompt uses the chat template, and the next turn reuses the KV cach
   assert.deepEqual([second.given, second.givenTokens, second.sparedTokens], [';u:So;a:', 21, 13]);
 });
 
-test('a chat that outgrows the context window drops early turns if allowed, or else truncates the reply', async (context) => {
+test('a chat that exceeds the context window drops its oldest turns only with the mayForget option', async (context) => {
   const write = await saying(context, 'abcdef', { end: null });
   const turns = ['Hello', 'Yes', 'So'].map((content, i) => ({ role: i === 1 ? 'assistant' : 'user', content }));
   const forgetting = await write(turns, { mayForget: true });

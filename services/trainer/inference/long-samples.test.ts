@@ -50,7 +50,7 @@ test('predicting a long video in segments gives the same outputs as a single pas
   }
 });
 
-test('a corrupt part of a long video is skipped, unless the whole video is corrupt', async () => {
+test('prediction fails on a fully corrupt video, but not on a partly corrupt one', async () => {
   const found = await predictLongSample(networkOf(8, (window) => window === 1).network, windowing, ask);
   assert.deepEqual([...found.outputs], [1, 4, 7, 7]);
   assert.deepEqual(found.undecoded, [{ start: 2, end: 4, reason: 'damaged', concealed: false }]);
@@ -89,12 +89,12 @@ test("a long video's incomplete last clip gets a prediction if it is at least ha
   }
 });
 
-test('an unexpected error while reading a window is not treated as corruption', async () => {
+test('video prediction rethrows an unexpected read error instead of reporting the video as corrupt', async () => {
   const { network } = networkOf(8, (window) => window === 1 && assert.fail('a defect'));
   await assert.rejects(predictLongSample(network, windowing, ask), /a defect/);
 });
 
-test('predictions on overlapping segments of a long video are merged into one output per time window', () => {
+test('a long video that is processed in overlapping segments gets exactly one prediction per clip', () => {
   // A window has two features, the second being its index. The outputs are that index and its position in the part.
   const features = Array.from({ length: 9 }, (_, window) => Float32Array.of(-1, window));
   const outputs = (rows: Float32Array) => rows.map((value, i) => (i % 2 === 1 ? value : (i / 2) % 5));
@@ -130,7 +130,7 @@ test('each window of a long video is decoded from its own time range', async ({ 
   );
 });
 
-test('a model for long videos is warmed up with a single forward pass through the head', ({ mock }) => {
+test("warming up a model for long videos runs the model's head exactly once", ({ mock }) => {
   const { network } = networkOf(8);
   const { mock: heads } = mock.method(network.program(), 'outputs');
   assert.equal(prepareLong(network, windowing), 1);

@@ -72,7 +72,7 @@ test('with the isExact option, memory-mapped and in-memory weights give bitwise 
   assert.deepEqual((await computedWith(weights)).outputs, (await computedWith(made)).outputs);
 });
 
-test('transposed weights are not memory-mapped on a GPU, or with the isExact option on a CPU without AVX-512', async (context) => {
+test('transposed weights are memory-mapped only on a CPU, which needs AVX-512 if the isExact option is set', async (context) => {
   const weights = await ofResult(context);
   const count = (isExact: boolean, ...processor: string[]): number =>
     mappedIn(mappedWeights({ graph, weights, isExact }, { processor }).weights).length;
@@ -80,7 +80,7 @@ test('transposed weights are not memory-mapped on a GPU, or with the isExact opt
   assert.equal(mappedIn(mappedWeights({ graph, weights, gpus: 1 }, { processor: ['avx512f'] }).weights).length, 1);
 });
 
-test('reading a memory-mapped matrix that is stored transposed returns the original matrix', async (context) => {
+test('a memory-mapped matrix reads back with its original values even if the file stores it transposed', async (context) => {
   const name = 'backbone/block_0_mlp2/kernel';
   const tensor = mappedWeights({ graph, weights: await ofResult(context) }).weights.get(name);
   assert.ok(tensor);

@@ -33,7 +33,7 @@ function assertNear(found: readonly number[], expected: readonly number[]): void
   assert.ok(isNear && expected.length > 0, `${found}; expected ${expected}`);
 }
 
-test('batch normalization is folded only into a linear layer whose output has no other use', () => {
+test("batch norm is folded into the preceding linear layer only if nothing else uses that layer's output", () => {
   const reader = { ...layerAt('backbone/block1_relu'), path: 'backbone/other', inputs: ['backbone/block1_conv'] };
   const branching: Graph = { ...graph, layers: [...graph.layers, reader] };
   const activated = {
@@ -82,7 +82,7 @@ test("folding batch norm into frozen layers preserves the model's outputs", () =
   assert.equal(tf.memory().numTensors, numTensors);
 });
 
-test('a final softmax gives the same probabilities as part of the output layer or as a separate layer', () => {
+test('softmax gives the same probabilities whether it is fused into the output layer or is a separate layer', () => {
   const logits = answerOf(whole, { logitsOf: graph.output });
   const finished = (layer: Layer): number[] =>
     tf.tidy(() => [...applyOutputActivation(tf, layer, tf.tensor([logits])).dataSync()]);
@@ -107,7 +107,7 @@ test('after batch norm folding, inference needs only the folded weights and give
   assert.deepEqual(kept, [graph.output]);
 });
 
-test("batch norm folding splits a large model's layers into groups of about four million weights", () => {
+test('batch norm folding processes a large model about four million weights at a time', () => {
   const [folded] = whole as [Operation];
   const groupsOf = (...millions: number[]): number => {
     const operations = millions.map((size) => {

@@ -110,7 +110,7 @@ test('a reset NATS connection is reported as a retryable error', async (context)
   assert.deepEqual([(await lost).code, (await lost).data.fatal], ['BrokerLost', undefined]);
 });
 
-test("a server that presents a trainer's certificate instead of a broker's is rejected without retry", async (context) => {
+test('connecting fails with a fatal error if the NATS server presents a trainer certificate', async (context) => {
   const validity = { from: new Date(), days: 1 };
   const authority = await makeAuthority(validity);
   const keys = await makeCertificate(authority, { role: 'trainer', job: null }, validity);

@@ -65,7 +65,7 @@ for (const [what, parts, message] of [
     assert.throws(() => read(parts), { code: 'BrokerLost', message }));
 }
 
-test("a client's frame is masked, and has the shortest encoding of its length", () => {
+test('an outgoing WebSocket frame has the mask bit set and uses the shortest possible length field', () => {
   for (const [bytes, header] of [
     [125, '82fd'],
     [126, '82fe007e'],

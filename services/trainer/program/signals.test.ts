@@ -8,7 +8,7 @@ import { exitOnEarlySigterm, leaveOnSignal } from './signals.ts';
 const alone = { launched: false, graceSeconds: 30 };
 const leaving = (reason: string) => [['send', { goodbye: { appliedStep: 7, reason } }], ['closed'], ['exit', 143]];
 
-test('a trainer pod exits immediately on SIGTERM during startup, but not after startup', async () => {
+test('SIGTERM makes a trainer pod exit immediately only while the trainer is still starting', async () => {
   for (const [isReplaced, hasStarted, expected] of [
     [true, false, [['exit', 143]]],
     [true, true, []],
@@ -54,7 +54,7 @@ test('after SIGTERM, a trainer exits within the grace period even if the coordin
   }
 });
 
-test('a signaled trainer that cannot reach the coordinator leaves without waiting', async (context) => {
+test('on SIGINT, a trainer shuts down without waiting if the coordinator is unreachable', async (context) => {
   for (const isHeard of [async () => false, () => Promise.reject(new Error('the comms thread ended'))]) {
     const { own, link, happened } = fakeTrainerProcess(context, isHeard);
     leaveOnSignal(own, link, alone);
@@ -76,7 +76,7 @@ test('a trainer exits when stdin closes only if a launcher started it', async (c
   }
 });
 
-test('a trainer notices that its launcher exited during startup', async (context) => {
+test('a starting trainer shuts down if the process that launched it has already exited', async (context) => {
   const { own, stdin, link, happened } = fakeTrainerProcess(context, async () => false);
   await once(stdin.destroy(), 'close');
   const close = () => new Promise<void>(() => undefined);

@@ -25,7 +25,7 @@ function counting(sequenceLength: number) {
 
 const greedy = (tokens: number) => ({ tokens, temperature: 0, topP: 1, stream: keyedStream(1, 'generate') });
 
-test('generation feeds each token to the model once, except the last generated token', () => {
+test('generation never feeds the same token position to the model twice', () => {
   const { did, model } = counting(100);
   assert.deepEqual([...generateTokens(model, [3, 4], greedy(3))], [5, 6, 7]);
   assert.deepEqual(did, ['open 5', '3 4', '5', '6', 'close']);
@@ -37,7 +37,7 @@ test('when the context window is full, generation continues from the most recent
   assert.deepEqual(did, ['open 4', '1 2 3', '4', 'restart', '3 4 5', '6', 'close']);
 });
 
-test('consecutive texts of similar length reuse the memory of one KV cache', () => {
+test('the KV cache is not reallocated for a text of similar length to the previous text', () => {
   const { did, model } = counting(300);
   const keeping = withKvCache(model, { isChat: false });
   for (const sequenceLength of [5, 128, 129, 299]) keeping.generator({ sequenceLength }).read([1, 2]);
@@ -63,7 +63,7 @@ test('a chat turn processes only the tokens that are not already in the KV cache
   assert.deepEqual(readFor([5, 7]), [1, 'keep 1', '7', 'keep 2', '8'], 'a short one takes over the larger reader');
 });
 
-test('a KV cache that is much larger than the next text needs is replaced by a smaller one', () => {
+test('an oversized KV cache is reallocated at a smaller size for a short text', () => {
   const cases = [
     [false, [256, 128], ['open 256', 'open 128']],
     [true, [2048, 1], ['open 2048']],
@@ -92,7 +92,7 @@ test('rewinding generation to an earlier token keeps the KV cache up to that tok
   assert.deepEqual(did, ['open 100', 'restart', '1 2 3', 'keep 1', '7', 'restart', '8']);
 });
 
-test('after a failed forward pass, the next prompt reuses only the valid part of the KV cache', () => {
+test('a failed forward pass leaves no stale tokens in the KV cache for the next prompt', () => {
   const { model } = counting(100);
   const generator: EngineModel['generator'] = (options) => {
     const reader = model.generator(options);

@@ -246,7 +246,7 @@ test('gradients precomputed during a pause do not affect training after a checkp
   assert.deepEqual(resultOf(await ask(restored)), resultOf(await ask(restored)));
 });
 
-test('a cached baseline evaluation is reused only for the same data and the pretrained weights', {
+test('a trainer reuses a cached evaluation of the pretrained model only if weights and data are unchanged', {
   skip,
 }, async (context) => {
   const ofSource = evaluation('test', { restoreDigest: sourceState });

@@ -47,7 +47,7 @@ function onTheKink(): {
   return { options: { weights, trainable }, unit: { shard: 0, layer, index, distance } };
 }
 
-test('the gradient comparison accepts either ReLU derivative at an input near zero, but no other difference', () => {
+test('the gradient check accepts a ReLU derivative of either 0 or 1 for an input near zero', () => {
   const { options, unit } = onTheKink();
   const plain = oracleGradients(network, [shard], options).gradients;
   const { gradients: found } = oracleGradients(network, [shard], { ...options, rectifierInput: mirrored([unit]) });

@@ -202,7 +202,7 @@ it('an upload to the folder "root" rejects a path in the sibling folder "root-2"
   });
 });
 
-it('an upload with --delete keeps remote files of other media types, such as videos among images', async (context) => {
+it('uploading images and texts with --delete removes old remote images and texts, but keeps videos', async (context) => {
   const pod = await served(context);
   await writeFiles(pod.root, { 'data/old.png': '', 'data/old.txt': '', 'data/old.mp4': '' });
   const contents = { 'data/1.png': Buffer.from('one'), 'data/2.txt': Buffer.from('two') };

@@ -171,7 +171,7 @@ for (const source of ['file:/mnt/pictures', 'file:../pictures', 'file:a/../../pi
   });
 }
 
-it("a source path under jobs/ refers to an earlier job's output on the cluster", () => {
+it("a job's source path that starts with jobs/ is treated as a path on the cluster, not a local path", () => {
   const sources = fileSources(parsed({ model: { source: 'file:jobs/team/digits' }, data: { source: 'file:data' } }));
   assert.deepEqual(sources.map(isInClusterFolder), [true, false]);
 });

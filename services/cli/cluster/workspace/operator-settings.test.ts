@@ -7,7 +7,7 @@ import { readSettings } from './operator-settings.ts';
 const denied = kubectlError('Error from server (NotFound): configmaps "thaw-operator" not found', 'exit code 1');
 const settingsIn = (namespace: string) => ({ metadata: { namespace }, data: { image: `${namespace}/thaw:7` } });
 
-it('the --image option is required if the cluster has several operators to take the image from', async () => {
+it('the CLI asks for --image if it finds the settings of several operators on the cluster', async () => {
   const image = async (...namespaces: readonly string[]): Promise<string> => {
     const { kubectl } = fakeKubectl({
       'get configmap thaw-operator': denied,
@@ -82,7 +82,7 @@ it('the CLI assumes plain Kubernetes if its request to detect OpenShift is forbi
   }
 });
 
-it("OpenShift detection is skipped if the operator's podUsers option is set", async () => {
+it("the CLI does not need to detect OpenShift if the operator's settings include the podUsers option", async () => {
   assert.equal(await usersAfter(unreachable, { podUsers: 'cluster' }), 'cluster');
   assert.equal(await usersAfter('', { podUsers: '' }), 'cluster');
 });

@@ -59,7 +59,7 @@ it('k8s images push --json prints the images and the overlay, with dev as the de
   });
 });
 
-it('k8s images push skips a version tag that points to a different image than the dev tag', async (context) => {
+it('k8s images push also pushes the version tag, but only if it names the same image as the dev tag', async (context) => {
   const world = await images(context, ...pushing);
   const pushed = await readFile(path.join(world.cwd, 'pushed'), 'utf8');
   assert.deepEqual(pushed.match(/(?<=team\/).+/g), ['thaw:dev', `thaw:${versionTag}`, 'thaw-trainer:dev']);
@@ -105,7 +105,7 @@ for (const [flags, installed, expected] of [
   [[], '0', 'CPU'],
   [[], '1', 'CUDA'],
 ] as const) {
-  it(`k8s images build makes a ${expected} image with [${flags}] and THAW_TENSORFLOW_GPU=${installed}`, {
+  it(`k8s images build makes a ${expected} image given the flags [${flags}] and THAW_TENSORFLOW_GPU=${installed}`, {
     skip,
   }, async (context) => {
     const { folder, calls } = await shellPrograms(context, { podman: '', 'nats-server': 'echo v2.15.1' });

@@ -148,7 +148,7 @@ it('k8s install creates a missing namespace, even if the overlay does not define
   assert.deepEqual(team.handed('apply'), ['Namespace team', 'Deployment thaw-operator']);
 });
 
-it('k8s install reports startup problems only for the new operator pods during an upgrade', async (context) => {
+it('k8s install reports startup errors of the new operator pods, not the old pods, during an upgrade', async (context) => {
   const pod = (reason: string) => ({
     metadata: { name: 'p' },
     status: { containerStatuses: [{ state: { waiting: { reason, message: 'no such image' } } }] },
@@ -325,7 +325,7 @@ for (const [what, changes, args, message] of [
     assert.rejects(answered(context, changes, 'install', ...args), { message }));
 }
 
-it('k8s install of a CRD-only overlay explains how to install an operator', async (context) => {
+it('k8s install prints how to install the operator if the Kustomize overlay installs only the CRD', async (context) => {
   const { world, applied } = await answered(context, { kustomize: yaml(...ofCluster) }, 'install');
   assert.deepEqual(applied, definition);
   golden('install only the CRD', world.stdoutText());

@@ -48,7 +48,7 @@ test('the chat request parser names the unsupported or invalid field when reject
   assert.throws(() => parseChatRequest([]), /found \[\]; expected JSON: /);
 });
 
-test('a chat request keeps the options that were sent and uses defaults for the rest', () => {
+test('the chat request parser fills in defaults for omitted options', () => {
   const sent = {
     temperature: 0,
     top_p: 0.5,
@@ -115,7 +115,7 @@ test('a validation error quotes up to 60 characters of the invalid value', () =>
   }
 });
 
-test('the chat request parser ignores tool definitions if no tool call is required', () => {
+test('the chat request parser ignores tool definitions if tool_choice is "auto", "none" or unset', () => {
   const tools = [{ type: 'function', function: { name: 'clock' } }];
   const defaults = { reasoning_effort: 'none', verbosity: 'medium', prompt_cache_options: { ttl: '30m' } };
   for (const fields of [{ tools }, { tools, tool_choice: 'auto' }, { tools, tool_choice: 'none' }, defaults])

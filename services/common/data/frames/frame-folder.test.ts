@@ -71,7 +71,7 @@ test('adding or reordering images in a folder of video frames is detected as a c
   await assert.rejects(sampleStamp({ ...sample, bytes: before.length }), { code: 'DataInvalid' });
 });
 
-test('in a folder of video frames, ordinary frames are preferred over optical flow images', () => {
+test('optical flow images are ignored in a folder that also has ordinary video frames', () => {
   const names = (...given: string[]) => framesAmong(given).map(({ name }) => name);
   const flow = ['flow_x_1.jpg', 'flow_x_2.jpg', 'flow_x_3.jpg'];
   assert.deepEqual(names(...flow, 'img_10.jpg', 'img_9.jpg', 'cover1.jpg', '._img_9.jpg'), ['img_9.jpg', 'img_10.jpg']);

@@ -56,7 +56,7 @@ test('unset fields have the documented defaults', () => {
   for (const [path, value] of Object.entries(expected)) assert.deepEqual(at(spec, path), value, path);
 });
 
-test('by default, a stage continues from the previous one at a constant learning rate', () => {
+test('omitted fields of a training stage get defaults, such as no warmup and a constant learning rate', () => {
   const stage = { name: 'a', trainable: ['head/**'], epochs: 1, advanceOn: { metric: 'loss' } };
   const { train } = specOf({ train: { schedule: { stages: [stage] } } });
   assert.deepEqual(train.schedule?.stages?.[0], {

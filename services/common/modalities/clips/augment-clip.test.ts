@@ -6,12 +6,12 @@ import { sampleClipCrop } from './augment-clip.ts';
 
 const drawing = (...numbers: number[]) => ({ uniform: () => numbers.shift() }) as RandomStream;
 
-test('clip augmentation computes the expected start time and crop from a fixed random sequence', () => {
+test('video augmentation picks the expected start time and crop for given random numbers', () => {
   const augment = [{ kind: 'crop', area: [0.2, 0.6], aspect: [1, 16] }, { kind: 'moment' }] as const;
   const { moment, window } = sampleClipCrop({ augment, stream: drawing(0.1, 0.75, 0.25, 0.3, 0.9) });
   assertNear([moment, window?.area, window?.aspect, window?.left, window?.top], [0.1, 0.5, 2, 0.3, 0.9]);
 });
 
-test('flip augmentation alone does not crop a clip in time or space', () => {
+test('a video is not cropped or trimmed if flipping is the only augmentation', () => {
   assert.deepEqual(sampleClipCrop({ augment: [{ kind: 'flip', axis: 'vertical' }], stream: drawing() }), {});
 });

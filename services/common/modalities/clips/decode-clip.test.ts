@@ -289,7 +289,7 @@ test('video decoding skips cover art and still images that precede the video str
   }
 });
 
-test('a frame of a variable-rate screen recording is repeated until the next frame', async (context) => {
+test('decoding a variable-frame-rate video fills the gaps by repeating the previous frame', async (context) => {
   const filter = "select='not(n)+eq(n,30)+eq(n,49)'";
   const video = await smallVideo(await temporaryFolder(context), { name: 'a.mp4', filter });
   const shown = await framesOf(video, { start: 0.6, end: 1.4 });

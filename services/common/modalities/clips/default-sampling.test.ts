@@ -15,7 +15,7 @@ function chosen(input: StatedSampling, facts: SamplingFacts): string {
   return `${sampling} ${segments}`;
 }
 
-test('by default, more temporal segments are sampled from longer videos, up to four', () => {
+test('the default number of segments sampled from a video grows with its duration, up to four', () => {
   const durations = [undefined, 0.2, 4, 5, 12, 13, 30, 600];
   for (const [name, expected] of [
     ['image', 'uniform 1, uniform 1, uniform 1, uniform 1, uniform 1, dense 4, dense 4, dense 4'],
@@ -42,7 +42,7 @@ test("frame sampling settings in the job override the model's defaults", () => {
   }
 });
 
-test('video durations are needed only if frame sampling is set by neither the job nor the model', () => {
+test('video durations need not be read if the job or the model specifies how to sample frames', () => {
   const trained = { stated: { frames: 8, framesPerSecond: 4 }, seconds: 60 };
   assert.deepEqual(defaultSampling({}, trained), {});
   assert.deepEqual(
@@ -55,7 +55,7 @@ const center = { frames: 8, framesPerSecond: 4 };
 const dense = (segments: number) => samplingOf({ ...center, segments });
 const uniform = (segments: number) => samplingOf({ frames: 8, sampling: 'uniform', segments });
 
-test('sparse frame sampling causes a warning that states the longest unsampled gap', () => {
+test('a warning is given if frame sampling skips long stretches of a video', () => {
   for (const [clip, facts, expected] of [
     [center, { seconds: 4 }, null],
     [center, { seconds: 10 }, /up to 4 s; .*segments: 3$/],
@@ -73,7 +73,7 @@ test('sparse frame sampling causes a warning that states the longest unsampled g
   }
 });
 
-test('using the suggested number of segments removes the warning about unsampled gaps', () => {
+test('the segment count suggested by the sparse-sampling warning is enough to silence the warning', () => {
   for (const model of Object.values<SamplingFacts>(models)) {
     for (const seconds of [3, 8, 20, 100, 200, 500, 2000]) {
       const warningWith = (input: StatedSampling): string | null => {

@@ -8,7 +8,7 @@ test('the size to which a frame is resized before center cropping is rounded dow
   assert.equal(crop, 'crop=8:6');
 });
 
-test('the ffmpeg crop filter uses the sampled area, aspect ratio and offset', () => {
+test("a random crop's area, aspect ratio and offset are converted to an ffmpeg crop filter", () => {
   const window = { area: 0.25, aspect: 2, left: 0.1, top: 0.9 };
   const [crop, scale] = resizeFilters({ width: 8, height: 6, resize: 'pad', window });
   const size = "w='iw*min(1,sqrt(0.500000/dar))':h='ih*min(1,sqrt(0.125000*dar))'";
@@ -16,7 +16,7 @@ test('the ffmpeg crop filter uses the sampled area, aspect ratio and offset', ()
   assert.match(scale ?? '', /^scale=8:6:/);
 });
 
-test('an off-center ffmpeg crop is shifted only along the longer side of the frame', () => {
+test("the ffmpeg filter for an edge crop moves the crop along the frame's longer side only", () => {
   const [, crop] = resizeFilters({ width: 8, height: 6, resize: 'crop', cropFraction: 0.7, crop: 1 });
   assert.equal(crop, "crop=8:6:x='(iw-ow)*if(gt(ih,8),0.5,1)':y='(ih-oh)*if(gt(ih,8),1,0.5)'");
   const [scale, pad] = resizeFilters({ width: 8, height: 6, resize: 'pad' });

@@ -85,7 +85,7 @@ test('an MP4 edit list shifts the frame timestamps of its track', () => {
   assert.equal(videoTrack(edited(fromOneSecond, fromOneSecond)), null);
 });
 
-test('the MP4 index gives a duration only for an unfragmented file with exactly one video track', () => {
+test('a duration is read from an MP4 index only if the file is unfragmented and has one video track', () => {
   const [film, sound] = [aFilm(false), aFilm(false, { handler: 'soun' })];
   const movies = [[sound, film], [film, box('mvex')], [film, film], [sound]];
   assert.deepEqual(

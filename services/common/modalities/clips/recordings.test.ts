@@ -128,7 +128,7 @@ for (const [codec, extension] of [
   [`${h264} -bf 0`, 'mp4'],
   [`${h264} -bf 0`, 'ts'],
 ] as const) {
-  test(`frames keep their timing and crop when a video changes resolution midway: ${extension}`, async (context) => {
+  test(`a video that changes resolution midway decodes to the expected frames: ${extension}`, async (context) => {
     const { steady, changing } = await changingVideo(await temporaryFolder(context), codec, extension);
     const found = await clipsOf(changing);
     const references = await Promise.all(steady.map((file) => clipsOf(file)));

@@ -35,7 +35,7 @@ test('sampled frames are evenly spaced within each segment of a video', () => {
   );
 });
 
-test('without a temporal offset, the sampled frames are centered in the time range', () => {
+test("by default, sampled frames are centered in a clip's time range", () => {
   fc.assert(
     fc.property(samplings, ranges, (clip, { start, end }) => {
       const times = spansOf({ start }, end, clip).flatMap(sampleTimes);
@@ -51,7 +51,7 @@ for (const [clip, numbers, times] of [
   [{ frames: 2, sampling: 'dense', segments: 2, framesPerSecond: 4 }, [2, 0.5, 2], [1.875, 2.125, 5.875, 6.125]],
   [{ frames: 2, framesPerSecond: 4 }, [2, 4], [3.875, 4.125]],
 ] as const) {
-  test(`the text that describes frame sampling states all sampling parameters: ${JSON.stringify(clip)}`, () => {
+  test(`the description of frame sampling has the right numbers for ${JSON.stringify(clip)}`, () => {
     assert.deepEqual(
       samplingSentences(clip)
         .match(/\d+(\.\d+)?/g)
@@ -62,7 +62,7 @@ for (const [clip, numbers, times] of [
   });
 }
 
-test('uniform sampling rejects a frame rate', () => {
+test('a job that combines sampling: uniform with the framesPerSecond option is rejected', () => {
   const pathsOf = (input: object) =>
     clipModality.problems({ input, augment: [] } as never).map(({ path }) => path.join('.'));
   assert.deepEqual(pathsOf({ sampling: 'uniform', framesPerSecond: 4 }), ['spec.model.input.framesPerSecond']);

@@ -105,7 +105,7 @@ for (const [what, options, copyOptions, decodedMax] of [
   ['an edit list that trims the start', `${h264(30)} -c:a aac`, '-ss 0.5', 70],
   ['an edit list that delays the start', `${h264(30)} -an`, '-itsoffset 0.3', 70],
 ] as const) {
-  test(`dropping unneeded packets saves decoding without changing the clip: ${what}`, async (context) => {
+  test(`the decoder skips unneeded frames and still returns the same clip: ${what}`, async (context) => {
     const original = await encode(context, 'a.mp4', options);
     const file = copyOptions ? `${original}.mp4` : original;
     if (copyOptions) await ffmpeg([...copyOptions.split(' '), '-i', original, '-c', 'copy', file]);
@@ -205,7 +205,7 @@ function numbersOf(clip: Uint8Array, reference: readonly ShownFrame[]): number[]
   return frames.map((frame) => reference.findIndex(({ pixels }) => pixels === frame));
 }
 
-test('a video seek is accepted only if it lands at or before the start of the clip', () => {
+test('a video seek that lands after the start of the clip is detected as too late', () => {
   const place = { stream: 0, first: 2, frames: 8, framesPerSecond: 12.5, isTrimmed: true } as const;
   for (const [told, reached, still] of [
     [[], false, false],

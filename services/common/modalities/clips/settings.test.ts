@@ -15,7 +15,7 @@ const model = (shape: readonly number[], stated: object = {}) => {
 };
 const said = <Input extends ClipInput>(input: Input) => ({ source: 'file:a', input, augment: [] });
 
-test("a clip's frame count is taken from the job first, then the model's input shape, then its metadata", () => {
+test("the frame count set in a job overrides the model's input shape, which overrides the model's metadata", () => {
   const stated = { frames: 10, framesPerSecond: 4 };
   for (const [input, facts, expected] of [
     [{}, model(ofImages), [16, 12.5]],
@@ -39,7 +39,7 @@ test('a video task rejects a model whose input is neither a clip nor an image', 
   );
 });
 
-test('a job that sets only the height or only the width does not determine the clip input shape', () => {
+test('a video input shape is derived from a job only if both height and width are known', () => {
   for (const input of [{ height: 6 }, { width: 8 }]) assert.equal(clipModality.wantedShape(input), undefined);
   assert.deepEqual(
     [{ frames: 4 }, { size: 8 }, { frames: 4, height: 6, width: 8 }].map((input) => clipModality.wantedShape(input)),
@@ -72,7 +72,7 @@ test('common video file extensions are recognized as video samples', () => {
   }
 });
 
-test('a long video is divided into windows that are each preprocessed like a single clip', () => {
+test('each segment of a long video gets the same preprocessing settings as a single clip', () => {
   const settled = (input: object) =>
     videoModality.resolve(said({ framesPerSecond: 2.5, ...input }), model(ofClips)).settings;
   const ofClip = clipModality.resolve(said({ framesPerSecond: 2.5 }), model(ofClips)).settings;

@@ -36,7 +36,7 @@ for (const [what, options, images] of [
   });
 }
 
-test('the frame-skipping optimization is disabled for multi-track, fragmented and non-MP4 videos', async (context) => {
+test('the decoder skips no frames in multi-track, fragmented or non-MP4 videos', async (context) => {
   const folder = await temporaryFolder(context);
   const file = await writeVideo(folder, { name: 'a.mp4', encoder: h264('bframes=1') });
   const made = async (name: string, options: readonly string[]): Promise<string> => {

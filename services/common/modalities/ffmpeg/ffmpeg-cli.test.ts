@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { explainFailure, firstErrorOf } from './ffmpeg-cli.ts';
 
-test('the first informative ffmpeg error is extracted, without memory addresses', () => {
+test("the first specific error message is extracted from ffmpeg's log, without its prefixes", () => {
   const said = [
     '[error] ',
     '[fatal] At least one output file must be specified',

@@ -17,7 +17,7 @@ test('the perceptual hash sets a bit for each grid cell that is darker than its 
   assert.deepEqual((await printOf((x) => (x % 4 < 2 ? 0 : 200)))?.hash, [0x5555_5555, 0x5555_5555]);
 });
 
-test('an image with a standard deviation below 2 is blank', async () => {
+test('an almost uniform image gets no near-duplicate fingerprint', async () => {
   assert.equal(await printOf((x) => (x < 9 ? 100 : 103)), null);
   assert.notEqual(await printOf((x) => (x < 9 ? 100 : 105)), null);
 });

@@ -4,7 +4,7 @@ import { gridInput } from './grid-input.ts';
 
 const [wide, high, square] = [{ width: 448, height: 336 }, { width: 336, height: 448 }, { size: 448 }]; // biome-ignore format: a table
 
-test('the default input size is non-square if most images are clearly wide or clearly tall', () => {
+test('the default input size is non-square for a dataset of mostly wide or mostly tall images', () => {
   for (const [widths, expected] of [
     [[84, 21, 84], wide],
     [[21, 84, 21], high],

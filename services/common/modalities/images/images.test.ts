@@ -9,7 +9,7 @@ import { pixelPresets } from './settings.ts';
 
 const settings = { height: 6, width: 8, resize: 'crop', ...pixelPresets.unit } as const;
 
-test('a job that sets only the height or only the width does not determine the image input shape', () => {
+test('the image input shape is undefined unless the job sets the size option, or both height and width', () => {
   assert.deepEqual(
     [{}, { height: 6 }, { width: 8 }, { size: 9 }, { height: 6, width: 8 }].map((input) =>
       imageModality.wantedShape(input),
@@ -28,7 +28,7 @@ test('a model with its own 1/255 rescaling layer causes a double-rescaling warni
   assert.match(warningsOf(1 / 255).join(), /rescales.* layer first/);
 });
 
-test('the image cache key depends on size, resize mode and crop fraction, but not on pixel normalization', async () => {
+test('the image cache key changes with the resize settings, but not with the pixel normalization', async () => {
   const keyOf = async (more: object) =>
     (await imageModality.open({ settings: { ...settings, ...more }, augment: [] })).key;
   for (const more of [{ height: 7 }, { width: 7 }, { resize: 'pad' }, { cropFraction: 0.9 }]) {
@@ -53,7 +53,7 @@ test('the thumbnail of a noisy image is compressed more to stay within 24 KiB', 
   assert.ok(jpeg.length <= 24 * 1024, `${jpeg.length} bytes`);
 });
 
-test('saved image settings are validated on load', () => {
+test('loading saved image settings rejects unknown fields and out-of-range values', () => {
   const cropped = { ...settings, cropFraction: 1 };
   const others = ['squash', 'pad'].map((resize) => ({ ...settings, ...pixelPresets.caffe, resize }));
   for (const stored of [settings, cropped, ...others]) assert.deepEqual(imageModality.stored.parse(stored), stored);

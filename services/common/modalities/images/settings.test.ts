@@ -80,7 +80,7 @@ test('a model accepts images only if its input shape is [height, width, 3]', () 
   }
 });
 
-test("a model's own preprocessing is the default, and the job may override it", () => {
+test("a job's preprocessing settings override the pretrained model's defaults", () => {
   const stated = own;
   assert.deepEqual(settingsOf({ resize: 'crop' }, { stated }), { ...own, height: 24, width: 24, resize: 'crop' });
   assert.equal(settingsOf({ preset: 'caffe' }, { stated }).scale, 1);
@@ -112,7 +112,7 @@ test('a model that takes no images is rejected', () => {
   });
 });
 
-test("the preprocessing hint is inferred from the model's layers, name or file name", () => {
+test("the error for unknown image preprocessing suggests settings based on the model's name or layers", () => {
   const net = layerBuilder({ height: 24, width: 24 });
   const rescaling = net.graph(net.add('Rescaling', net.input, { scale: 1 / 255, offset: 0, name: 'first' }));
   const source = 'file:models/vgg16.h5';

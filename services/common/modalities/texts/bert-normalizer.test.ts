@@ -38,7 +38,7 @@ test('runs started by an older release keep the old BERT handling of accents and
   assert.deepEqual(bert(true, 3)('Café’s, ok'), ['cafe\u0301’s', ',', 'ok']);
 });
 
-test('cleaning and accent stripping follow the tokenizer config', () => {
+test('BERT text normalization honors tokenizer options such as strip_accents and clean_text', () => {
   for (const [settings, expected] of [
     [{}, 'e  北 x'],
     [{ strip_accents: false }, 'é  北 x'],
@@ -53,7 +53,7 @@ test('cleaning and accent stripping follow the tokenizer config', () => {
   }
 });
 
-test('the compatibility patch for BERT tokenizers does not affect other tokenizers', () => {
+test('BERT punctuation splitting is not applied to a tokenizer that only splits at whitespace', () => {
   for (const [type, isChanged, words] of [
     ['WhitespaceSplit', false, ['é!']],
     ['BertPreTokenizer', true, ['é', '!']],

@@ -18,7 +18,7 @@ function tableOf(letter: string, text: string): string {
   return Buffer.concat([length, Buffer.from(units.buffer), Buffer.from(`\0${text}\0`)]).toString('base64');
 }
 
-test('SentencePiece normalization replaces a letter and its accents together if they fit in five bytes', () => {
+test('SentencePiece normalization treats a letter with up to two combining accents as one character', () => {
   const replaced = openCharsmap(tableOf('a', 'æ'));
   assert.equal(replaced('abba, Äther'), 'æbbæ, Äther');
   assert.equal(replaced('a\u0316b'), 'æb');
@@ -26,14 +26,14 @@ test('SentencePiece normalization replaces a letter and its accents together if 
   assert.equal(replaced('a\u0316\u0317\u0318b'), 'æ\u0316\u0317\u0318b');
 });
 
-test('SentencePiece normalization also works inside a sequence of normalizers', () => {
+test('a SentencePiece character map is applied even when nested in a Sequence normalizer', () => {
   const normalize = (text: string): string => text;
   const [plain, mapping] = [{ normalize }, { normalize, charsmap: tableOf('a', 'æ') }];
   assert.deepEqual([null, plain, { normalizers: [plain, mapping] }].map(patchCharsmap), [false, false, true]);
   assert.deepEqual([plain.normalize('ab'), mapping.normalize('ab')], ['ab', 'æb']);
 });
 
-test('SentencePiece normalization does not confuse characters that share a UTF-8 byte', () => {
+test('a SentencePiece normalization rule for é leaves è unchanged, despite the same first UTF-8 byte', () => {
   // The second byte of é occupies the root's slot for i, and è has the same first byte.
   assert.equal(openCharsmap(tableOf('é', 'e'))('é è i é\u0316\u0317'), 'e è i e\u0316\u0317');
 });

@@ -39,7 +39,7 @@ test('a prompt that the template rejects is reported with its roles and the reas
   });
 });
 
-test('a chat template is rejected if assistant turns do not start with the generation prompt', () => {
+test('a chat template is rejected if its generation prompt differs from the start of an assistant turn', () => {
   const speaker = speakerOf('{% if add_generation_prompt %}asked{% else %}said{% endif %}');
   assert.throws(() => encodeConversation(turns, speaker), /generation prompt/);
 });

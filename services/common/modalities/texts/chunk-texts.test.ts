@@ -102,7 +102,7 @@ test('the prompt for generating example text is the start of a document, cut at 
   assert.equal((await aCutter(context, ['A text'])).promptOf, undefined);
 });
 
-test('consecutive parts of one document are concatenated without an EOS token', async (context) => {
+test('no EOS token is inserted between consecutive parts of one document', async (context) => {
   const options = { labels: 'none' as const, input: { tokens: 4 } };
   const [parts, whole] = [
     await aCutter(context, [], { ...options, areParts: true }),
@@ -114,7 +114,7 @@ test('consecutive parts of one document are concatenated without an EOS token', 
   assert.notEqual(parts.key, whole.key);
 });
 
-test('<|endoftext|> inside a text file ends a document like the end of the file', async (context) => {
+test('<|endoftext|> markers split a text file into documents that each end with one EOS token', async (context) => {
   const marked = 'ab<|endoftext|>\ncd\n<|endoftext|><|endoftext|>\n';
   const rowsOf = async (wishes: Partial<ChunkerOptions<TextSettings>>): Promise<number[]> => {
     const cutter = await aCutter(context, [], { labels: 'none' as const, input: { tokens: 1 }, ...wishes });

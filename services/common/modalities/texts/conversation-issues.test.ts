@@ -37,7 +37,7 @@ test('the warning about a truncated conversation states the sequence length that
   }
 });
 
-test('the suggested sequence length fits every answer of a conversation that is split into several sequences', () => {
+test('the truncation warning for a multi-turn conversation suggests a length that fits every answer', () => {
   const marking: ChatTemplate = (turns, isAsking) => (turns.length > 2 ? '!' : '') + plain(turns, isAsking);
   assert.match(
     doubtsOf('user assistant user assistant', 10, marking).join('\n'),

@@ -38,7 +38,7 @@ test('grouping tokens by word yields the same tokens as encoding the whole text'
   }
 });
 
-test('two adjacent words count as one if a single token spans both', () => {
+test('word boundaries never fall inside a token', () => {
   assert.deepEqual(wordsOf('I don\'t know "Ada Lee"...', joining), [
     'I',
     'don',
@@ -71,13 +71,13 @@ test('grouping tokens by word takes linear time on a long text without spaces', 
   assert.ok(length > 0 && read < 100 * 20_000, `${read} characters`);
 });
 
-test('models from earlier releases tokenize each word separately', () => {
+test('a model from an earlier release still splits "don\'t" into three words instead of two', () => {
   const encoder = { encodePart: encoderOf(joining), ends: [[1], [2]] as const };
   const tokensOf = (keepsTokens?: true) => wordSequences("don't", 8, { ...encoder, keepsTokens })[0]?.words.length;
   assert.deepEqual([tokensOf(), tokensOf(true)], [3, 2]);
 });
 
-test('runs and models of older releases keep the old word-by-word tokenization', async (context) => {
+test('runs and models from older releases keep their word-by-word tokenization', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const [tokenizer, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
@@ -106,7 +106,7 @@ test('word offsets refer to the original text', () => {
   assert.deepEqual([words.length, words.at(-3)?.text], [6, 'Ann']);
 });
 
-test('words are tokenized in context, not in isolation', () => {
+test('each word gets the token IDs that it has within the whole text, not those it would have alone', () => {
   const cases: readonly (readonly [text: string, tokens: Record<string, number[]>, words: string[]])[] = [
     ['a.', { 'a.': [1, 2], a: [1], '.': [9] }, ['a 1', '. 2']],
     ['a.', { 'a.': [0], a: [0], '.': [0] }, ['a. 0']],

@@ -23,7 +23,7 @@ it("documents are split at <|endoftext|> and at the tokenizer's EOS token", () =
   assert.deepEqual('a</s>b'.split(documentSeparators()), ['a</s>b']);
 });
 
-it('the EOS token lookup reports whether tokenizer_config.json names the token', () => {
+it('the EOS token name in tokenizer_config.json takes precedence over the ID in config.json', () => {
   assert.deepEqual(endOfText(tokenizer, { eos_token: '</s>' }, 1), { id: 2, name: '</s>', isNamed: true });
   assert.deepEqual(endOfText(tokenizer, {}, 0), { id: 0, name: 'a', isNamed: false });
   assert.equal(endOfText(tokenizer, { eos_token: '<end>' }, 1), undefined);

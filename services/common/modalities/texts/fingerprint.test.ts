@@ -23,7 +23,7 @@ test('short phrases are excluded from near-duplicate detection', async () => {
   assert.equal(await textFingerprints.of(rowOf([1, 2, 3, 4, 5, 6, 7, -1, -1])), null);
 });
 
-test('a text with fewer than 16 five-token shingles has no near-duplicate fingerprint', async () => {
+test('a text of fewer than 20 tokens gets no near-duplicate fingerprint', async () => {
   const counted = (length: number): number[] => Array.from({ length }, (_, token) => token);
   assert.equal((await textFingerprints.of(rowOf(counted(20))))?.length, 16);
   assert.equal(await textFingerprints.of(rowOf([...counted(19), -1, -1, -1])), null);
@@ -43,7 +43,7 @@ test('two texts are near-duplicates if they share seven of their ten smallest sh
   assert.equal(textFingerprints.likeness(one, Uint32Array.of(1, 3, 4, 6, 7, 9, 11, 12, 13, 14, 15)), null);
 });
 
-test('without a tokenizer, each word is one token regardless of whitespace', () => {
+test('near-duplicate detection without a tokenizer splits a text into words at any whitespace', () => {
   const tokens = [...new Int32Array(hashedWords('to be,\n or  to be').buffer)];
   assert.deepEqual(
     tokens.map((token) => tokens.indexOf(token)),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { storedQuestionsSchema } from './held-out-questions.ts';
 
-test('a stored evaluation prompt must have at least one token, and only valid token IDs', () => {
+test('a saved evaluation prompt is rejected if its token IDs are missing, negative or fractional', () => {
   const plain = { text: 'The', tokens: [0, 7] };
   const stored = { questions: [plain, { ...plain, turns: [{ role: 'user', content: 'Who?' }] }] };
   assert.deepEqual(storedQuestionsSchema.parse(stored), stored);

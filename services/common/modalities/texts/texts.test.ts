@@ -91,7 +91,7 @@ test("NER texts are split into sequences of whole words, with each tag on a word
   assert.deepEqual(cutter.classesOf?.(['a', 'b']), ['O', 'B-a', 'I-a', 'B-b', 'I-b']);
 });
 
-test('warnings count the truncated questions and the contexts that are split into windows', async () => {
+test('QA tokenization warns about truncated questions and about contexts too long for one sequence', async () => {
   const cutter = await aCutter({ labels: 'answers', input: { tokens: 16 } });
   const cut = (sample: string) => cutter.begin('train')('x', Buffer.from(sample)).map(spelled);
   assert.deepEqual([cut('Eight on\nAda'), cutter.warnings()], [['|Eight on|Ada|__'], []]);
@@ -219,7 +219,7 @@ test('each combination of text settings gets its own cache key', async () => {
   assert.deepEqual(textModality.stored.parse(chat), chat);
 });
 
-test('tokenized QA samples keep the context text for validation and test, but not for training', async () => {
+test('only validation and test samples keep their QA context text after tokenization', async () => {
   await assert.rejects(aCutter({ labels: 'answers', tokenizer: filesOf('plain') }), { code: 'HeadMismatch' });
   const cutter = await aCutter({ labels: 'answers' });
   const hasWindow = (['train', 'validation', 'test'] as const).map((set) => {
@@ -241,7 +241,7 @@ test('sequence packing is disabled for the test set and for models with absolute
   }
 });
 
-test('the example prompt for a chat model omits repeated assistant turns and turns with special tokens', async () => {
+test("a chat model's example prompt is taken from a conversation's turns before any special token", async () => {
   const cutter = await aCutter({ labels: 'replies', input: { tokens: 64 } });
   const twice = ['user', 'assistant', 'assistant'].map((role) => ({ role, content: 'A' }));
   const first = { turns: [{ role: 'user', content: 'A' }], text: 'u:A;a:', tokens: [...Buffer.from('u:A;a:')] };

@@ -12,6 +12,6 @@ test('token IDs are converted to an input tensor of shape [batch, sequence lengt
   input.dispose();
 });
 
-test('a different sequence length has a different cache key', () => {
+test('changing the sequence length changes the cache key of tokenized texts', () => {
   assert.notEqual(sequenceReader({ tokens: 8 }).key, sequenceReader({ tokens: 9 }).key);
 });

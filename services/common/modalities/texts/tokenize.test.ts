@@ -47,7 +47,7 @@ test('the Digits pre-tokenizer splits off non-Latin digits too, as a group or in
   }
 });
 
-test("applying a compatibility patch to a tokenizer changes the tokenizer's cache key", async (context) => {
+test("a tokenizer's cache key is the hash of its files, unless the tokenizer needs a compatibility fix", async (context) => {
   for (const [changes, isOfFiles] of [
     [{}, true],
     [digits(true), false],

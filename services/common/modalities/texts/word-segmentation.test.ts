@@ -18,7 +18,7 @@ test('word segmentation makes each symbol and each Chinese or Thai character a s
   }
 });
 
-test('a character offset between two letters or before a combining accent is inside a word', () => {
+test('there is no word boundary between two Latin letters, or between a letter and its combining accent', () => {
   for (const [text, within] of [
     ['abc de.', [1, 2, 5]],
     ['e\u0301 北京a', [1]],

@@ -20,12 +20,12 @@ test('a job may split a long video into 2 to 1024 windows', () => {
   assert.deepEqual([1, 2, 2.5, 1024, 1025].filter(isTaken), [2, 1024]);
 });
 
-test('saved settings for long videos are rejected if the number of windows is missing', () => {
+test('saved long-video settings must state how many windows a video is split into', () => {
   assert.deepEqual(videoModality.stored.parse(settings), settings);
   assert.equal(videoModality.stored.safeParse(ofClips).success, false);
 });
 
-test('the preprocessing summary is the same for long videos and short clips', () => {
+test('pixel normalization is described with the same text for long videos and short clips', () => {
   assert.equal(videoModality.describe(pixelPresets.unit), clipModality.describe(pixelPresets.unit));
 });
 

@@ -12,7 +12,7 @@ const plain = tinyGraph();
 const rules = { rank: 2, alpha: 4, layers: ['backbone/**'] };
 const adapted = withAdapters(plain, adaptersFor(plain, rules));
 
-test('adding and removing adapters restores the graph', () => {
+test('adding and then removing adapters restores the original model graph', () => {
   assert.deepEqual(
     adapted.adapters?.map(({ layer, rank, scale }) => [layer, rank, scale]),
     ['block1_conv', 'block2_conv', 'block3_conv'].map((name) => [`backbone/${name}`, 2, 2]),
@@ -70,7 +70,7 @@ test("a stage may not train both a layer and that layer's adapter", () => {
   assert.throws(() => selectTrainable(plain, ['adapters']), { message: /set model\.adapters/ });
 });
 
-test("training a layer's adapter caches the same features as training the layer itself", () => {
+test('the same features are cached whether a layer is trained directly or through an adapter', () => {
   const last = withAdapters(plain, adaptersFor(plain, { ...rules, layers: ['last(1)'] }));
   const [down, up] = ['down', 'up'].map((part) => `backbone/block3_conv_adapter_${part}/kernel`) as [string, string];
   const { boundary, suffix } = partitionFor(last, [down, up]);

@@ -18,7 +18,7 @@ for (const [batchNorm, select, moved, adapted] of [
   ['adapt', ['head/**'], [], ['backbone/block1_bn', 'backbone/block2_bn']],
   ['adapt', ['head/**', 'last(2)'], [], ['backbone/block1_bn']],
 ] as const) {
-  test(`batch norm mode "${batchNorm}" updates ${moved.length} layers and re-estimates ${adapted.length} when training ${select}`, () => {
+  test(`training ${select} with batchNorm: ${batchNorm} updates the running statistics of ${moved.length} layers and recomputes those of ${adapted.length}`, () => {
     const statistics = statisticsOf(batchNorm, ...select);
     assert.deepEqual(paths(statistics.moved), moved);
     assert.deepEqual(paths(statistics.adapted), adapted);
@@ -41,7 +41,7 @@ test('batch norm statistics are stored layer by layer, with means before varianc
   ]);
 });
 
-test('batch norm without gamma and beta still updates its statistics in a trainable part of the model', () => {
+test('a batch norm layer without gamma and beta still updates its running statistics during training', () => {
   const layers = new Map(graph.layers.map((layer) => [layer.path, layer]));
   const plain = { center: false, scale: false };
   const config = { axis: -1, epsilon: 1e-3, ...plain };

@@ -100,7 +100,7 @@ test('a skip connection from the model input does not merge backbone blocks', ()
   );
 });
 
-test('modules spanned by a skip connection form one block, named after the parent module', () => {
+test('layers bypassed by one skip connection form one block, named after their common parent module', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input']),
@@ -116,7 +116,7 @@ test('modules spanned by a skip connection form one block, named after the paren
 const namesOf = (graph: Graph): string[] => blocksOf(graph).map(({ name }) => name);
 const dense = (name: string): ChainedLayer => [name, 'Dense', { units: 2 }];
 
-test('blocks are named as MobileNet, EfficientNet and ResNet name them', () => {
+test('block names are derived from MobileNet, EfficientNet and ResNet layer names, such as block_16', () => {
   const names = ['block_16_expand', 'block_16_project', 'block2a_se', 'block2b_se', 'conv2_block1_1', 'conv3_block1_1'];
   assert.deepEqual(namesOf(layerChain([2], ...names.map(dense))), [
     'block_16',
@@ -139,7 +139,7 @@ test('a layer that only scales or shifts joins the preceding block', () => {
   assert.deepEqual(endingIn('Normalization'), [{ name: 'a', layers: ['backbone/a'] }]);
 });
 
-test('backbone blocks stay separate when an attention layer also takes the token IDs as input', () => {
+test('an attention layer that reads the token IDs does not merge the preceding layers into one block', () => {
   const graph = layerChain(
     [2, 4],
     ['row', 'TakeRow'],

@@ -104,14 +104,14 @@ for (const { what, stages, toCome, pixels, stored } of cases) {
   });
 }
 
-test('a stage that re-estimates batch norm statistics invalidates earlier cached features', () => {
+test('features are not cached in advance for a stage that recomputes batch norm statistics', () => {
   const stages = [head, lastOne, lastTwo].map((select, i) => ({ select, batchNorm: i === 1 ? 'adapt' : 'frozen' }));
   const cuts = stageCuts(graph, stages as unknown as Parameters<typeof stageCuts>[1]);
   assert.deepEqual(upcomingBoundaries(cuts, 0), []);
   assert.equal(upcomingBoundaries(cuts, 1).length, 1);
 });
 
-test("feature extraction also caches earlier layers' outputs for jobs that unfreeze more blocks", () => {
+test('feature extraction also caches the features needed by other jobs that unfreeze more blocks', () => {
   const [ofHead, ofOne, ofTwo] = stageCuts(
     graph,
     [head, lastOne, lastTwo].map((select) => ({ select, batchNorm: 'frozen' as const })),
@@ -125,7 +125,7 @@ test("feature extraction also caches earlier layers' outputs for jobs that unfre
   assert.deepEqual(found(ofOne), [ofTwo.boundary]);
 });
 
-test('a later training stage needs the raw samples if it re-estimates batch norm statistics', () => {
+test('raw samples are still needed while a later stage has yet to recompute batch norm statistics', () => {
   for (const [adapting, stored, pixels] of [
     [0, [false, true, true], [false, false, false]],
     [1, [false, false, true], [true, false, false]],
@@ -146,7 +146,7 @@ test('a later training stage needs the raw samples if it re-estimates batch norm
   }
 });
 
-test('feature extraction needs no computation if only the model input is cached', () => {
+test('feature extraction runs no layers if the model has no frozen layers after the input', () => {
   const crossing = (...prefix: string[]) => prefixComputes({ prefix, boundary: prefix, suffix: [], boundaryFloats: 1 });
   assert.deepEqual([crossing('input'), crossing('input', 'tokens')], [false, true]);
 });

@@ -52,7 +52,7 @@ test('a dropout layer in the backbone runs during training only if it follows a 
   assert.deepEqual(partitionFor(graph, ['backbone/b/kernel']).suffix, ['backbone/b', 'backbone/second', 'backbone/c']);
 });
 
-test('features are cached before a padding layer, to keep the cache small', () => {
+test('the feature cache stores the input of a padding layer instead of the larger padded output', () => {
   const padded = graphOf(
     convolution('a', ['input']),
     kerasLayer('ZeroPadding2D', 'pad', ['a'], { padding: 1 }),
@@ -90,7 +90,7 @@ const networks = fc.array(fc.tuple(fc.nat(3), fc.nat(20), fc.nat(20)), { minLeng
   return graphOf(...layers);
 });
 
-test('a model splits into a frozen prefix and a trained suffix that are connected only by the cached tensors', () => {
+test("the feature cache holds exactly the tensors that a model's trained part reads from the frozen part", () => {
   fc.assert(
     fc.property(networks, fc.nat(), (graph, pick) => {
       const names = graph.layers.flatMap(({ weights }) => weights.map(({ name }) => name));
@@ -123,7 +123,7 @@ function boundaryBeside(graph: Graph): string[] {
   return boundary.map((path) => path.replace('backbone/', '')).sort();
 }
 
-test('the input of a frozen layer with an adapter is cached instead of the output if that saves space', () => {
+test('a frozen layer with an adapter is recomputed during training if that makes the feature cache smaller', () => {
   const branched = (filters: number): Graph =>
     graphOf(
       convolution('stem', ['input'], filters),
@@ -136,7 +136,7 @@ test('the input of a frozen layer with an adapter is cached instead of the outpu
   assert.deepEqual(boundaryBeside(branched(6)), ['adapted', 'left', 'right']);
 });
 
-test('token IDs are cached instead of embeddings if the next layer has an adapter', () => {
+test('the feature cache holds token IDs, not embeddings, if the layer after the embedding has an adapter', () => {
   const graph = layerChain(
     [4],
     ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }],
@@ -157,7 +157,7 @@ test('video features are cached per window, before the windows are concatenated'
   assert.deepEqual(boundaryOf(graph, 'head/output/kernel'), [['moments'], 2 * 3]);
 });
 
-test("a padding layer's output is cached if it feeds both a frozen and a trainable layer", () => {
+test("the feature cache stores a padding layer's output if both a frozen and a trainable layer read it", () => {
   const graph = graphOf(
     kerasLayer('ZeroPadding2D', 'padded', ['input'], {
       padding: [

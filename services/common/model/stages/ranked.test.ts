@@ -52,7 +52,7 @@ test('the pattern ranked(n) expands to the n blocks that rank highest by gradien
   assert.deepEqual([rankedCount(['head/**']), rankedCount(['ranked(1)', 'ranked(3)'])], [null, 3]);
 });
 
-test('the estimated range of trainable parameters covers every block that ranked(1) could select', () => {
+test('parameter count estimates for the ranked(1) pattern range from the smallest to the largest block', () => {
   const parameters = (select: readonly string[]): number =>
     selectTrainable(graph, select).tensors.reduce((sum, { shape }) => sum + shape.reduce((a, b) => a * b, 1), 0);
   const stage = { select: ['head/**', 'ranked(1)'] };

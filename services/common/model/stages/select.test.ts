@@ -46,7 +46,7 @@ test('last(n) is the last n blocks of the backbone', () => {
   assert.deepEqual(layersOf('last(3)', 'head/**').length, 6);
 });
 
-test('moving statistics are never trained', () => {
+test('a trainable batch norm layer trains only gamma and beta, not its moving statistics', () => {
   assert.deepEqual(
     selectTrainable(graph, ['backbone/block1_bn']).tensors.map(({ name }) => name),
     ['backbone/block1_bn/gamma', 'backbone/block1_bn/beta'],
@@ -80,11 +80,11 @@ test('a pattern that selects nothing is rejected with suggestions', () => {
   }
 });
 
-test('selecting trainable layers also lists the batch normalization layers among them', () => {
+test('a selection of trainable layers reports which of those layers are batch norm layers', () => {
   assert.deepEqual(selectTrainable(graph, ['backbone/block2_*', 'head/**']).normalizations, ['backbone/block2_bn']);
 });
 
-test('selectionProblem reports a problem without throwing', () => {
+test('validating the pattern last(4) on a three-block model returns an error message instead of throwing', () => {
   assert.equal(selectionProblem(graph, ['last(3)']), null);
   assert.match(selectionProblem(graph, ['last(4)']) ?? '', /^trainable: found "last\(4\)"/);
 });

@@ -114,7 +114,7 @@ test('reordering input channels is rejected for an invalid permutation or an uns
   }
 });
 
-test('large weights of text layers are passed as runtime inputs instead of graph constants', () => {
+test("a text layer's weights above 1 MiB are passed as runtime inputs instead of graph constants", () => {
   const weight = (name: string, floats: number) => ({ name, shape: [2, floats / 2], role: 'kernel' }) as const;
   const text = { outputShape: [5, 4], weights: [weight('small', 2 ** 18), weight('large', 2 ** 18 + 2)] };
   const image = { outputShape: [5, 5, 4], weights: [weight('convolution', 2 ** 20)] };
@@ -127,7 +127,7 @@ test('a non-finite weight is reported with its index', () => {
   assert.throws(() => requireFinite(Float32Array.of(1, Number.POSITIVE_INFINITY, Number.NaN), 'a'), found);
 });
 
-test('merging a rank-2 adapter adds the full product of its two matrices', () => {
+test("merging a rank-2 adapter adds the matrix product A * B to the layer's kernel", () => {
   const weights = new Map([
     ['dense/kernel', tensor([2, 3], 0, 0, 0, 0, 0, 0)],
     ['dense_adapter_down/kernel', tensor([2, 2], 1, 2, 3, 4)],

@@ -113,7 +113,7 @@ test('VarianceScaling gives a variance of scale / fan for each fan mode and both
   }
 });
 
-test('RandomNormal and initializers with missing settings are rejected', () => {
+test('the RandomNormal initializer is rejected, as is any initializer that lacks required settings', () => {
   for (const [class_name, config] of [['VarianceScaling'], ['TruncatedNormal', {}], ['RandomNormal', { stddev: 1 }]]) {
     assert.throws(() => kernelBy({ class_name, config }), /expected GlorotUniform, VarianceScaling or TruncatedNormal/);
   }

@@ -68,7 +68,7 @@ test('a weight mismatch error lists five problems and counts the rest', () => {
   assert.deepEqual([linesOf('abcde'), linesOf('abcdef')], [[...'abcde'], [...'abcde', 'and 1 more']]);
 });
 
-test('a weight is reported as missing if its name in the file lacks the layer name or has an extra prefix', () => {
+test('the weight last/bias is reported as missing if the file names it bias or backbone/last/bias', () => {
   for (const name of ['bias', 'backbone/last/bias']) {
     const stored = whole().set(name, tensor(4));
     stored.delete('last/bias');

@@ -16,7 +16,7 @@ test('tensor names are sorted by UTF-8 bytes, not by UTF-16 code units', () => {
   );
 });
 
-test('tensors are contiguous and sorted by name', () => {
+test('tensors are laid out in a flat buffer in name order, without gaps', () => {
   const [kernel, bias, upper] = [{ name: 'a/kernel', shape: [2, 3] }, { name: 'a/bias', shape: [3] }, { name: 'B/gamma', shape: [4] }]; // biome-ignore format: a table
   assert.deepEqual(tensorLayout([kernel, bias, upper]), {
     entries: [

@@ -42,7 +42,7 @@ const simultaneous: Found[] = [
   [19, 1, 0.6],
 ];
 
-test('simultaneous actions are both predicted with their own scores', () => {
+test('two actions in the same time span are both predicted, each with its own score', () => {
   const size = { width: 40, height: 1 };
   const context = { grid: size, size, placement: size } as never;
   const { moments = [] } = actionDetection.predictions.format(
@@ -63,7 +63,7 @@ test('test mAP is computed over whole videos, including segments that cross a ch
   assert.equal(momentMap?.toFixed(6), '0.750000');
 });
 
-test('a tuned confidence threshold stays closer to the default when there are few labeled actions', () => {
+test('confidence threshold tuning moves the threshold less when there are few labeled actions', () => {
   const tuned = (count: number, score: number, falseScore: number) => {
     const correct = Array.from({ length: count }, (_, i): Found => [2 + 4 * (i >> 1), i % 2, score]);
     const sums = evaluated(correct, [[38, 0, falseScore]], { isForThresholds: true });

@@ -72,7 +72,7 @@ test('decoding a perfect model output reproduces the ground-truth action segment
   );
 });
 
-test('ignored segments do not contribute to the loss', () => {
+test('time steps in an action segment marked as ignored have zero loss weight', () => {
   const target = targetOf([{ label: 0, start: 16, end: 32, isIgnored: true }]);
   const weightAt = (place: number): number => target[place * (classes + 4) + classes + 3] as number;
   assert.ok(weightAt(31) > 0);
@@ -85,7 +85,7 @@ test("the training target keeps an action's true end time even if that is past t
   assert.deepEqual([...last.subarray(0, classes + 2)], [0, 1, 0, 3.5, 8.5]);
 });
 
-test('the number of segments in a long video is not capped', () => {
+test('all 5,000 predicted action segments of a long video are returned', () => {
   const [count, places] = [5000, 8];
   const answer = new Float32Array((classes + 2) * count * places).fill(-12);
   for (let moment = 0; moment < count; moment++) answer.set([12, -12, -12, -1, -1], moment * places * (classes + 2));

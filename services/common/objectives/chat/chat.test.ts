@@ -26,7 +26,7 @@ test('test evaluation lists the replies with the highest loss', () => {
   assert.deepEqual(evaluated(chat, { ...network, isTest: false }, answers).sums.kept, {});
 });
 
-test('a NaN output is reported with its sample', () => {
+test('chat evaluation fails on a NaN output, and names the sample', () => {
   assert.throws(() => evaluated(chat, network, [...answers, { label: learning(0, 1), outputs: [Number.NaN] }]), {
     code: 'NonFinite',
     message: 'the output for sample 2 is NaN',

@@ -45,7 +45,7 @@ it('misclassified samples are listed with the most confident prediction first', 
   ]);
 });
 
-it('the worst mistakes are collected on the test set for the report, and change no metric', () => {
+it('collecting misclassified test samples for the report does not change the test metrics', () => {
   const play = () => new JobDriver(aPlan({ replicas: 1, stages: [aStage({ steps: 4 })] })).gather(1);
   const tested = play();
   while (tested.kind() !== 'evaluate' || tested.work('evaluate').split !== 'test') tested.reportAll([5]);

@@ -45,7 +45,7 @@ test('evaluation computes the cross-entropy at each candidate calibration temper
   );
 });
 
-test('probabilities are converted back to softmax or sigmoid logits, which stay finite at 0 and 1', () => {
+test('converting probabilities to logits gives finite values, even for 0 and 1', () => {
   const logits = (kind: 'crossEntropy' | 'binaryCrossEntropy') =>
     logitsOfClasses(Float32Array.of(0.2, 0, 1), { kind, labelSmoothing: 0 });
   assertNear(logits('crossEntropy'), [Math.log(0.2), -126 * Math.LN2, 0]);

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { sparseOf } from '../../evaluation/sparse-counts.ts';
 import { confusedPairsMax, confusionOf, matrixClassesMax } from './confused-pairs.ts';
 
-it('the most confused class pairs are listed first, with their share of the true class', () => {
+it("confused class pairs are listed by count, each with the fraction of the true class's samples", () => {
   const matrix = [[7, 1, 2], [3, 7, 0], [0, 0, 5]]; // biome-ignore format: a matrix
   const { confusion, confusedPairs } = confusionOf(sparseOf(matrix.flat()), ['a', 'b', 'c']);
   assert.deepEqual(confusion, matrix);

@@ -71,7 +71,7 @@ it('metrics are bitwise identical for any number of trainers', () => {
   );
 });
 
-it('fixed-point sums are converted to the mean loss and accuracy', () => {
+it('the mean loss and the accuracy are computed from the summed loss and the confusion matrix', () => {
   assert.deepEqual(
     { ...metricsOf(sumsOf([2, 1, 0, 1], { loss: 6 * fixedPointScale }), 2), macroF1: 0 },
     { loss: 1.5, accuracy: 0.75, balancedAccuracy: (2 / 3 + 1) / 2, macroF1: 0, auc: 0.5, count: 4 },

@@ -114,7 +114,7 @@ const cases: readonly (readonly [string, Evaluated__Output, RegExp | null])[] = 
   ['rejects a probability above 1', mistakes({ ...mistake, rank: 1.5 }), /invalid/],
 ];
 
-describe('validation of reported classification totals', () => {
+describe("validation of a trainer's classification evaluation report", () => {
   for (const [name, evaluated, said] of cases) {
     it(name, () => {
       const problem = classesProblem(evaluated, { outputs: 2, samples: 20, temperatures: [] });
@@ -132,7 +132,7 @@ describe('validation of reported classification totals', () => {
     assert.equal(classesProblem(withPart({ sums: { crossEntropy0: 1, crossEntropy1: 0 } }), expected), null);
   });
 
-  it('fails the job on an invalid report, and names the trainer', () => {
+  it('fails the job if a report has an out-of-range sample index, and names the trainer', () => {
     const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ steps: 4 })] })).gather(1).reportAll();
     const [[from, report] = assert.fail('no report')] = play.reports();
     const { parts = [], counts = {} } = report.evaluated ?? {};

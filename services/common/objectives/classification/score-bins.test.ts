@@ -16,7 +16,7 @@ describe('the score histogram bin', () => {
     );
   });
 
-  it('of a probability p mirrors the bin of 1 - p', () => {
+  it('is symmetric: p is as far from the first bin as 1 - p is from the last', () => {
     fc.assert(
       fc.property(probability, (p) => {
         const bin = scoreBin(p);
@@ -84,7 +84,7 @@ describe('macro AUC', () => {
     );
   });
 
-  it("resolves a confident model's scores: 0.9999 ranks above 0.9998", () => {
+  it('distinguishes scores as close as 0.9999 and 0.9998', () => {
     const samples = [0.9999, 0.9998].map((p, truth) => ({ truth, scores: [p, 1 - p, 0] }));
     assert.equal(pairwise(samples, 0), 1);
     assert.equal(macroAuc(histograms(samples), classes), 1);

@@ -105,7 +105,7 @@ test('keypoint decoding prefers a nearby heatmap peak to a slightly stronger dis
   assertNear(poseWith(0.3), [5, 4.5, 0.3, 18 * 12]);
 });
 
-test("the keypoint regression loss weight depends on the object's size, not its position", () => {
+test("the keypoint regression loss is weighted by the object's size", () => {
   // A 2 x 2 object has four positive cells, and regression is in units of four cells.
   const weights = targetsAt(guessWeight, withNose([12, 6, 1], { edges: [8, 4, 24, 12] }));
   assertNear(weights, [...[0, 0, 0, 0], ...[0, 0.5, 0.5, 0], ...[0, 0.5, 0.5, 0]]);

@@ -41,7 +41,7 @@ it('language model evaluation keeps per-text results only for the test set', () 
   assert.deepEqual(evaluated([[1, 0.5]], false).parts[0]?.kept, {});
 });
 
-it("a trainer's evaluation report is rejected if it lacks a required sum or has an invalid sample index", () => {
+it("a trainer's evaluation report is rejected for a missing loss or token count, or a bad sample index", () => {
   const expected = { ...network, temperatures: [], samples: 1 };
   const found = evaluated([[1, 0.5], [2, 0.5]]); // biome-ignore format: a table
   assert.match(evaluation.problem(found, expected) ?? '', /^reported part 0, .*invalid sample/);
@@ -57,7 +57,7 @@ it('evaluating zero texts gives a loss of 0 and a perplexity of 1', () => {
   assert.deepEqual(metrics, { loss: 0, perplexity: 1, nextTokens: 0, count: 0 });
 });
 
-it('a NaN output is reported with its sample', () => {
+it('language model evaluation fails on a NaN output, and names the sample', () => {
   const samples = [[1, 0.5], [2, Number.NaN]] as const; // biome-ignore format: a table
   assert.throws(() => evaluated(samples), { code: 'NonFinite', message: 'the output for sample 1 is NaN' });
 });

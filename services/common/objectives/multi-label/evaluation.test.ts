@@ -15,7 +15,7 @@ const answers = [
   { label: tagSet([0]), outputs: [0.25, 0.125], loss: 2 },
 ];
 
-test('average precision depends on the ranking of the probabilities, and F1 on the thresholds', () => {
+test('multi-label evaluation computes the expected loss, average precision, micro-F1 and macro-F1', () => {
   const { metrics, problem } = evaluated(multiLabel, { ...network, thresholds: [0.5, 0.75] }, answers);
   const { loss, averagePrecision, microF1, macroF1 } = metrics;
   assertNear([loss, averagePrecision, microF1, macroF1], [2, ((1 + 2 / 3) / 2 + 1) / 2, 2 / 3, (1 / 2 + 1) / 2]);
@@ -85,7 +85,7 @@ test("a label's decision threshold is tuned to a round number that maximizes F1"
   }
 });
 
-test('thresholds are stored by label name with a version, and must be in [0, 1]', () => {
+test('decision thresholds are saved by label name, and are rejected on load if outside [0, 1]', () => {
   assert.deepEqual(storedThresholds([0.25, 1], names), { version: 1, thresholds: { run: 0.25, fly: 1 } });
   const isRead = (one: number): boolean => storedThresholdsSchema.safeParse(storedThresholds([one], ['run'])).success;
   assert.deepEqual([-0.1, 0, 1, 1.1].filter(isRead), [0, 1]);

@@ -5,7 +5,7 @@ import { decodeRetainedPrediction, encodeRetainedPrediction } from './retained-p
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
 
-test('a multi-label prediction saved for the report can be decoded with thresholds that are chosen later', () => {
+test('decision thresholds can be applied to a multi-label prediction after it has been saved', () => {
   const about = encodeRetainedPrediction(tagSet([3, 1, 3]).tags, Float32Array.of(0.5, 0.25, 0.75, 0.75, 0.125));
   assert.deepEqual(decodeRetainedPrediction(about, [0.5, 0.5, 0.5, 0.5, 0.25]), {
     truth: [1, 3],
@@ -13,7 +13,7 @@ test('a multi-label prediction saved for the report can be decoded with threshol
   });
 });
 
-test('a prediction saved for the report keeps at most 20 true labels and the top 20 other labels', () => {
+test('a saved multi-label prediction is limited to 20 true labels and the 20 highest-scoring false labels', () => {
   const rising = Float32Array.from(range(0, 50), (label) => label / 64);
   const kept = decodeRetainedPrediction(
     encodeRetainedPrediction(tagSet(range(0, 25)).tags, rising),

@@ -35,7 +35,7 @@ test('the score histogram of a very large dataset still distinguishes probabilit
   }
 });
 
-test('the score histogram rounds probabilities only if there are more than 2²² of them', () => {
+test('the score histogram stores exact probabilities for up to 2²² scores, and rounded ones beyond that', () => {
   const neighbours = [0.25 + 3 * 2 ** -25, 0.25 + 2 ** -25];
   assert.deepEqual([kept(neighbours, 2 ** 22), kept(neighbours, 2 ** 22 + 1)], [neighbours, [0.25]]);
 });

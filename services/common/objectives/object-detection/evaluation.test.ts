@@ -63,7 +63,7 @@ test('the report lists precision and recall per confidence threshold', () => {
   );
 });
 
-test('a test image with detection errors is saved for the report with its confident boxes', () => {
+test('the report shows a test image with missed objects among the worst mistakes, with its boxes', () => {
   const found = pets();
   assert.match(
     found

@@ -154,7 +154,7 @@ test('a box that extends beyond the image is clipped', () => {
   );
 });
 
-test('a predicted box is most uncertain when its score equals the confidence threshold', () => {
+test("a suggested box label has uncertainty 1 if the box's score equals the confidence threshold", () => {
   const dog = { name: 'dog', score: 0.5, edges: [0, 0, 20, 10] };
   for (const [scoreMin, doubt, shown] of [
     [undefined, 0.5 / 0.6, [dog]],

@@ -24,7 +24,7 @@ test('the tuned confidence threshold is a round number between the scores of tru
     assert.equal(tuneConfidenceThreshold(counted(hits, misses)), threshold);
 });
 
-test('confidence threshold tuning is robust to a single low-scoring true positive', () => {
+test('one low-scoring true positive does not pull the tuned confidence threshold down to its score', () => {
   const hits = [...Array<number>(19).fill(0.8), 0.1];
   assert.equal(tuneConfidenceThreshold(counted(hits, [0.9, 0.9, 0.9, ...Array<number>(30).fill(0.09)])), 0.39);
 });

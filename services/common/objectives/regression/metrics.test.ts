@@ -40,7 +40,7 @@ it('regression evaluation reports R² and the MAE in the original unit of the la
   );
 });
 
-it('MAE and R² are unchanged when evaluation results are converted to another label scale', () => {
+it('MAE and R² do not depend on the mean and scale used to standardize the labels', () => {
   const [labels, answers] = [
     [900, 1000, 1400],
     [910, 1200, 1300],
@@ -69,7 +69,7 @@ it('the regression report lists the samples with the largest errors first, and t
   assert.ok((most[2] as number) >= 500 && (most[2] as number) < 550, `nearly all are at most ${most[2]} off`);
 });
 
-it('regression evaluation rejects a NaN prediction and a trainer report without a loss sum', () => {
+it("regression evaluation rejects a NaN prediction, and a trainer's results that lack the loss", () => {
   assert.throws(() => evaluated([1000], [Number.NaN]), { code: 'NonFinite', message: /^sample 0 has the label 1000/ });
   const good = evaluated([1, 2], [1, 2]);
   const expected = { outputs: 1, samples: 2, temperatures: [] };

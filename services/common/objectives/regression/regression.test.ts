@@ -44,7 +44,7 @@ test('a regression label or error beyond 1,024 standard deviations is rejected',
   }
 });
 
-test('rescaling regression errors gives the same totals as evaluating at the new scale', () => {
+test('converting regression results to another label standardization matches evaluating with it directly', () => {
   const to = { scale: 500, offset: 500 };
   const answers = [answering(750, 1000), answering(1500, 1000)];
   const moved = errorsAtScale(evaluated(regression, network, answers).sums, { from: scale, to });
@@ -52,7 +52,7 @@ test('rescaling regression errors gives the same totals as evaluating at the new
   assert.deepEqual([moved.sums, moved.counts], [counted.sums, counted.counts]);
 });
 
-test('rescaling an error histogram moves each count to the nearest valid bin', () => {
+test('converting an error histogram to another label scale shifts the bins without losing any count', () => {
   const errors = { cells: [0, 3, 80, 159, 160], counts: [1, 2, 3, 4, 5] };
   const sums = { sums: {}, counts: { errors }, kept: {}, count: 15, badSamples: 0 };
   const at = (unit: number) => errorsAtScale(sums, { from: scale, to: { ...scale, scale: unit } }).counts.errors;

@@ -39,7 +39,7 @@ test('a pixel with tied class probabilities gets the first class', () => {
   assert.deepEqual([...upsampledArgmax(Float32Array.of(0.2, 0.4, 0.4), { ...place, classes: 3 }, place)], [1]);
 });
 
-test('downsampling a mask to the target grid counts each labeled pixel in its cell, and skips unlabeled pixels', () => {
+test('a downsampled mask cell holds the fraction of its pixels that are labeled with each class', () => {
   // The target has 8 x 16 cells and two classes. Each cell covers two vertically adjacent pixels.
   const classes = Array<number>(16 * 16)
     .fill(ignoreIndex)
@@ -103,14 +103,14 @@ test("a predicted mask has the image's size, and cropped-away pixels have no cla
   assert.deepEqual([doubt, label?.kind === 'masks' && unpackAnnotations(label.packed)], [0.25, expected]);
 });
 
-test('the segmentation head has context convolutions for a CNN, and none for a transformer', () => {
+test('the segmentation head has extra hidden layers for a CNN backbone, but none for a transformer', () => {
   assert.deepEqual(
     [true, false].map((isOfTokens) => semanticSegmentation.grid?.head(isOfTokens).length),
     [0, 3],
   );
 });
 
-test("a predicted mask has the image's height, regardless of the input height", () => {
+test("a predicted mask is resized to the original image's height", () => {
   const placement = { width: 1, height: 4, map: { ...identityAffine, yy: 2 } };
   const seen = { outputs: 2, scale, grid: { height: 2, width: 1 }, size: { width: 1, height: 2 }, placement };
   assert.deepEqual(semanticSegmentation.predictions.found?.(Float32Array.of(1, 0, 0, 1), seen), {

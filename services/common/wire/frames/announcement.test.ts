@@ -20,7 +20,7 @@ test('fixed-point conversion rounds to multiples of 2^-24, and turns out-of-rang
   assert.deepEqual([3n << 23n, notANumber].map(fromFixedPoint), [1.5, Number.NaN]);
 });
 
-test('NaN propagates through a vector sum', () => {
+test('an element-wise sum of fixed-point vectors is NaN wherever any input is NaN', () => {
   const vectors = [BigInt64Array.of(1n, notANumber, 3n), BigInt64Array.of(-5n, 2n, notANumber)];
   assert.deepEqual([...sumVectors(vectors)], [-4n, notANumber, notANumber]);
   assert.equal(vectors[0]?.[0], 1n);

@@ -31,7 +31,7 @@ test('a gradient exchange frame keeps its header and payload when encoded and de
   assert.ok('isLent' in lent && lent.isLent && lent.phase === phases.sum);
 });
 
-test('an invalid gradient exchange frame is rejected with the reason from the first failed check', () => {
+test('a truncated, corrupt or stale gradient exchange frame is rejected with a specific reason', () => {
   const damaged = framed();
   damaged[damaged.length - 1] = 0;
   const cases: readonly (readonly [Uint8Array, refused: string, message: string])[] = [

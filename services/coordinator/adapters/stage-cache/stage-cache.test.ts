@@ -69,7 +69,7 @@ const stateFile = (digest: string): string => path.join(stageFolder(cacheDirecto
 const fileOf = ({ key }: StageResult): string => resultFile(stageFolder(cacheDirectory), key);
 
 describe('cached stages', () => {
-  it('include stages that were rolled back to the pretrained weights', async () => {
+  it('can be read back even if the stage was rolled back and has no best weights', async () => {
     const job = aJob('job');
     const stage = await withStates(first, job, 'first');
     const best = { epoch: 0, value: 0.5, stored: null };
@@ -106,7 +106,7 @@ describe('cached stages', () => {
     assert.deepEqual((await search(aJob('other'), [stage])).results, [{ ...stage, record }]);
   });
 
-  it('are found by another job, which copies their states into its own blob store', async () => {
+  it('are copied into the blob store of another job that reuses them', async () => {
     const kept = await keepBoth();
     const other = aJob('other');
     const { results, badSamples } = await search(other, kept);
@@ -188,7 +188,7 @@ describe('cached stages', () => {
     assert.deepEqual((await search(aJob('other'), [kept])).results, [kept]);
   });
 
-  it('are ignored by a run with --fresh, unless they were trained after that run started', async () => {
+  it('are ignored by a run with --fresh if they predate that run', async () => {
     const [kept] = await keepBoth();
     const endedAt = kept.record.endedAt as number;
     const fresh = aJob('job', { since: endedAt + 1 });
@@ -248,7 +248,7 @@ describe('a cache lookup that finds a stage trained for fewer epochs than reques
     return { before, last, other, find };
   }
 
-  it('fetches the saved weights of that stage and of the preceding stage', async () => {
+  it("copies the weights of the shorter stage and of the preceding stage into the job's blob store", async () => {
     const { before, last, other, find } = await keepShorter();
     const { results, shorter, badSamples } = await find();
     assert.deepEqual([results, shorter?.latestState, badSamples], [[before], last.latestState, bad]);
@@ -262,7 +262,7 @@ describe('a cache lookup that finds a stage trained for fewer epochs than reques
     assert.deepEqual(new Set(used.map(({ key }) => key)), new Set([before.key, epochsKey]));
   });
 
-  it('returns only the preceding stage if the saved weights of the found stage are missing', async () => {
+  it('skips the shorter stage with a warning if its weights file is missing', async () => {
     const { before, last, find } = await keepShorter();
     await rm(stateFile(last.latestState.digest));
     assert.deepEqual([await find(), warnings.length], [{ results: [before], badSamples: bad }, 1]);

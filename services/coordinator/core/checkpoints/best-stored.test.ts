@@ -88,7 +88,7 @@ describe('a new best epoch', () => {
     assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 0, isTested: true }, stateOfEpoch(0)]);
   });
 
-  it('is freed from trainer memory after the upload if the test evaluation will use other weights', () => {
+  it('has its weights freed from trainer memory after the upload, unless the test evaluation needs them', () => {
     for (const changes of [{ weights: 'last' as const }, { stages: [aStage(), aStage()] }]) {
       const play = uploading(changes);
       assert.deepEqual(instruction(play), { epoch: 0, member: 0, isTested: false });
@@ -132,7 +132,7 @@ describe("a checkpoint taken before the best epoch's weights are uploaded", () =
     assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 1, member: 0, isTested: true }, undefined]);
   });
 
-  it("is discarded if a better epoch's weights are uploaded instead", () => {
+  it('is discarded if a later epoch scores better before the upload finishes', () => {
     const play = uploading();
     takeCheckpoint(play, 6);
     assert.deepEqual(upload(play.reportAll().reportAll(rising), 1), []);
@@ -140,7 +140,7 @@ describe("a checkpoint taken before the best epoch's weights are uploaded", () =
     assert.deepEqual([commit(play, takeCheckpoint(play, 10)[0]), play.state.pending.checkpoints], [[abandoned], []]);
   });
 
-  it('resumes at the next epoch if it was taken at the very end of the best epoch', () => {
+  it("lets the job resume at the next epoch if it was taken after an epoch's last step", () => {
     const play = uploading();
     assert.deepEqual(takeCheckpoint(play, 8), []);
     const [checkpoint] = upload(play.reportAll().reportAll(rising), 1);
@@ -176,7 +176,7 @@ describe("the best epoch's weights, held in trainer memory", () => {
     assert.deepEqual([play.work('train').train.firstStep, membersOf(play)], [7, [5]]);
   });
 
-  it('do not count as uploaded if the upload report predates a rollback', () => {
+  it('are not marked as uploaded by a stale confirmation from before a job rollback', () => {
     const play = uploading();
     const stale = aBestReport(play.state, 0);
     resume(lose(play, 0, 1), null)
@@ -230,13 +230,13 @@ describe('the last stage', () => {
     assert.deepEqual([fit.split, fit.isOfBest, test.split, test.isOfBest], ['validation', true, 'test', true]);
   });
 
-  it("is tested with the final epoch's weights if the job exports those instead of the best", () => {
+  it('is tested with the last epoch\'s weights if the weights option is "last"', () => {
     const play = untilTest(uploading({ weights: 'last' }));
     const { isOfBest, restoreDigest } = play.work('evaluate');
     assert.deepEqual([isOfBest, restoreDigest, play.reportAll().state.test?.epoch], [undefined, '', 3]);
   });
 
-  it('is cached before the test evaluation if a trainer must download the best weights', () => {
+  it('is written to the stage cache before the test evaluation if a trainer lacks the best weights', () => {
     const play = untilTest(withOneCopy().storeBest());
     const { isOfBest, restoreDigest } = play.work('evaluate');
     assert.deepEqual([isOfBest, restoreDigest, play.cachedStages().length], [true, stateOfEpoch(0), 1]);

@@ -55,7 +55,7 @@ function answerAll(play: JobDriver, step: number, changes: Partial<CheckpointTak
 }
 
 describe('a checkpoint', () => {
-  it('is requested from all trainers during training, with at most one request open at a time', () => {
+  it('is not requested again while the previous request is unanswered', () => {
     const play = new JobDriver(longEpochs).gather(2);
     assert.deepEqual(play.dispatch({ kind: 'checkpointDue' }), [
       { kind: 'syncPoint', to: [incarnationOf(0), incarnationOf(1)] },
@@ -130,7 +130,7 @@ describe('a checkpoint', () => {
     assert.deepEqual(play.state.pending.checkpoints, []);
   });
 
-  it('that is reported after the epoch has ended still records the epoch in which it was taken', () => {
+  it('records the epoch in which it was taken, even if the trainers report it during the next epoch', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const taken = [0, 1].map((member) => aCheckpointReport(play.state, { step: 100, member }));
     play.reportAll().reportAll();
@@ -223,7 +223,7 @@ describe('a checkpoint reported by the trainers', () => {
     assert.equal(play.state.failure?.code, 'StateDiverged');
   });
 
-  it('does not count as the response to a newer checkpoint request', () => {
+  it('leaves a newer checkpoint request pending', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.dispatch({ kind: 'checkpointDue' });
     takeSnapshot(play, 10, { syncPoint: 0 });
@@ -272,7 +272,7 @@ describe('the best weights that a checkpoint references', () => {
     assert.ok(!digestsDropped(play.effects.slice(seen)).includes(best));
   });
 
-  it('are deleted only after that checkpoint is deleted, even if a later epoch scores better', () => {
+  it('are not deleted until the checkpoint itself is deleted', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.reportAll([5, 9]).reportAll([5, 9]);
     const best = play.state.latestState?.digest;
@@ -308,7 +308,7 @@ describe("a checkpoint that waits for one trainer's report", () => {
     });
   }
 
-  it('has its data deleted once a later checkpoint has been stored', () => {
+  it('is deleted once a later checkpoint has been stored', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const abandoned = aCheckpointReport(play.state, { step: 30, member: 0 });
     say(play, abandoned, 7);
@@ -369,7 +369,7 @@ describe('a graceful shutdown', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('during evaluation keeps waiting if the newest stored checkpoint lacks the latest steps', () => {
+  it('that is requested during evaluation is not completed by a checkpoint of an earlier step', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const { checkpoint } = answerAll(play, 10);
     assert.ok(checkpoint);
@@ -410,7 +410,7 @@ describe('a graceful shutdown', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('does not wait for a checkpoint of a step that one trainer never reached', () => {
+  it('saves the state of the trainer that is ahead if the trainers halt at different steps', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const taken = aCheckpointReport(play.state, { step: 10, member: 0, syncPoint: 1 });
     play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });

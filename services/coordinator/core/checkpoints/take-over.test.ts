@@ -96,7 +96,7 @@ describe('a replacement coordinator', () => {
     ]);
   });
 
-  it('stores a checkpoint that the trainers report again', () => {
+  it('stores a checkpoint that was interrupted by the failover once the trainers resend their reports', () => {
     const play = new JobDriver(plan).gather(members);
     play.dispatch({ kind: 'checkpointDue' });
     const answers = Array.from({ length: members }, (_, member) => aCheckpointReport(play.state, { step: 2, member }));
@@ -123,19 +123,19 @@ describe('a replacement coordinator', () => {
     assert.equal(play.state.syncPoint?.number, 2);
   });
 
-  it('resumes the lookup of cached stages', () => {
+  it('repeats a stage cache lookup that was interrupted by the failover', () => {
     const play = new JobDriver(plan, null).gather(members);
     assert.deepEqual(replaced(play), [{ kind: 'findStages' }]);
   });
 
-  it('ends a job whose outcome was stored but not announced', () => {
+  it('ends immediately if the job was cancelled before the failover', () => {
     const play = new JobDriver(plan).gather(members);
     play.dispatch({ kind: 'cancel', reason: 'enough' });
     assert.deepEqual(replaced(play), [{ kind: 'ended' }]);
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('must roll back to a checkpoint if the failover lost in-memory data, such as test metrics', () => {
+  it('must roll back to a checkpoint if the failover happens during the export or with no trainers left', () => {
     const play = new JobDriver(plan).gather(members);
     assert.equal(isLostWithProcess(play.state), false);
     const tested = new JobDriver(plan).gather(members).runToEnd(script);

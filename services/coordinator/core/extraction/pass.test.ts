@@ -67,7 +67,7 @@ describe('feature extraction', () => {
   });
 
   for (const kind of ['lost', 'leaving'] as const) {
-    it(`reassigns the chunks of a ${kind} trainer first, and ignores its later reports`, () => {
+    it(`reassigns the samples of a ${kind} trainer to the remaining trainer`, () => {
       const play = report(report(gathered(2), 0), 1);
       play.dispatch({ kind, from: incarnationOf(0), reason: 'gone' });
       assert.deepEqual(chunksOf(report(report(play, 0, [0]), 1, [2, 3])), [[0, 1]]);
@@ -90,7 +90,7 @@ describe('feature extraction', () => {
     assert.equal(play.runToEnd().kind(), 'finish');
   });
 
-  it('is followed directly by training if all trainers are still needed', () => {
+  it('is followed by training on the same trainers if there are enough data shards for all of them', () => {
     const play = report(gathered(2, { shards: 8 }), 0, allChunks);
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 1]]);
   });
@@ -111,7 +111,7 @@ describe('feature extraction', () => {
     );
   });
 
-  it('runs again when a stopped job is resumed, but not after a rollback to a checkpoint', () => {
+  it('is repeated after a coordinator restart, but not after a rollback to a checkpoint', () => {
     const isOver = (isSameProcess: boolean) =>
       restore(report(gathered(1), 0, allChunks), isSameProcess).state.isPassOver;
     assert.deepEqual([isOver(false), isOver(true)], [undefined, true]);
@@ -124,7 +124,7 @@ describe('feature extraction', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['rankBlocks', [0]]);
   });
 
-  it('is followed by training on all trainers if the features do not fit in the shared cache', () => {
+  it('leaves no trainer idle in the following stage if the features do not fit in the shared cache', () => {
     const membersAfter = (room: string) =>
       membersOf(report(gathered(2, { shards: 2, stageSeconds: [[10, 50]] }), 0, allChunks, { room }));
     assert.deepEqual(['job', 'stage', 'none'].map(membersAfter), [[0], [0], [0, 1]]);

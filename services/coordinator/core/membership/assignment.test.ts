@@ -40,7 +40,7 @@ it('assignShards keeps the assignment if the trainers are unchanged', () => {
   assert.deepEqual(assignShards(owners, members, 8), owners);
 });
 
-it('if shards do not divide evenly, the trainer that had the most shards gets the extra one', () => {
+it('reassigning five shards to two trainers gives three to the trainer that had more before', () => {
   assert.deepEqual(assignShards(['c', 'a', 'b', 'b', 'b'], ['a', 'b'], 5), ['a', 'a', 'b', 'b', 'b']);
 });
 

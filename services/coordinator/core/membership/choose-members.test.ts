@@ -32,7 +32,7 @@ it('during a shutdown, the current trainers stay and no new trainer joins', () =
     assert.deepEqual(namesOf(chosenMembers({ ...state, wanted })), ['trainer-0', 'trainer-1']);
 });
 
-it('a list of trainers does not match the training group if one trainer is missing or replaced', () => {
+it('isGeneration returns true only for exactly the trainers of the current training group', () => {
   const { state } = training(2);
   const [first, second] = state.members as [Member, Member];
   const other = { ...second, incarnation: incarnationOf(5) };
@@ -42,7 +42,7 @@ it('a list of trainers does not match the training group if one trainer is missi
   );
 });
 
-it('a group of trainers counts as leaving only if it is non-empty and every trainer is leaving', () => {
+it('areAllLeaving returns false for an empty group and for a group in which one trainer stays', () => {
   const [staying] = training(1).state.members as [Member];
   const leaving = { ...staying, leaving: 'SIGTERM' };
   assert.deepEqual([[leaving], [leaving, staying], []].map(areAllLeaving), [true, false, false]);

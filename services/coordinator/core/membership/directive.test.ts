@@ -14,7 +14,7 @@ it('a training command lists the ranks of the trainers that must reload their we
   assert.throws(() => restoring(7), /not in generation 1/);
 });
 
-it('the command sent to trainers has all required fields for each kind of work', () => {
+it('the train, evaluate, store and rankBlocks commands for trainers contain the expected fields', () => {
   const play = training(2, { shards: 3, stages: [aStage({ steps: 4 }), aStage({ name: 'block', ranked: 1 })] });
   const members = [0, 1].map((index) => ({ incarnation: incarnationOf(index), name: `trainer-${index}` }));
   const head = { term: 1, generation: { number: 1, members, shardOwners: [0, 0, 1], firstStep: 1 }, rankedBlocks: [] };
@@ -62,7 +62,7 @@ for (const [event, finish, failure] of [
   });
 }
 
-it('a checkpoint request stays pending when the trainers move on to evaluation', () => {
+it('an unanswered checkpoint request is not dropped when the epoch ends', () => {
   const play = training(2);
   play.dispatch({ kind: 'checkpointDue' });
   assert.equal(play.reportAll().state.syncPoint?.kind, 'checkpoint');

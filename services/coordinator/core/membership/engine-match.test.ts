@@ -36,7 +36,7 @@ it('a trainer with other library versions is accepted if its numerical results a
   assert.deepEqual([play.state.engine?.engineClass, play.state.engineChange], [first.engineClass, undefined]);
 });
 
-it('if no runtime fingerprint is recorded yet, the next trainer to join sets it for the job', () => {
+it('a job without a recorded runtime fingerprint accepts one trainer, then refuses trainers that differ', () => {
   const play = abandoned({}, { runtimeDigest: '' });
   assert.deepEqual([joins(play, 1), joins(play, 2, { runtimeDigest: 'other' })], [true, false]);
 });

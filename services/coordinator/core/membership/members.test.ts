@@ -33,7 +33,7 @@ describe('a joining trainer', () => {
     );
   });
 
-  it('cannot report ready twice, or without describing its compute engine', () => {
+  it('has its ready message ignored if the message is a duplicate or names no compute engine', () => {
     const play = new JobDriver(aPlan()).gather(1);
     play.dispatch({ kind: 'hello', hello: aHello(1) });
     assertIgnored(
@@ -88,7 +88,7 @@ describe('a joining trainer', () => {
 });
 
 describe('a departing trainer', () => {
-  it('is marked as lost only by a process exit report with the matching name and PID', () => {
+  it('is marked as lost when a process exits only if both the name and the PID match', () => {
     const play = training(2);
     const exited = { kind: 'exited', name: 'trainer-1', pid: 101, reason: 'SIGKILL' } as const;
     assertIgnored(play, { ...exited, pid: 100 }, { ...exited, name: 'trainer-7' });

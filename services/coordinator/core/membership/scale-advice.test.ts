@@ -43,7 +43,7 @@ describe('scaling advice for training steps', () => {
     assert.ok((advice?.savedSeconds ?? 0) > 6000, `${advice?.savedSeconds} s`);
   });
 
-  it('adds trainers for a model with large gradients only if all trainers share one machine', () => {
+  it('adds trainers for a 600 MB gradient on one machine, but not across machines', () => {
     const large = beats(1, { gradientBytes: 600e6 });
     assert.equal(adviseOnSteps(large, room, steps), null);
     assert.equal(adviseOnSteps(large, { ...room, isOneMachine: true }, steps)?.trainers, 8);
@@ -68,7 +68,7 @@ describe('scaling advice for training steps', () => {
     assert.equal(adviseOnSteps(beats(1), room, { ...steps, left: 3 }), null);
   });
 
-  it("estimates the time saved from the slowest trainer's compute time", () => {
+  it('bases the predicted time saving on the slowest trainer', () => {
     const uneven = [
       { ownSeconds: 2, exchangeSeconds: 1, gradientBytes: 0 },
       { ownSeconds: 3, exchangeSeconds: 7 / 64, gradientBytes: 0 },
@@ -79,7 +79,7 @@ describe('scaling advice for training steps', () => {
     assert.deepEqual(adviseOnSteps(uneven, room, steps), { trainers: 8, savedSeconds, limit: 'computing' });
   });
 
-  it("extrapolates the measured exchange time from the trainers' placement on nodes", () => {
+  it('predicts the gradient exchange time from the number of nodes that the trainers run on', () => {
     const exchangeOfEight = (nodes: readonly string[], isOneMachine = false): string => {
       const measured = beats(nodes.length, {
         ownSeconds: 800 / nodes.length,

@@ -35,7 +35,7 @@ describe('a training state transfer to joining trainers', () => {
     assert.deepEqual(told(play), { member: 0, receiving: [1, 2], bytes: 3500, partBytes });
   });
 
-  it('continues from a trainer that has already received the state if the sender is lost', () => {
+  it('switches to another sender that already has the state if the first sender is lost', () => {
     const play = joined(2);
     const before = directiveMessage(play.state);
     play.stateReceived(5);
@@ -58,7 +58,7 @@ describe('a training state transfer to joining trainers', () => {
     assert.deepEqual(membersOf(play), [0, 6]);
   });
 
-  it('never raises the number of trainers above the number of data shards', () => {
+  it('admits no additional trainer while there are as many trainers as data shards', () => {
     const play = joined(1, { shards: 2 });
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.deepEqual(membersOf(play.join(1, 7).prepared()), [0, 5]);

@@ -28,7 +28,7 @@ for (const [what, place] of [
   });
 }
 
-it('a trainer that was told to reload weights is told again after a pause', () => {
+it('a command to reload weights is repeated if training was halted before the first step', () => {
   const play = training(3);
   const train = { ...play.work('train').train, restoreDigest: 'sha256:held', restoring: [incarnationOf(2)] };
   play.state = issueDirective(play.state, { kind: 'train', train }).state;
@@ -42,13 +42,13 @@ it('a graceful shutdown saves no checkpoint if no trainer has the current weight
   assert.deepEqual([phase, restorePoints], ['Cancelled', []]);
 });
 
-it('the first step is repeated if the only trainer that completed it reports no metrics', () => {
+it('training restarts at step 1 if the only trainer that completed step 1 reports no metrics', () => {
   const play = setSteps(lose(training(3), 1), { 0: 0 });
   play.positions.set(incarnationOf(2), { appliedStep: 1, sums: null });
   assert.equal(play.reportAll().work('train').train.firstStep, 1);
 });
 
-it('in a graceful shutdown, the trainer that is furthest ahead stores the state', () => {
+it('a graceful shutdown takes the checkpoint from the trainer that has completed the most steps', () => {
   const play = training(2);
   play.dispatch({ kind: 'stop', reason: 'SIGINT' });
   assert.deepEqual(directiveMessage(setSteps(play, { 0: 2, 1: 3 }).reportAll().state)?.store, { member: 1 });

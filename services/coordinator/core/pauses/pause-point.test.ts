@@ -67,7 +67,7 @@ describe('a run that is set to pause after some epochs', () => {
     });
   }
 
-  it('counts only the epochs of the specified stage, and trains earlier stages in full', () => {
+  it('trains the first stage in full if the pause is set in the second stage', () => {
     const play = paused({ stage: 1, epochs: 1 });
     for (const step of [4, 8]) {
       assert.equal(play.work('train').train.lastStep, step);
@@ -191,7 +191,7 @@ describe('a sweep trial that is about to pause and waits for a checkpoint', () =
   };
   const judgements = (play: JobDriver): number => play.kinds().filter((kind) => kind === 'epochEvaluated').length;
 
-  it('is suspended without the checkpoint if a coordinator failover invalidated it', () => {
+  it('is suspended without a checkpoint if the coordinator fails over before the trainers report it', () => {
     const play = paused(pause);
     const taken = trained(play);
     replaced(play);
@@ -200,7 +200,7 @@ describe('a sweep trial that is about to pause and waits for a checkpoint', () =
     assert.deepEqual([play.state.phase, scoreAtPause(play.state)?.epochs], ['Suspended', 1]);
   });
 
-  it('writes the checkpoint even after a coordinator failover earlier in the epoch', () => {
+  it('still writes the checkpoint if a coordinator failover happened earlier in the epoch', () => {
     const play = paused(pause);
     replaced(play);
     const taken = trained(play);
@@ -261,7 +261,7 @@ describe('a sweep trial that is compared with other trials in its second stage',
     assert.deepEqual(displayedState(state).stages, state.stages);
   });
 
-  it('has no score unless it is suspended for that comparison', () => {
+  it('has no score while it is running or is paused at a different stage or epoch', () => {
     const state = atPause();
     const others = [{ ...pause, stage: 0 }, { ...pause, epochs: 2 }, undefined].map((one) => withPause(state, one));
     for (const other of [{ ...state, suspended: null }, ...others]) {

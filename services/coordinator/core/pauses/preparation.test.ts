@@ -82,7 +82,7 @@ describe('trainers that join while others train', () => {
     assert.equal(play.kind(), 'halt');
   });
 
-  it('skip the feature cache warm-up if the job has too few active trainers to keep training', () => {
+  it('are admitted without a feature cache warm-up if training has stopped for lack of trainers', () => {
     const alone = growing(2).join(1, 1);
     alone.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
     assert.deepEqual([alone.kind(), trainersOf(alone), alone.state.preparation], ['halt', 1, null]);

@@ -83,7 +83,7 @@ describe('losing a trainer during training', () => {
     assert.equal(play.kind(), 'evaluate');
   });
 
-  it('does not reset the optimizer again once the stage has completed a step', () => {
+  it("repeats a stage's optimizer reset only if the stage has not completed a step yet", () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, optimizerState: 'reset' })];
     for (const applied of [4, 5, 7]) {
       const play = training(3, { stages });
@@ -264,7 +264,7 @@ describe('a trainer that joins', () => {
     assert.deepEqual([member, receiving, play.work('train').train.firstStep], [0, [1], 4]);
   });
 
-  it("receives the other trainers' weights even if it claims to be a step ahead", () => {
+  it("receives the running trainer's weights even if it reports a higher step number", () => {
     const play = lose(training(2), 1);
     setSteps(play, { 0: 2 }).reportAll();
     play.join(1, 5).prepared();
@@ -308,7 +308,7 @@ describe('a trainer that joins', () => {
     assert.deepEqual([play.state.phase, play.kinds().at(-1)], ['Gathering', 'trainerLost']);
   });
 
-  it('does not fail the job by losing its coordinator connection during training', () => {
+  it('is removed without failing the job if it later reports a CoordinatorLost error', () => {
     const play = training(2);
     play.dispatch({ kind: 'failure', from: incarnationOf(1), failure: failureOf('CoordinatorLost') });
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
@@ -362,7 +362,7 @@ describe('a planned change in the number of trainers', () => {
     assert.ok(play.effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(2)));
   });
 
-  it('keeps the same trainers if the request is reverted before it takes effect', () => {
+  it('removes no trainer if a scale-down is reverted before it takes effect', () => {
     const play = stepping(2);
     play.dispatch({ kind: 'scale', replicas: 1 });
     play.dispatch({ kind: 'scale', replicas: 2 });
@@ -382,7 +382,7 @@ describe('a planned change in the number of trainers', () => {
     assert.equal(play.work('train').train.firstStep, 3);
   });
 
-  it('is applied at the end of the epoch if that comes first', () => {
+  it('takes effect after validation if the epoch ends before the trainers can pause', () => {
     const play = stepping(2);
     play.dispatch({ kind: 'scale', replicas: 1 });
     play.reportAll();

@@ -290,7 +290,7 @@ describe('a job that is resumed', () => {
     assert.deepEqual(effects.slice(seen), [{ kind: 'findStages' }]);
   });
 
-  it('by the same coordinator keeps the most recently requested number of trainers', () => {
+  it('without a coordinator restart waits for the number of trainers from the last scale request', () => {
     const play = training(1);
     play.dispatch({ kind: 'scale', replicas: 3 });
     assert.equal(takeUp(play, { isSameProcess: true }).state.reason, '1 of 3 trainers ready');

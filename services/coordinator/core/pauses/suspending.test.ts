@@ -71,7 +71,7 @@ describe('a job that is suspended', () => {
     });
   }
 
-  it('and immediately resumed waits for its checkpoint to load before training', () => {
+  it('loads its checkpoint before training again, even if it is resumed immediately', () => {
     const play = training(1);
     play.dispatch({ kind: 'suspend', reason: '' });
     storeAt(play, 3);
@@ -107,13 +107,13 @@ describe('a job that is suspended', () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Suspended', 3]);
   });
 
-  it('before training starts does not load a checkpoint', () => {
+  it('has no checkpoint to load if training had not started yet', () => {
     const play = new JobDriver(aPlan()).gather(0);
     assert.deepEqual(play.dispatch({ kind: 'suspend', reason: 'for the night' }), []);
     assertIgnored(play, { kind: 'suspend', reason: 'again' });
   });
 
-  it('ignores a resume request while training, and a suspend request while shutting down', () => {
+  it('ignores a resume request while it is still training, and a suspend request during a shutdown', () => {
     const play = training(1);
     assertIgnored(play, { kind: 'resume' });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
@@ -190,7 +190,7 @@ describe('a trainer that asks to leave', () => {
     assert.equal(play.work('train').train.firstStep, 3);
   });
 
-  it("is named in the job's status reason, along with all other leaving trainers", () => {
+  it("is named in the job's status message", () => {
     for (const [trainers, who] of [
       [1, 'trainer-0 is leaving'],
       [2, 'trainer-0, trainer-1 are leaving'],

@@ -36,7 +36,7 @@ describe('the estimated step time', () => {
     near(stepOf([ended, stage()]), 8);
   });
 
-  it('comes from the most recent steps during the first epoch or a long epoch', () => {
+  it('is measured from the most recent steps if epochs are long or only one epoch has finished', () => {
     near(stepOf([stage({ epochs: [epoch(20)] })], 7), 7);
     near(stepOf([stage({ epochs: [epoch(3000), epoch(3000)] })], 7), 7);
     near(stepOf([stage({ epochs: [epoch(20), epoch(10)] })], 7), 1);
@@ -69,7 +69,7 @@ describe('the estimated remaining time', () => {
     assertNear([features, test], [(60 + 8) / 2, 2 / 2]);
   });
 
-  it('on a GPU adjusts the matmul time to the measured speed, but leaves the fixed overhead unchanged', () => {
+  it("scales only the compute time, not the fixed overhead, with a GPU's measured speed", () => {
     const { usualTimes: _, ...gpuPlan } = { ...plan, engineTimes: { ...usualTimes, shardOverheadSeconds: 0.01 } };
     const seconds = training({ plan: gpuPlan, stages: [stage()] }, { computeSecondsPerRow: 50 });
     near(seconds, 150 * (0.02 + 4 * 0.01) + 0.2 + 50 * 100);
@@ -85,7 +85,7 @@ describe('the estimated remaining time', () => {
     near(timesOf(unstarted, { computeSecondsPerRow: 1.5 }).test, 15);
   });
 
-  it('is calibrated by the measured step time only if the step is compute-bound', () => {
+  it("of a later stage grows when the current stage's steps are slower than predicted", () => {
     // A step usually computes for 1 s in the first stage, and for 2 s in the second.
     const computing = [0.25, 0.5].map((shardSeconds) => ({ passSeconds: 0, shardSeconds }));
     const state = { plan: { ...plan, usualTimes: { stages: computing, testSeconds: 0 } }, stages: [stage()] };
@@ -94,7 +94,7 @@ describe('the estimated remaining time', () => {
     near(training(state, { stepSeconds: 3 }), 100 * 3 + 50 * 4 + 0.2);
   });
 
-  it('drops after a fast first step, but does not rise after a slow first step', () => {
+  it("drops if a stage's first step is faster than predicted, but does not rise if it is slower", () => {
     const state = { plan, stages: [stage({ epochs: [epoch(0.2)], endedAt: 1 }), stage()] };
     const after = (firstStepSeconds: number) => training(state, { stepShare: 100 / 150, firstStepSeconds });
     assertNear([after(0), after(30), after(0.5)], [50 * 1.02 + 0.1, 50 * 1.02 + 0.1, 50 * 0.5 + 0.1]);
@@ -118,7 +118,7 @@ describe('the estimated remaining time', () => {
     near(training({ ...unstarted, generation }), 100 * 0.02 + 50 * 0.52 + 0.2);
   });
 
-  it('includes no training after the last step', () => {
+  it('for training is 0 after the last step', () => {
     assert.equal(training({ plan, stages: [stage(), stage()] }, { stepShare: 1 }), 0);
   });
 });

@@ -124,7 +124,7 @@ it('the slowest trainer determines the phase and the step time', () => {
   assert.equal(jobProgress(training(2).state, [begun], 0).phaseRemainingSeconds, 0);
 });
 
-it("the status shows the last epoch's training metrics if the trainers' live metrics are outdated", () => {
+it("the status falls back to the last epoch's loss and accuracy if the trainers' heartbeats are outdated", () => {
   const validating = training(1).reportAll().state;
   const { state } = training(1).reportAll().reportAll();
   const live = { step: 4, metrics: { loss: 0.25, accuracy: 0.75 }, learningRate: 0.125, samplesPerSecond: 9 };
@@ -171,7 +171,7 @@ it('the remaining time includes feature extraction until the trainers have finis
   }
 });
 
-it('the status shows the retention metrics of the last epoch that measured them', () => {
+it('the status shows the most recently measured accuracy drop on the previous task', () => {
   const sets = { samples: { ...aPlan().samples, retention: 30 }, parts: { validation: 3, test: 3, retention: 3 } };
   const play = training(1, {
     ...sets,

@@ -181,7 +181,7 @@ describe('a new stage', () => {
   // worse.
   const script = [5, 9, 9, 8, 3, 4, 4, 4];
 
-  it('tracks its own patience and best epoch, however good the previous stage was', () => {
+  it('picks its own best epoch, even if all of its epochs score worse than the previous stage', () => {
     const play = new JobDriver(aPlan({ stages })).gather(2).runToEnd(script);
     const [good, worse] = play.state.stages;
     assert.deepEqual([good?.epochsDone, good?.best?.epoch, good?.best?.value], [4, 1, 0.9]);
@@ -200,7 +200,7 @@ function withMetric(metric: string, value: number): Validation {
   return { metrics: { loss: 1, accuracy: 0, macroF1: 0, auc: 0, count: 8, [metric]: value } };
 }
 
-it('early stopping starts tracking the best epoch and patience only at minEpochs', () => {
+it('an epoch before minEpochs is not selected as the best epoch, even if it has the lowest loss', () => {
   const advanceOn = { metric: 'loss', mode: 'min', patience: 2, minDelta: 0, minEpochs: 3 } as const;
   const epochs = [1, 2, 5, 4, 6, 7, 0].map((loss) => ({ metrics: { loss, count: 8 } }));
   const judgments = judged(aStage({ stepsPerEpoch: 1, steps: 9, metric: 'loss', advanceOn }), epochs, false);

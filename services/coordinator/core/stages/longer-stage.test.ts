@@ -99,7 +99,7 @@ describe('a stage that is cached with a different number of epochs', () => {
   });
 });
 
-it('a stage that continues from cached epochs inherits their early-stopping state and elapsed time', () => {
+it('a stage that continues from cached epochs keeps its early-stopping counter and elapsed time', () => {
   const advanceOn = { metric: 'accuracy', mode: 'max', patience: 3, minDelta: 0.5 } as const;
   const play = new JobDriver(planOf(4, { name: 'longer', advanceOn }), shorter.cachedStages()).gather(1);
   assert.deepEqual(logged(play, 'stageStarted'), [
@@ -110,7 +110,7 @@ it('a stage that continues from cached epochs inherits their early-stopping stat
   assert.deepEqual([plateau, startedAt], [{ best: 0.5, stale: 1 }, play.now - 5000]);
 });
 
-it('a job with the retention.maxDrop option does not continue from a stage cached with fewer epochs', () => {
+it('a cached stage cannot be extended with more epochs if the retention.maxDrop option is set', () => {
   const plan = planOf(4);
   const retention = { classes: 2, maxDrop: 0.1, onExceed: 'rollback' } as const;
   const keys = [plan, { ...plan, retention }].map((one) => nextEpochsKey({ ...shorter.state, plan: one }, []));

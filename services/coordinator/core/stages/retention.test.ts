@@ -76,7 +76,7 @@ describe('the original task that is monitored for forgetting', () => {
     assert.deepEqual(again.state.stages[0]?.epochs, first.state.stages[0]?.epochs);
   });
 
-  it('is part of the stage cache key, so a different classifier gives a different key', () => {
+  it('changes the stage cache key if its model graph changes', () => {
     const { state } = new JobDriver(aWatchedPlan(null)).gather(2);
     const { plan } = state;
     const other = { ...plan, artifacts: { ...plan.artifacts, previousGraph: `sha256:${'8'.repeat(64)}` } };

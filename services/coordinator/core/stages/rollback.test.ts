@@ -77,7 +77,7 @@ describe('rolling back a stage that forgets too much of the previous task', () =
     });
   }
 
-  it("the previous stage's final weights are used if the job exports the last epoch instead of the best", () => {
+  it('the previous stage\'s last epoch is tested if the weights option is "last"', () => {
     const ended = play([head, all], [...good, ...bad], { weights: 'last' });
     assert.equal(ended.work('evaluate').restoreDigest, stateOf(1));
     ended.reportAll([7]);
@@ -171,7 +171,7 @@ describe('a cached stage that was rolled back', () => {
     });
   }
 
-  it('can be reused only together with the best weights of an earlier stage', () => {
+  it("requires the previous stage's best weights in order to be reused", () => {
     const { latestState, record } = cached([head, all], [...good, ...bad])[1] as StageResult;
     assert.deepEqual([latestState.digest, record.best?.stored], [stateOf(1), null]);
     assert.deepEqual(statesAfter(cached([head, all], [...good, ...bad])), [stateOf(1), stateOf(0)]);
@@ -228,7 +228,7 @@ describe('early stopping with the previous stage as its baseline', () => {
     });
   }
 
-  it('counts cached epochs without improvement toward the patience limit', () => {
+  it('counts the epochs that were loaded from the cache toward the patience limit', () => {
     const validation = [6, 8, 5, 7, 8, 9, 9];
     const shorter = new JobDriver(planOf(baseline, 1)).gather(2).runToEnd(validation).cachedStages();
     const extended = new JobDriver(planOf(baseline), shorter).gather(2);
@@ -236,7 +236,7 @@ describe('early stopping with the previous stage as its baseline', () => {
   });
 });
 
-it('a job that reuses a cached first stage starts training without saving the pretrained weights', () => {
+it("a job whose first stage is cached starts training directly from that stage's best weights", () => {
   const again = new JobDriver(aRuledPlan([head, block]), cached([head], good)).gather(2).reportAll([9]);
   assert.equal(again.work('train').train.restoreDigest, stateOf(0));
 });

@@ -141,7 +141,7 @@ describe("a stage's cache key", () => {
     });
   }
 
-  it('does not change with the determinism check results of later stages', () => {
+  it('does not change if later stages are removed from the job', () => {
     const ready = (probeDigest: string, ...stageProbeDigests: string[]) => aReady({ probeDigest, stageProbeDigests });
     const key = keyOf(plan, ready('whole', 'head', 'block', 'all'));
     assert.equal(keyOf(aPlan({ stages: stages.slice(0, 1) }), ready('other', 'head')), key);
@@ -193,7 +193,7 @@ describe('a job that uses the stage cache', () => {
     assertIgnored(play, { kind: 'stagesFound', results: kept, badSamples: [] });
   });
 
-  it('counts the bad samples of reused stages as its own', () => {
+  it('counts the unreadable samples of cached stages toward the maxBadSamples limit', () => {
     const play = new JobDriver(aPlan({ stages, maxBadSamples: 0.02 }), null).gather(2);
     play.dispatch({ kind: 'stagesFound', results: kept.slice(0, 1), badSamples: [bad('a'), bad('b')] });
     assert.equal(play.state.badSamples.counts.train, 2);

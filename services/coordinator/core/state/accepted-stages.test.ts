@@ -20,7 +20,7 @@ function aRecord(stage: number, given: Partial<StageRecord> = {}): StageRecord {
 
 const undone = { best: { epoch: 20, value: 0, stored: null }, rolledBack: { toEpoch: 10 } } as Partial<StageRecord>;
 
-test('the next stage and the exported weights build on the last stage that was not rolled back', () => {
+test("after a stage is rolled back, the next stage and the export use the previous stage's weights", () => {
   const stages = [aRecord(0), aRecord(1), aRecord(2, undone)];
   const latestState = stored('held', 12);
   const state = { stages, latestState, plan: aPlan() } as unknown as JobState;

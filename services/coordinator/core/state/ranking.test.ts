@@ -121,7 +121,7 @@ describe('a job that unfreezes blocks by gradient-to-weight ratio', () => {
     });
   });
 
-  it('sends the block order to the trainers with every later command', () => {
+  it('includes the unfreezing order in every command to the trainers after the ranking', () => {
     const play = measured().reportAll();
     assert.equal(play.kind(), 'train');
     for (; play.kind() !== 'finish'; play.reportAll([6, 5])) {

@@ -21,7 +21,7 @@ function restoredBy(work: Work): string {
 /** Right predictions of ten in each epoch, on the validation set and on the previous task. */
 const epochs = fc.array(fc.integer({ min: 0, max: 9 }), { minLength: 8, maxLength: 8 });
 
-it('a training state is never deleted if the job later restores or exports it', () => {
+it('saved weights are never deleted while the job still needs them for a restore or the export', () => {
   const counts = { train: 100, validation: 20, test: 20, retention: 30 };
   const retention = { classes: 2, maxDrop: 0.3, onExceed: 'rollback' } as const;
   const parts = { validation: 3, test: 3, retention: 3 };

@@ -12,7 +12,7 @@ const { state } = training(1, {
   artifacts: { ...aPlan().artifacts, previousGraph: 'old graph' },
 });
 
-test('stage cache keys cover the job, data, model, engine and numerics version', () => {
+test("a stage's cache key is a hash of the job, data, model, engine and numerics version", () => {
   const { facts: job, dataDigest: data, artifacts } = state.plan;
   const { engineClass, probeDigest: probe } = aReady();
   const { graph, previousGraph, weights } = artifacts;
@@ -21,7 +21,7 @@ test('stage cache keys cover the job, data, model, engine and numerics version',
   assert.equal(epochsKey(state, 1, input), digestOfJson({ ...decisive, kind: 'thaw-epochs', stage: 'of its epochs' }));
 });
 
-test('a stage cached by the older float64 optimizer update on a GPU is not reused', () => {
+test('a stage trained on a GPU has a different cache key than in older releases', () => {
   const engine = state.engine ?? assert.fail();
   const [engineClass, probe] = [{ ...engine.engineClass, device: 'GPU' }, engine.probeDigest];
   const { facts: job, dataDigest: data, artifacts } = state.plan;
@@ -31,6 +31,6 @@ test('a stage cached by the older float64 optimizer update on a GPU is not reuse
   assert.notEqual(stageKey(onGpu, 1, input), digestOfJson({ ...decisive, kind: 'thaw-stage', stage: 'of the stage' }));
 });
 
-test('a cached stage cannot be extended with more epochs if its training depends on the total epoch count', () => {
+test('a stage that depends on its total epoch count has no cache key for continuing with more epochs', () => {
   assert.equal(epochsKey(state, 0, null), null);
 });

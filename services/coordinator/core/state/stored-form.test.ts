@@ -53,7 +53,7 @@ test('adding a field to the job state counts as a change that must be saved', ()
   assert.equal(sameStored(without as typeof state, state), false);
 });
 
-test('the stored job state includes everything except the pending reports', () => {
+test('the serialized job state has every field except "pending"', () => {
   const { state } = training(1);
   const { pending: _, ...stored } = state;
   assert.deepEqual(JSON.parse(Buffer.from(encodeState(state)).toString()), stored);

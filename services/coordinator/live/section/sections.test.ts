@@ -48,7 +48,7 @@ test('the event list keeps the newest 200 events and only the latest checkpoint 
   assert.doesNotMatch(over, /step 4/);
 });
 
-test('the event list shows twelve events, and an "earlier events" note only if there are more', () => {
+test('the event list collapses all but the newest twelve events under "earlier events"', () => {
   const endOf = (length: number): string => {
     const made = log(...Array.from({ length }, (_, i) => ({ kind: 'trainersScaled', from: i + 2, to: i + 3 })));
     return textOf(eventsSection({ log: made, state: {} } as unknown as LiveData).body).replace(
@@ -181,7 +181,7 @@ test('stages are listed as done, reused, rolled back, running or pending', () =>
   assert.match(over, /4 d not finished .* 5 e not started/);
 });
 
-test('trainers are listed with their shards and their work', () => {
+test("the trainer table shows each trainer's current activity and data shards", () => {
   const { state } = new JobDriver(aPlan({ replicas: 2 })).gather(2).reportAll([5]);
   const beats = [
     { phase: 'exchange', done: 0, total: 0, waitingFor: 'trainer-1' },

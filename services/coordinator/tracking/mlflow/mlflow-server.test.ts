@@ -102,7 +102,7 @@ test('the MLflow client finds an experiment that another client created concurre
   await assert.rejects(store.experimentOf('pets'), { message: 'HTTP status 503: {"at":1}' });
 });
 
-test('the MLflow client creates, logs and ends a run with the fields of the REST API', async () => {
+test('the MLflow client sends the expected REST requests to create, log to and finish a run', async () => {
   const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
   answers.push([200, { run: { info: { run_id: 'r' } } }]);
   assert.equal(await store.createRun({ experimentId: '5', name: 'digits', user: 'ann', startTime: 10 }), 'r');

@@ -135,7 +135,7 @@ test('a batch that MLflow rejects is skipped, and later batches are still sent',
   assert.match(opening.warnings.join(), /^MLflow at http:\/\/mlflow: HTTP status 400: no; .*skipped$/);
 });
 
-test('an MLflow run gets its final status even if the last batch of metrics is full or rejected', async () => {
+test('an MLflow run is marked FINISHED even if the server rejects the last batch of metrics', async () => {
   const server = new Server();
   const opening = show(server, 'large');
   const tracker = await opening;
@@ -180,7 +180,7 @@ async function showToEnd(...given: Parameters<typeof show>): Promise<void> {
   await tracker.close();
 }
 
-test('a different job or tracking URI starts a new MLflow run in the configured experiment', async () => {
+test('a new MLflow run is created if the job or the tracking URI changes', async () => {
   const server = new Server();
   const job = { uid: 'other', name: 'films', digest: 'sha256:0' };
   await showToEnd(server, 'own', { startedAt: 7, experiment: { id: '5', name: 'pets' } });

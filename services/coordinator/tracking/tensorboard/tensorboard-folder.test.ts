@@ -53,7 +53,7 @@ test('a resumed run does not log the same epoch to TensorBoard twice', async () 
   assert.deepEqual(above, ['events.out.tfevents.6.thaw.A'], 'the parameters are there once');
 });
 
-test('a different job replaces the TensorBoard event files in the folder', async () => {
+test('a new job deletes the event files that another job left in the same TensorBoard folder', async () => {
   await run('A', epochs(0, 1));
   await run('B', epochs(0));
   assert.deepEqual(await readdir(path.join(folder, 'train')), ['events.out.tfevents.5.thaw.B']);

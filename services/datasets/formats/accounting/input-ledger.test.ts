@@ -118,7 +118,7 @@ test('data.ignore excludes a folder or a column from the dataset', async (contex
   assert.deepEqual((await indexFiles(context, 'textClassification', table, { ignore: ['split'] })).counts, [32, 4, 4]);
 });
 
-test('fields such as id and created_at are classified as metadata, unless their values are sentences', () => {
+test('fields such as id and created_at are recognized as metadata', () => {
   for (const name of ['id', 'userId', 'created_at', 'Unnamed: 0', 'source'])
     assert.ok(isMetadataField(name, '7'), name);
   for (const name of ['label_id', 'input_ids', 'start_timestamp', 'weight', 'valid'])

@@ -12,7 +12,7 @@ const table = {
   ),
 };
 
-test("the data.columns option is rejected if the dataset's only table does not list the images", async (context) => {
+test('the data.columns option is rejected if an image dataset contains only an unrelated CSV file', async (context) => {
   const files = { ...mediaFiles(paths), 'notes.csv': csv('shot,kind', [['x', 'a']]) };
   await assert.rejects(indexFiles(context, 'imageClassification', files, { columns: { label: 'kind' } }), {
     code: 'DataInvalid',
@@ -27,7 +27,7 @@ test('the data.columns option causes a warning if the dataset has no table', asy
   assert.match(warnings.join('\n'), /^not used: data\.columns\.label\b/);
 });
 
-test('a column name that the task does not use is reported', async (context) => {
+test('setting the data.columns.start option causes a warning in image classification', async (context) => {
   const { warnings } = await indexFiles(context, 'imageClassification', table, {
     columns: { label: 'kind', start: 'kind' },
   });

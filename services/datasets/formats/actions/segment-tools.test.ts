@@ -123,7 +123,7 @@ test('a segment with a negative start time or an unparsable end time is skipped'
   );
 });
 
-test("a table's duration column is used only if the video file itself has no readable duration", async () => {
+test("a video's duration is taken from the table only if it cannot be read from the video file", async () => {
   const rows = ['a.mp4,1,2,run,30', 'b.mp4,1,2,run,40', 'v_c.mp4,1,2,run,', 'gone.mp4,1,2,run,50'];
   await writeFiles(folder, { 'lengths.csv': ['path,start,end,label,video_duration', ...rows].join('\n') });
   const lasting = (seconds: number) => {
@@ -255,7 +255,7 @@ test('BORIS event times that run across several videos are converted to per-vide
   assert.deepEqual(column.misplaced, [{ id: 'players.csv:5', reason: 'has no "end"' }]);
 });
 
-test('a table with only some BORIS or Label Studio field names is read as a plain table', async () => {
+test('a plain segment table is not mistaken for a BORIS or Label Studio export with similar column names', async () => {
   const table = 'path,label,Behavior,Behavior type,Start (s),Stop (s)\na.mp4,run,blink,POINT,1,2';
   assert.deepEqual((await taken('own.csv', table)).lines, ['a.mp4 run 1-2']);
   const times = 'video,label,Start (s),Stop (s)\na.mp4,run,1,2';
@@ -303,7 +303,7 @@ test('a Label Studio export without segments is rejected, stating its number of 
   await assert.rejects(taken('quiet.json', tasks), /quiet\.json: found 3 Label Studio tasks /);
 });
 
-test('Label Studio timelines and ActivityNet databases are detected from the first JSON object', () => {
+test('Label Studio and ActivityNet video annotations are recognized by their JSON structure', () => {
   const values = [range(1, 2).value, { ranges: [] }, { timelinelabels: ['run'] }];
   assert.deepEqual(
     values.map((value) => labelStudio.begins?.(taskOf({}, sound, { value }))),
@@ -329,7 +329,7 @@ test('an unlabeled validation subset in ActivityNet JSON is reported as unused',
   assert.deepEqual(column.lists, []);
 });
 
-test('a Label Studio JSON-MIN metadata object with start and end fields is not read as a segment', async () => {
+test('start and end times in the metadata of a Label Studio task are not read as an action segment', async () => {
   const task = { video: 'a.mp4', meta: { start: 1, end: 2, labels: ['note'] }, tricks: [null, sound.value] };
   assert.deepEqual((await taken('min.json', [task])).lines, ['a.mp4 call 3-4']);
 });

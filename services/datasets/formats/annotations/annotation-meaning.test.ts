@@ -33,7 +33,7 @@ const rle = (counts: unknown, size = [50, 100]) => ({ segmentation: { size, coun
 const runs = [524, 5, 4471];
 const twoPoints = { keypoints: ['tip', 'tail'] };
 
-test('COCO: numbers may be strings, and bbox_mode and ignore are honored', async () => {
+test('the COCO reader supports numeric strings and the nonstandard fields bbox_mode and ignore', async () => {
   const corners = await cocoWith({ bbox: ['10', '10', '20', '20'], iscrowd: '0', bbox_mode: 0 });
   assert.deepEqual(boxLines(await loadImages(corners)), ['a.jpg cat 10 10 20 20']);
   assert.deepEqual(boxLines(await loadImages(corners, 'boxes', 4)), ['a.jpg cat 10 10 30 30']);
@@ -61,7 +61,7 @@ test('COCO: annotations that cannot be interpreted are rejected with the specifi
     await assert.rejects(loadImages(await cocoWith(annotation, twoPoints), wanted), { code: 'DataInvalid', message });
 });
 
-test('COCO: implausible annotations cause a warning', async () => {
+test('a suspicious COCO annotation, such as a polygon outside its bounding box, causes a warning', async () => {
   for (const [annotation, wanted, message] of [
     [{ segmentation: [[60, 10, 80, 10, 80, 30]] }, 'outlines', /does not lie in its box/],
     [{ segmentation: [[10, 10, 20, 10, 20, 20]] }, 'boxes', /two corners/],
@@ -120,7 +120,7 @@ test('Pascal VOC: object elements with XML attributes are read', async () => {
   await assert.rejects(loadImages(await folderWith({ 'a.xml': vocText.slice(0, -30) })), /no complete <annotation>/);
 });
 
-test('dev.txt defines the validation set, except in runs of older releases', async () => {
+test('images listed in dev.txt form the validation set, except in runs of older releases', async () => {
   const folder = await folderWith({
     'a.xml': vocText,
     'b.xml': vocText,

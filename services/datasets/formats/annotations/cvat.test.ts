@@ -135,7 +135,7 @@ test('the subset folders of a CVAT project export define the splits', async (con
   assert.deepEqual(missing, ['Test/gone.jpg']);
 });
 
-test('images with mask-like file names are still read as samples', async (context) => {
+test('a CVAT image with a name such as mask_1.jpg is not mistaken for a segmentation mask', async (context) => {
   for (const [one, other] of [
     ['a_l.jpg', 'a_r.jpg'],
     ['a.jpg', 'a_l.jpg'],

@@ -150,7 +150,7 @@ test('LabelMe shapes with the same group_id but different labels are separate ob
   assertMessages(found.warnings, [/^not used: 2 line annotations /]);
 });
 
-test('shapes are rescaled only if both imageWidth and imageHeight are given', async (context) => {
+test('LabelMe shapes are rescaled to the real image size only if imageWidth and imageHeight are given', async (context) => {
   const root = await temporaryFolder(context);
   for (const [imageWidth, imageHeight, edges, warned] of [
     [16, 8, '1 0.5 2 1.5', 1],

@@ -4,7 +4,7 @@ import { isWithin, rotatedBoxBounds, scaled, withBounds } from './object-bounds.
 
 const size = { width: 100, height: 50 };
 
-test("an object's bounds come from its box, or else from its segmentation", () => {
+test('an object without a valid bounding box gets one computed from its segmentation', () => {
   const edgesOf = (object: object) => withBounds({ name: 'a', ...object }).edges;
   const polygons = [
     [10, 5, 20, 5, 20, 40],

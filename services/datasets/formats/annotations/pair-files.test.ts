@@ -58,7 +58,7 @@ test('generic folder names such as images or labels are ignored when matching la
   }
 });
 
-test('an image is paired with the label file whose name matches best', () => {
+test('the image a.jpg is paired with the label file a.txt rather than a_label.txt or elsewhere/a.txt', () => {
   const images = ['a.jpg', 'b.png', 'img_c.jpg', 'd.jpg'];
   const labels = ['elsewhere/a.txt', 'a_label.txt', 'c_gt.txt', 'b.png.txt', 'a.txt'];
   assert.deepEqual(pairFiles(images, labels).labelled, [

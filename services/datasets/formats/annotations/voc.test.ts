@@ -94,7 +94,7 @@ test('mask and visualization images in a Pascal VOC dataset are not read as samp
   assert.deepEqual(found.warnings, []);
 });
 
-test('coordinates are 1-based in the original VOC dataset and in Roboflow exports', async (context) => {
+test('1-based coordinates in official Pascal VOC files and Roboflow exports are converted to 0-based', async (context) => {
   const polygon = '<polygon><x1>2</x1><y1>3</y1><x2>6</x2><y2>3</y2><x3>6</x3><y3>5</y3></polygon>';
   for (const [database, lines] of [
     ['The VOC2007 Database', ['a.jpg cat 1 2 5 6', 'a.jpg dog 1 2 5 4']],

@@ -90,7 +90,7 @@ it('a shared paragraph needs at least 100 characters to be used for grouping con
   assert.deepEqual(keysOf(`${line}\r\rWhat?`), keysOf(line));
 });
 
-it('conversations are grouped by their rarest shared paragraph to avoid oversized groups', () => {
+it('a conversation that shares paragraphs with two groups of conversations joins only the smaller group', () => {
   const chain = [[1], [1], [1, 2], [2]];
   const groups = conversationGroups(Array.from({ length: 15 }, (_, i) => ({ paragraphs: chain[i] ?? [] })));
   assert.deepEqual(groups.slice(0, 5), [undefined, undefined, 2, 2, undefined]);

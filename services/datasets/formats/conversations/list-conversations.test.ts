@@ -74,7 +74,7 @@ async function tested(context: TestContext, list: string, spec: Partial<DataSpec
 
 const setOfLine = (i: number): string => ['Test', 'test', 'val'][i] ?? 'train';
 
-test("the split field, or the field that the job names, defines each conversation's split", async (context) => {
+test('conversations are assigned to splits by a field named split, or by the data.columns.split option', async (context) => {
   const usual = lines(40, (i) => ({ split: setOfLine(i) }));
   assert.deepEqual(await tested(context, usual), [1, 2]);
   const other = lines(40, (i) => ({ part: setOfLine(i) }));
@@ -122,7 +122,7 @@ test('files named train.jsonl and test.jsonl override the split field of their c
   ]);
 });
 
-test('conversations without a group, or with grouping disabled, may be in any split', async (context) => {
+test('conversations with an empty group field do not have to be in the same split', async (context) => {
   const files = { 'a.jsonl': lines(3, (i) => ({ split: ['test', 'train', 'val'][i], topic: i === 2 ? 'a' : '' })) };
   assert.deepEqual(await listed(context, files, { group: 'topic' }), ['test -', 'train -', 'validation a']);
   assert.deepEqual(await listed(context, files, { group: 'path' }), ['test -', 'train -', 'validation -']);

@@ -88,7 +88,7 @@ it('records of other tasks are not detected as conversations', () => {
     assert.equal(isConversation(record), false, JSON.stringify(record));
 });
 
-it('plain conversations are parsed to exactly the same JSON as in older releases', () => {
+it('the current and legacy chat parsers give identical output for ordinary conversations', () => {
   for (const record of [
     { messages: [said, { ...asked, weight: 0 }, { ...said, weight: 0 }, { ...asked, loss: false }, said] },
     { instruction: 'Who is Ada?', input: 'Ada', output: '', system: ' ', history: [['a', 'b']] },
@@ -141,7 +141,7 @@ it('answers marked as undesirable or rejected in preference data are not trained
     assert.deepEqual(read({ ...record, rejected: 'No.' }), { turns: [asked, said], reported: ['rejected'] });
 });
 
-it('tools and tool calls are read identically in every notation', () => {
+it('tool calls in OpenAI, Anthropic, ShareGPT and other formats are parsed to the same messages', () => {
   const [id, name, values] = ['call00000', 'find', { year: 1815 }];
   const definition = { name, parameters: { type: 'object' } };
   const tools = [{ type: 'function', function: definition }];
@@ -193,7 +193,7 @@ it('an assistant message keeps its reasoning trace unless data.ignore lists that
   });
 });
 
-it('a conversation has no training target if the assistant only greets, is masked or outputs null', () => {
+it('a conversation is not trained on if it has no unmasked assistant reply to a user message', () => {
   const lists = [[asked], [said, asked], [said], [asked, { ...said, weight: 0 }]];
   for (const record of [...lists.map((messages) => ({ messages })), { instruction: 'Who?', output: null }])
     assert.equal(parseConversation(record).some(isLearned), false);

@@ -59,18 +59,18 @@ test('an entity is reported as misaligned if its offsets are invalid or do not m
     assertMessages(placed([['Ann went', name]]).found, [expected]);
 });
 
-test("entity offsets that are valid as both code points and UTF-16 use the file format's default unit", () => {
+test("ambiguous entity offsets are read in the file format's default unit (code points or UTF-16)", () => {
   const either: Text = ['🙂🙂 a b c', [5, 6]];
   assert.deepEqual([placed([either]).found, placed([either], 'units').found], [['b'], ['a']]);
   assert.deepEqual(placed([['🙂🙂 ab', [6, 7, 'b']], either]).found, ['b', 'a'], 'the entity text also decides');
 });
 
-test('entity offsets are read as code points or as UTF-16, whichever aligns with word boundaries', () => {
+test('entity offsets are read as UTF-16 if reading them as code points would misalign them with words', () => {
   assert.deepEqual(placed([['🙂🙂 a bc', [5, 6]]]).found, ['a']);
   assert.deepEqual(placed([['🙂🙂🙂 a bc', [7, 8]]]).found, ['a']);
 });
 
-test('entity offsets are read as code points or as UTF-16, whichever fits most of the dataset', () => {
+test('the unit of entity offsets (code points or UTF-16) is decided by the majority of the texts', () => {
   const most: Text = ['🙂 Ann', [2, 5]];
   assertMessages(placed([most, most, ['🙂 Ann', [3, 6]]]).found, [/^Ann$/, /^Ann$/, / 3 to 6 .* 5 characters$/]);
 });

@@ -140,7 +140,7 @@ test("a NER record is skipped if an entity's offsets do not match the entity's t
   ]);
 });
 
-test('entities inside words or other entities cause warnings', async (context) => {
+test('an entity that starts in the middle of a word or overlaps another entity causes a warning', async (context) => {
   const text = 'The University of Rome';
   const { names, warnings } = await named(context, [
     { text, entities: [[18, 22, 'LOC'], [4, 22, 'ORG'], [4, 22, 'SECRET'], [4, 22, 'ORG']] }, // biome-ignore format: a table
@@ -207,7 +207,7 @@ test('invalid NER input is rejected with its location and the expected form', as
     await assert.rejects(named(context, list, { file: file ?? 'a.jsonl' }), { code: 'DataInvalid', message });
 });
 
-test('runs of older releases keep their original entity parser', async (context) => {
+test('runs of older releases read NER data with the legacy parser', async (context) => {
   const dataRules = 3;
   const [emoji, plain] = counted((before) => [...before].length);
   const nested = { text: ada, entities: [[0, 12, 'PER'], [0, 3, 'LOC']] }; // biome-ignore format: a table
@@ -248,7 +248,7 @@ test('CoNLL lines may have extra columns, such as a word number and a part-of-sp
   assert.deepEqual((await named(context, list, { file: 'a.txt' })).names, [['PER Ada'], ['LOC Rome']]);
 });
 
-test('Python list literals may contain quotes within words, and a trailing comma', async (context) => {
+test('NER tokens in a CSV cell are parsed from a Python list with escaped quotes and a trailing comma', async (context) => {
   const list = `tokens,tags\n"['O\\'Hara', 'said', '5""',]","('B-PER', 'O', 'B-SIZE',)"\n`;
   assert.deepEqual((await named(context, list, { file: 'a.csv' })).names, [["PER O'Hara", 'SIZE 5"']]);
 });

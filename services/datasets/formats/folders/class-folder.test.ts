@@ -191,7 +191,7 @@ test('a test/ folder that contains class subfolders is read as the test set, not
   assert.match(mixed.warnings, /^the folder test .*as a class/);
 });
 
-test('a folder with train/ and val/ splits is rejected as the spec.retention.source option', async (context) => {
+test('the spec.retention.source option rejects a dataset that is divided into train/ and val/ folders', async (context) => {
   const root = await folderWith(context, {
     'train/a/1.png': '',
     'train/b/1.png': '',

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { splitNamed } from '../shared/split-names.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 
-test('train/test folders are recognized by their names and by having class subfolders', () => {
+test('folders such as train/ and seg_test/ are recognized as splits, but test_tube/ is not', () => {
   const among = (...ids: readonly string[]) => {
     const folders = [...new Set(ids.map((id) => id.split('/')[0] as string))];
     const sets = findSplitFolders(folders, {
@@ -37,7 +37,7 @@ test('train/test folders are recognized by their names and by having class subfo
   );
 });
 
-test('the error for unexpected train/ and test/ folders suggests the job option to set', () => {
+test('the error for unexpected train/, val/ and test/ folders suggests the data.split.folders option', () => {
   const refuse =
     (...folders: readonly string[]) =>
     () =>

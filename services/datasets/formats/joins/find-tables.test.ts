@@ -71,7 +71,7 @@ for (const [what, first, name, text, classes] of [
   });
 }
 
-test('numeric labels in a CSV file are mapped through classes.txt only if the model uses those names', async (context) => {
+test('numeric CSV labels are converted to the names in classes.txt only if the model has those class names', async (context) => {
   const folder = await folderWith(context, { ...coded(0), 'classes.txt': 'cat\ndog\n' });
   const found = await findData(await DataPath.at(folder, 'DATA'), { of: imageModality });
   assert.ok([...(await found.files())].includes(path.join(folder, 'classes.txt')));

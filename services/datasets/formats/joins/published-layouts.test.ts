@@ -34,7 +34,7 @@ test('Kinetics table rows are matched to trimmed clips by YouTube id and time ra
   assert.deepEqual([task, columns], ['videoClassification', { path: 'youtube_id', label: 'label' }]);
 });
 
-test('Kinetics labels come from class folders, or from the tables if a split has no class folders', async (context) => {
+test('Kinetics labels are read from the CSV files unless every split has class folders', async (context) => {
   const inClass = (split: string, label: string) => `${split}/${label.replace(' ', '_')}`;
   const sorted = await indexFiles(context, 'videoClassification', kinetics(inClass));
   assert.deepEqual(
@@ -223,7 +223,7 @@ test('among headerless train, validation and test CSVs, an unlabeled test CSV is
   assert.match(guessed.warnings.join('\n'), /v1-test\.csv; a test set needs labels/);
 });
 
-test('a CSV of labels is checked for missing videos even if the videos are in class folders', async (context) => {
+test('task inference warns about a video that is listed in a CSV file but missing from the class folders', async (context) => {
   const kind = (i: number) => (i % 2 ? 'air drumming' : 'archery');
   const guessed = await guessFiles(context, {
     ...mediaFiles(range(40).map((i) => `train/${kind(i).replace(' ', '_')}/clip${i}.mp4`)),

@@ -54,7 +54,7 @@ test("answers that do not occur in the question's context are dropped", async (c
   );
 });
 
-test('several question files named after splits define the splits', async (context) => {
+test('question answering files are assigned to splits by names such as squad_train.jsonl and dev-v2.jsonl', async (context) => {
   for (const [names, sets] of [
     [
       ['dev-v2', 'squad_train', 'test'],

@@ -87,7 +87,7 @@ test('a Hugging Face dataset card supplies the class names of a nested field suc
   assert.deepEqual(named, { objects: { id: [0], category: ['glove', -1, 2, 'cap'] } });
 });
 
-test('a README without usable class names is not a dataset card', async (context) => {
+test('a README.md is ignored if it has no Hugging Face metadata with usable class names', async (context) => {
   const root = await temporaryFolder(context);
   const numeric = cardOf({ features: [{ name: 'label', dtype: classLabel('1', '2') }] });
   for (const text of ['# Crates', '---\ndataset_info: [\n---\n', '---\ndataset_info: *none\n---\n', numeric]) {

@@ -40,7 +40,7 @@ test('the listed paths 1/a.mp4 and 2/a.mp4 are both treated as missing if only a
   assert.equal((await search(context, 'a.mp4', listed, 4)).found, 'a.mp4 a.mp4');
 });
 
-test('an image is found by its base name, unless that is ambiguous', async (context) => {
+test('an image listed under a wrong folder is found by its file name if only one file has that name', async (context) => {
   const folder = await temporaryFolder(context);
   const at = (name: string) => path.join(folder, name);
   await writeFiles(folder, { 'a/1.png': '', 'b/1.png': '', 'c/2.png': '', 'c/my cat.png': '' });

@@ -41,7 +41,7 @@ test('a quoted multi-line CSV value with commas in its lines is read as one valu
   assert.deepEqual(rowsOf(text, ',')[2], [3, letter, 'ham']);
 });
 
-test('the CSV reader repairs stray quotes only in tables with at most 1,000 distinct labels', () => {
+test('the CSV reader does not repair stray quotes if the label column has over 1,000 distinct values', () => {
   const lastOf = (values: number) => {
     const others = Array.from({ length: values }, (_, i) => `${i},Hello`);
     return rowsOf(['label,text', ...others, '1,"Go', '2,away"'].join('\n'), ',').slice(values + 1);
@@ -53,7 +53,7 @@ test('the CSV reader repairs stray quotes only in tables with at most 1,000 dist
   assert.deepEqual(lastOf(1001), [[1003, '1', 'Go\n2,away']]);
 });
 
-test('a quoted multi-line value stays one value in a single-column TSV or in a CSV with empty labels', () => {
+test('a line break inside a quoted value does not start a new row in a table without labels', () => {
   assert.deepEqual(rowsOf('text\tlabel\n"Go \t x\naway"\ty', '\t').slice(1), [
     [2, '"Go', 'x'],
     [3, 'away"', 'y'],

@@ -4,7 +4,7 @@ import { objectsOf } from '../records/json-objects.ts';
 import { objectRows, structureText } from './json-rows.ts';
 import { taskColumns } from './label-studio-tasks.ts';
 
-test('the JSON reader returns empty and all-null objects with correct line numbers', () => {
+test('the JSON reader does not skip objects such as {} and {"a": null}', () => {
   for (const text of ['\n {"a": null}\n{}', '\n [{"a": null},\n{}]']) {
     assert.deepEqual(
       [...objectsOf(text, 'a')],

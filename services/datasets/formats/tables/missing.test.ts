@@ -16,7 +16,7 @@ import {
 const columns = { path: 0, label: 1, hasInlineSamples: false, warnings: [] };
 const gap = (line: number) => ({ id: `r${line}`, column: 'label', line });
 
-test('a blank row is ignored, except in a table of unlabeled texts', () => {
+test('a row of only whitespace counts as blank, except in a table of unlabeled texts', () => {
   const row = { values: ['\u00A0', ' ', ''], line: 2 };
   const kinds = [{}, { label: undefined }, { hasInlineSamples: true }, { label: undefined, hasInlineSamples: true }];
   assert.deepEqual(
@@ -25,7 +25,7 @@ test('a blank row is ignored, except in a table of unlabeled texts', () => {
   );
 });
 
-test('a row is complete only if it has both a sample and a label', () => {
+test('table rows with an empty sample cell or an empty label cell are filtered out', () => {
   const rows = [
     ['a', 'x'],
     ['b', ''],
@@ -54,7 +54,7 @@ test('the suggested data.maxBadSamples is the actual fraction, rounded up to two
   );
 });
 
-test('too many misaligned labels cause an error that suggests a sufficient data.maxBadSamples', () => {
+test('the error for too many invalid annotations suggests a data.maxBadSamples value that would allow them', () => {
   const samples = { length: 8, misplaced: ['a', 'b'].map((id) => ({ id, reason: 'is off' })) };
   for (const [labels, found, limit] of [
     ['entities', '2 of 10 texts have an entity .*: a is off, b is off', 0.2],

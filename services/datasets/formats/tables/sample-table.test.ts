@@ -162,7 +162,7 @@ test('reading 100,000 rows takes at most a few seconds of CPU time', async (cont
   assert.ok(user + system < 10e6, `${(user + system) / 1e6} s`);
 });
 
-test('a video table may list time ranges, which are grouped by video', async (context) => {
+test('each time range in a video table becomes a sample, with the video as its group', async (context) => {
   const text = 'path,start,end,label\na b.mp4,0,2.5,run\na b.mp4,2.5,4,jump\nc.mp4,1,2,run\n';
   const { samples } = await listed(context, text, undefined, clipModality);
   assert.deepEqual(
@@ -329,7 +329,7 @@ async function readBeside(
   return readSampleTable(path.join(folder, 'set.csv'), field, { of: imageModality, ...options });
 }
 
-test('a table with no usable row still reports its missing files and empty cells', async (context) => {
+test('the table reader reports missing files and empty cells even if no row is usable', async (context) => {
   const { samples } = await readBeside(context, { 'set.csv': 'path,label\ngone.png,cat\n,dog\n' }, { mayMiss: true });
   assert.deepEqual([samples.missing, samples.lacking], [['gone.png'], [{ id: 'set.csv:3', column: 'path', line: 3 }]]);
 });
@@ -351,7 +351,7 @@ test('the error for an array in the label column suggests a multi-label task', a
     await assert.rejects(listed(context, JSON.stringify({ path: 'a.png', label: 'a', ...fields })), { message });
 });
 
-test('video durations are read for a local table, but not for a remote table', async (context) => {
+test('the table reader checks the durations of local videos, but not of remote videos', async (context) => {
   const list = 'path,label,time_start,time_end\na.mp4,run,1,2\n';
   const asked: string[] = [];
   const of = { ...clipModality, secondsOf: async (file: unknown) => asked.push(path.basename(String(file))) };
@@ -360,7 +360,7 @@ test('video durations are read for a local table, but not for a remote table', a
   assert.deepEqual(asked, ['A.MP4']);
 });
 
-test("a patient column is used for grouped splitting only in the job's main dataset", async (context) => {
+test('a patient column is used to group samples for splitting only in the dataset given by data.source', async (context) => {
   const files = {
     'set.csv': ['path,label,patient', ...Array.from({ length: 12 }, (_, i) => `${i}.png,${i % 2},${i >> 2}`)].join(
       '\n',

@@ -86,7 +86,7 @@ test('a class folder named #REF! or None stays a class, with a warning', async (
   assert.match(warnings.join('\n'), /^"#REF!" \(.*0\.png\), "None" \(.*0\.png\): treated as a class/m);
 });
 
-test('the classes 1 and 1.0 cause a warning, but single letters that differ by case do not', async (context) => {
+test('the class names "1" and "1.0" cause a warning about duplicate classes, but "a" and "A" do not', async (context) => {
   assert.match(
     (await index(context, listed(['1', '1.0', '2']))).warnings.join('\n'),
     /^"1" and "1\.0": .*two classes/m,

@@ -26,7 +26,7 @@ function parsed(text: string, delimiter: string): Row[] | null {
   }
 }
 
-test('a well-formed CSV has the rows that csv-parse finds in it', () => {
+test('the CSV parser returns the same rows as the csv-parse library for well-formed input', () => {
   const characters = [
     'a',
     'b',

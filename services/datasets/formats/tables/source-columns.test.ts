@@ -113,7 +113,7 @@ test('a column of source video file names is used for grouped splitting', async 
   assert.equal(samples.groupColumn, 'Vorlage');
 });
 
-test('a column with an unrecognized name is used for grouped splitting if there is no better candidate', async () => {
+test('a column of repeated values can be chosen as the group column even if its name is not recognized', async () => {
   const Ort = (i: number): string => `O${mixed(i, 23)}`;
   const split = (i: number): string => (i < 120 ? 'train' : 'test');
   for (const [columns, expected] of [
@@ -128,7 +128,7 @@ test('a column with an unrecognized name is used for grouped splitting if there 
   assert.equal(times.samples.groupColumn, undefined);
 });
 
-test('among several candidate group columns, the choice follows a fixed priority', async () => {
+test('the expected group column is chosen when a table has two candidates, such as session and athlete', async () => {
   const every = (count: number) => (i: number) => `T${Math.floor(i / count)}`;
   const player = (i: number): string => `P${mixed(i, 23)}`;
   for (const [columns, expected] of [

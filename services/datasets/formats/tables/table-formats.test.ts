@@ -119,7 +119,7 @@ test('a single malformed row in a large table is skipped with a warning that giv
   }
 });
 
-test('multi-label cells give the same dataset as multi-hot vectors, Python tuples or label lists', async (context) => {
+test('multi-label data is read identically from label lists, multi-hot vectors and Python tuples', async (context) => {
   const flags = (i: number) => rows(3, (bit) => (((i % 7) + 1) >> bit) & 1);
   const names = (i: number) => flags(i).flatMap((flag, bit) => (flag ? [String(bit)] : []));
   const digestWith = async (label: (i: number) => unknown) =>

@@ -102,7 +102,7 @@ test('the first text column of a pair is detected if the job names only the seco
   assert.deepEqual((await read(context, 'text,more,label', { columns: { textPair: 'more' } })).written, both);
 });
 
-test('a column counts as free text if most values are distinct and have at least three words', () => {
+test('a column is detected as free text if most of its values are distinct phrases of three or more words', () => {
   const holdsTexts = (values: readonly string[], name = 'note'): boolean =>
     otherTexts({ header: [name], rows: values.map((value, line) => ({ values: [value], line })) }, new Set()).length >
     0;

@@ -16,7 +16,7 @@ test('a time range must start before it ends, and may have an open end', () => {
   }
 });
 
-test('a video is assumed to be pre-trimmed if half of the listed time range is past the end of the file', async () => {
+test('a video is treated as already trimmed if the table lists seconds 10 to 20 but the file lasts only 15', async () => {
   const columns = { path: 0, timeRange: { start: 1, end: 2, isCertain: false } } as never;
   const timeRanges = (seconds: number | null, ...rows: readonly (readonly string[])[]) =>
     areRangesInFiles(
@@ -38,7 +38,7 @@ test('the check for already trimmed videos probes only eight evenly spaced files
   assert.equal(asked.join(), '0,2,5,7,10,12,15,17');
 });
 
-test("one atypical row does not change whether a table's videos are treated as already trimmed", async () => {
+test('one outlier row does not affect the detection of videos that are already trimmed to their time ranges', async () => {
   const columns = { path: 0, timeRange: { start: 1, end: 2, isCertain: false } } as never;
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: [`${line}.mp4`, '30', '40'], line }));
   const repeated = [...rows, { values: ['3.mp4', '50', '60'], line: 20 }];

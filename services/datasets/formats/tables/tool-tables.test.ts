@@ -68,7 +68,7 @@ test('Label Studio choices are read as class labels', async (context) => {
   await assert.rejects(read(context, 'a.jsonl', two), { message });
 });
 
-test('texts with a duplicate id are grouped by that id and identified by line number', async (context) => {
+test('texts that share an id in a table are assigned to the same group', async (context) => {
   const { samples } = await read(context, 'a.csv', 'id,text,label\n100,Hi,ham\n100,Hello,ham\n101,Win,spam\n');
   assert.deepEqual(
     Array.from(samples, ({ id, likelyGroup }) => [id, likelyGroup]),

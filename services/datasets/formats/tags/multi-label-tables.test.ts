@@ -72,7 +72,7 @@ it('rows with the same video and time range are merged into one multi-label samp
   assert.match(said, /merged .* 1 row /);
 });
 
-it('texts get labels from indicator columns, or from repeated rows with the same id and text', async (context) => {
+it('a text can get several labels from 0/1 columns or from one row per label', async (context) => {
   const of = textModality as unknown as Modality;
   const flags = await read(context, 'id,text,toxic,insult\n1,you fool,1,1\n2,well done,0,0\n', { of });
   assert.deepEqual(flags.labels, { 1: 'insult toxic', 2: '' });

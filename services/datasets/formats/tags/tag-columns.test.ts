@@ -41,7 +41,7 @@ for (const [what, list, labels, options] of flags) {
   });
 }
 
-test('indicator values are recognized in several spreadsheet languages', () => {
+test('label columns may contain yes/no values in several languages, such as TRUE, WAHR and oui', () => {
   const yes = '1 1.0 TRUE yes y x ✓ ✔ WAHR ja VRAI oui VERO VERDADERO sí VERDADEIRO WAAR'.split(' ');
   const no = ['', ...'0 0.0 FALSE no n - FALSCH nein FAUX non FALSO não ONWAAR'.split(' ')];
   const list = listOf('a,b', ...[...yes, ...no].map((word) => ` ${word},1`));
@@ -107,7 +107,7 @@ test('unlabeled rows in a multi-label table are counted in a notice', () => {
   assert.match(warningsOf('a.png,run', 'b.png,run fast').join(), /than one label; .*separator/);
 });
 
-test('rows without a file path are not merged with each other', () => {
+test('rows with an empty path are not merged into one multi-label sample', () => {
   const list = listOf('path,label', 'a.png,run', ',sit', ',', 'b.png,', ',fly', 'a.png,jump|run');
   const cells = ['a.png ["run","jump"]', ' ["sit"]', ' ', 'b.png []', ' ["fly"]'];
   assert.deepEqual(cellsOf(taggedRows(list, columns, { file })), cells);

@@ -9,7 +9,7 @@ test('compressed tars are identified by their extensions', () => {
   assert.deepEqual(found, packed);
 });
 
-test('a .tar path is recognized if the file exists or the path is a brace pattern', async (context) => {
+test('a path is recognized as tar shards if it is an existing .tar file or a pattern such as {0..1}.tar', async (context) => {
   const root = await folderWith(context, { 'a.TAR': '', 'a.tar.txt': '' });
   const names = ['a.TAR', '{0..1}.tar', 'gone.tar', 'a.tar.txt', '{0..1}.csv'];
   assert.deepEqual(

@@ -162,7 +162,7 @@ test('an unparsable label file in a tar is rejected, naming the tar and the memb
     await assert.rejects(listed(await written(context, { '0.tar': { 'a.jpg': '', ...label } })), refused(message));
 });
 
-test('the files to upload are exactly the tars and their class list', async (context) => {
+test('uploading a tar dataset includes the tars and classes.txt, but not the README', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '' }, 'classes.txt': 'cat', 'README.md': 'Pets' });
   const found = await tarShards.find(await DataPath.at(root, 'data'), { ledger: new InputLedger(), of: imageModality });
   assert.deepEqual(await found?.files(), [path.join(root, '0.tar'), path.join(root, 'classes.txt')]);
@@ -231,7 +231,7 @@ test('a dot in a folder name inside a tar is not mistaken for the start of a fil
   assert.deepEqual(lines, ['0.tar/x/v1.0/a.jpg cat', '0.tar/x/v1.0/b.jpg dog']);
 });
 
-test('tars that store their labels inconsistently are rejected', async (context) => {
+test('tar shards are rejected if, for example, one has labels in .cls files and another in .txt files', async (context) => {
   for (const [tars, message] of [
     [{ '0.tar': { 'cat/a.jpg': '', 'b.jpg': '' } }, /no labels, .*0\.tar\/cat\/a\.jpg/],
     [

@@ -87,7 +87,7 @@ test('one large text is split losslessly into parts of whole paragraphs', async 
   assert.equal(Object.values(other).join('').length, whole.length);
 });
 
-test('the only text file in a folder is split into several samples', async (context) => {
+test('a dataset that consists of one long text file is split into several samples', async (context) => {
   const whole = 'A paragraph of some words.\n\n'.repeat(400);
   const data = await indexed(context, { 'set/book.txt': whole }, { labels: 'none' });
   assert.ok(countOf(data.manifest) > 3);
@@ -126,7 +126,7 @@ test('runs of older releases do not split text files at end-of-text tokens', asy
   assert.match(data.warnings.join(), /paragraph.*2\.0 kB/);
 });
 
-test('in a folder of texts, a long file without end-of-text tokens stays one sample', async (context) => {
+test('splitting files at end-of-text tokens leaves a long file without such tokens as one sample', async (context) => {
   const long = 'A paragraph of some words.\n\n'.repeat(1000);
   const files = {
     'set/a.txt': 'One.<|endoftext|>Two.<|endoftext|>',

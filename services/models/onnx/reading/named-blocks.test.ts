@@ -40,7 +40,7 @@ for (const [name, marked] of Object.entries(networks)) {
   });
 }
 
-test('ONNX import finds no blocks to unfreeze in a model without repeated multi-layer modules', () => {
+test('ONNX import defines no unfreezable blocks unless the model repeats a module of several layers', () => {
   for (const modules of ['layers.0.0 layers.0.1', 'layers.0.conv layers.1.conv', 'conv.a conv.b conv2.a conv2.b']) {
     assert.deepEqual(new Set(blocksOf(modules)), new Set([undefined]), modules);
   }
@@ -73,7 +73,7 @@ test('the PyTorch module name of an ONNX node is recognized in files from differ
   for (const [node, module] of nodes) assert.equal(moduleOf({ ...plain, ...node }), module);
 });
 
-test('the blocks of an imported ONNX model contain only layers with weights and a PyTorch module name', () => {
+test('ONNX import leaves weightless layers, such as ReLU, out of the blocks used for unfreezing', () => {
   const graph = layerChain(
     [2],
     ['a.0.fc1', 'Dense', { units: 2 }],

@@ -31,7 +31,7 @@ test('ONNX import drops the nodes, weights and inputs that the selected output d
   );
 });
 
-test('the opset version comes from the default domain, named either "" or ai.onnx', () => {
+test('ONNX import reads the opset version of the standard domain and ignores that of ai.onnx.ml', () => {
   for (const domain of ['', 'ai.onnx']) {
     assert.equal(
       decoded({ outputs: named('y') }, [

@@ -94,7 +94,7 @@ test('ONNX import and re-export preserves input, node and weight names, and weig
   assert.deepEqual(written, source);
 });
 
-test('the token output of an ONNX model without a classifier is reshaped into a feature map', async (context) => {
+test("ONNX import reshapes a backbone's [tokens, channels] output to a [tokens, 1, channels] feature map", async (context) => {
   const nodes = [
     ['patches', 'Conv', 'x kernel', { strides: [4, 4] }],
     ['rows', 'ReduceMean', 'patches', { axes: [2], keepdims: [0] }],
@@ -129,7 +129,7 @@ test('a training stage is rejected if it would backpropagate through a dilated O
   assert.throws(() => partitionFor(graph, ['backbone/near/kernel']), { code: 'NotSupported', message });
 });
 
-test('the input size comes from the job, else the ONNX file, else preprocessor_config.json', async (context) => {
+test("the job's input size takes precedence over the sizes in the ONNX file and preprocessor_config.json", async (context) => {
   const open = { ...classifier, input: [0, 0, 0, 0] };
   const files = { 'preprocessor_config.json': JSON.stringify({ size: 12, image_mean: [0.5, 0.5, 0.5] }) };
   const sizeOf = async (wishes: FileOptions, beside: Beside) =>

@@ -31,7 +31,7 @@ async function readBack(context: TestContext, model: Model): Promise<ModelSource
   return openModelSource('file:model.onnx', { baseDirectory });
 }
 
-test('each kind of image model layer survives two rounds of ONNX export and import', async (context) => {
+test('image model layers compute the same outputs after two round trips through ONNX', async (context) => {
   // A thresholded ReLU needs a comparison, which the importer supports only for constants.
   const cases = [...layerCases, ...frozenCases, ...tokenCases].filter(
     ({ name, graph }) =>

@@ -39,7 +39,7 @@ test('ONNX tensor values are read from typed fields, including float16, and from
   assert.deepEqual(read({ dims: [0] }), new Float32Array());
 });
 
-test('an ONNX tensor with an unsupported type or a wrong element count is rejected by name', () => {
+test('the error for an ONNX tensor with an unsupported type or a wrong size names the tensor', () => {
   for (const [fields, code, message] of [
     [{ dataType: 8 }, 'NotSupported', /^w: .*type 8; .*float32$/],
     [{ floats: [1, 2, 3] }, 'ModelInvalid', /^w: found 3 .*expected 2 .*\[2\]$/],

@@ -45,7 +45,7 @@ test('an optional node input with an empty name is treated as absent', () => {
   assert.deepEqual(kindsOf(['y', 'Clip', ['x', '', 'high'].join(' ')]), ['Clip']);
 });
 
-test("ONNX import drops a layer if the model uses only the size of that layer's output", () => {
+test('ONNX import drops a Conv node whose output is used only by a Size node', () => {
   const { graph, weights: kept } = networkOf(
     modelOf(['y', 'Conv', 'x kernel'], ['size', 'Size', 'y'], ['scaled', 'Mul', 'x size']),
   );
@@ -85,7 +85,7 @@ test('ONNX import fuses a bias Add into a MatMul or Gemm, but not into a Conv wi
   assert.deepEqual(passedOn, ['Conv2D', 'Arithmetic', 'Multiply']);
 });
 
-test('an Add of two convolution outputs or of position embeddings is not fused as a bias', () => {
+test("ONNX import does not mistake a residual Add or a position embedding Add for a convolution's bias", () => {
   assert.deepEqual(kindsOf(['y', 'Conv', 'x kernel'], ['z', 'Conv', 'x kernel'], ['sum', 'Add', 'y z']), [
     'Conv2D',
     'Conv2D',

@@ -10,7 +10,7 @@ const tiny = 'swin_tiny_patch4_window7_224';
 const config = { model_type: 'swin', embed_dim: 4, depths: [1], num_heads: [1], window_size: 3 };
 const ofTransformers = readTorchConfig(config, 'it').build({ height: 24, width: 24 });
 
-test('Swin shifts its windows only horizontally if the feature map is one window high', () => {
+test("Swin does not shift attention windows vertically if one window covers the feature map's height", () => {
   const { layers } = timmGraph(tiny)({ height: 4 * 7, width: 4 * 8 });
   const configOf = (name: string) => layers.find(({ path }) => path === `backbone/block_1_${name}`)?.config;
   assert.deepEqual(configOf('roll')?.shift, [0, -3]);
@@ -18,7 +18,7 @@ test('Swin shifts its windows only horizontally if the feature map is one window
   assert.deepEqual(configOf('pad')?.padding, [[0, 0], [0, 6]]); // biome-ignore format: two pairs
 });
 
-test('the relative position biases of a 2 x 3 Swin window are cropped from a larger pretrained table', () => {
+test('loading Swin with a smaller attention window crops the pretrained relative position bias table', () => {
   const { read } = timmModel(tiny)({ height: 8, width: 12 }).stored.get(
     'backbone/block_0_attention/distances',
   ) as StoredWeight;

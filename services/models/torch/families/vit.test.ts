@@ -37,7 +37,7 @@ for (const [name, file, expected] of [
   });
 }
 
-test('timm antialiases when it downsamples position embeddings, and transformers does not', () => {
+test('position embeddings are downsampled with antialiasing for a timm model, but not a transformers model', () => {
   const table = { shape: [16, 1], data: Float32Array.from({ length: 16 }, (_, i) => i * i) };
   for (const [build, smooths] of [
     [timmModel('vit_base_patch16_siglip_224'), true],

@@ -50,7 +50,7 @@ test('attention biases load from older VideoMAE files, which store only q_bias a
   );
 });
 
-test('VideoMAE is not exported as a transformers image model', () => {
+test('no transformers config is exported for a VideoMAE model', () => {
   const { facts, graph } = networkOf();
   assert.deepEqual([isImageTransformer(facts), exportedConfig(graph, config, ['no', 'yes'])], [false, null]);
 });

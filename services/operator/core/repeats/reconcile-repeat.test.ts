@@ -177,7 +177,7 @@ for (const [what, repeat, metadata, message] of [
   });
 }
 
-it('a recurring job accepts the longest name that fits with a timestamp suffix', () => {
+it('a recurring job may have a 26-character name, which gives run names of 40 characters', () => {
   const nights = new Nights();
   nights.change({}, { name: 'a'.repeat(26) });
   assert.equal(nights.look('01T12:00:00').begin?.length, 40);
@@ -267,7 +267,7 @@ it('between runs, a recurring job reports why its last run failed', () => {
   );
 });
 
-it('a recurring job reports no training result if the run that trained the served model is gone', () => {
+it('a recurring job omits status.result if the run that trained the served model no longer exists', () => {
   const nights = afterFirstNight();
   nights.look('02T01:00:00');
   nights.say({ state: 'Succeeded', serving: { isServed: false, reason: 'worse', before: 'digits-251231-010000' } });

@@ -191,7 +191,7 @@ describe('a sweep on a cluster', () => {
     assert.match(failures[0] ?? '', /^\[JobInvalid\] data\.views: 2: found 2 without augment/);
   });
 
-  it('completes even if a trial with invalid parameters was recorded as running', async () => {
+  it('completes even if its saved status lists an invalid trial as running', async () => {
     const parameters = { 'data.views': { values: [1, 2] }, 'data.augment': { values: [[{ flip: {} }], []] } };
     const { begunWith, trials = [], ...status } = await new Cluster(aSweep({ parameters })).play();
     const before = trials.map(({ failure: _why, ...trial }) => ({
@@ -273,7 +273,7 @@ describe('a sweep on a cluster', () => {
 });
 
 describe('a running sweep', () => {
-  it('pauses after an edit to its spec until the edit is reverted', async () => {
+  it('makes no progress while its search settings differ from the ones it started with', async () => {
     const cluster = new Cluster(aSweep({ atOnce: 1 }));
     await cluster.look();
     cluster.sweep = aSweep({ atOnce: 1, seed: 2 }, cluster.sweep.status);
@@ -334,7 +334,7 @@ describe('an inactive sweep', () => {
 });
 
 describe('a sweep of two trials', () => {
-  it('reports its state and number of active trials in every phase', async () => {
+  it('reports its state and the number of running trials from start to completion', async () => {
     const cluster = new Cluster(aSweep(two));
     const told: string[] = [];
     let status: FineTuneSweepStatus;
@@ -390,7 +390,7 @@ describe('a sweep of two trials', () => {
     assert.equal((await cluster.look()).status.reason, 'Starting');
   });
 
-  it('cancels its trials when it is cancelled without a reason', async () => {
+  it('cancels its trials even if the cancel annotation has an empty value', async () => {
     const cluster = new Cluster(aSweep(two));
     await cluster.look();
     const { metadata } = cluster.sweep;

@@ -45,7 +45,7 @@ function jobWith(conditions: readonly Partial<Condition>[], paused?: object): Fi
   return { ...aJob(), status: { conditions, ...(paused && { paused }) } as never };
 }
 
-test("a sweep records a trial's score only once the trial has paused at the requested epoch", () => {
+test("a sweep records a trial's score only after the trial's job has paused at the epoch the sweep chose", () => {
   const at = pauseText(plan, nextPause(plan, trial));
   const suspended = [{ type: 'Suspended', status: 'True' }] as const;
   const paused = { at, epochs: 3, value: 0.75, loss: 0.5, isTrained: false };

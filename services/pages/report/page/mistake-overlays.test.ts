@@ -10,7 +10,7 @@ function aBox(width: number, height: number, ...edges: readonly [number, number,
   return { kind: 'boxes', width, height, boxes: [{ label: 1, edges, isIgnored: false }] };
 }
 
-test('predictions are drawn in original image coordinates, under the ground truth', () => {
+test('predicted boxes are scaled to the original image size and drawn before the ground-truth boxes', () => {
   const preprocessing = { ...pixelPresets.unit, width: 4, height: 4, resize: 'squash' };
   const truth = aBox(8, 16, 0, 0, 2, 2);
   const tested = (task: string, regions: readonly Uint8Array[] | undefined) =>

@@ -95,7 +95,7 @@ test('an evicted cache file does not count as corrupt', async (context) => {
   assert.deepEqual([tier.has(level, keyOf(2)), counts.corrupt], [false, 0]);
 });
 
-test('a cache that is too small admits features in priority order until it is full', async (context) => {
+test('a cache that is too small for all features reserves its space for the highest-priority ones', async (context) => {
   const { tier } = await (await aJob(context, { budgetBytes: 4.5 * packBytes(aLevel('a'), 1) }))();
   const demands = ['a', 'b', 'c'].map((digit) => ({ level: aLevel(digit), samples: [3, 1, 2].map(keyOf) }));
   assert.equal(await tier.reserve(demands), false);

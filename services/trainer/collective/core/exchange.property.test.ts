@@ -177,7 +177,7 @@ test('if all gradients are zero, members exchange only step metadata', () => {
   assert.equal(result.deliveries, 2);
 });
 
-test('an all-reduce fails with a protocol violation if members send different numbers of statistics', () => {
+test("an all-reduce fails if the members' statistics vectors differ in length", () => {
   const options = aRun(4, { members: 2, tensorLengths: [3], steps: 1 });
   assert.throws(() => runNetwork({ ...options, measures: (shard) => (shard === 0 ? 2 : 1) }), {
     code: 'ProtocolViolation',
@@ -204,7 +204,7 @@ test('a hierarchical all-reduce gives exact sums for any placement of members on
   );
 });
 
-test('a node sends no more bytes than in a ring all-reduce, even over a slow link', () => {
+test('a hierarchical all-reduce sends no more data between nodes than a ring all-reduce', () => {
   const length = 720;
   fc.assert(
     fc.property(placements, (nodes) => {

@@ -75,7 +75,7 @@ for (const [frame, message] of violations) {
   });
 }
 
-test("an all-reduce rejects frames of other steps, except for the next step's metadata", () => {
+test('an all-reduce rejects gradient frames from an earlier or later step', () => {
   const { exchange, lent } = beforeTheSum();
   const refusedAt = (step: number, frame = {}) =>
     refusals(exchange.receive({ ...lent, isLent: false, ...frame, step }));
@@ -145,7 +145,7 @@ test('an all-reduce skips sending all-zero gradients if all members are on one m
   assert.deepEqual([amongOthers(zeros, {}, {}).gives, amongOthers(zeros, {}, { machine: 2n }).gives], [false, true]);
 });
 
-test('requests for gradient chunks bypass flow control only if a single member has non-zero gradients', () => {
+test('a member answers more chunk requests at once if no other member has non-zero gradients', () => {
   const answered = (other: Partial<Announcement>): number[] => {
     const { exchange, lent } = amongOthers({}, other);
     exchange.quantized(1, 2);
@@ -156,7 +156,7 @@ test('requests for gradient chunks bypass flow control only if a single member h
   assert.deepEqual([answered({}), answered(zeros)], [[0], [0, 1]]);
 });
 
-test('an all-reduce throws if steps overlap or repeat, or if gradients are quantized before a scale is agreed', () => {
+test('an all-reduce throws if a step starts twice or before the previous step has finished', () => {
   const { exchange, lent } = beforeTheSum();
   assert.throws(() => exchange.begin(2, announcement, buffers()), /step 2 started before/);
   assert.throws(() => exchange.quantized(2, 1), /step 2 .*scale/);
@@ -205,7 +205,7 @@ test('all-reduce metadata is sent point-to-point in the first step and broadcast
   assert.deepEqual([receivers(exchange.begin(2, announcement, buffers())), hear(2)], [['everyone'], []]);
 });
 
-test('an all-reduce asks about missing chunks only after a period in which no chunk arrives', () => {
+test('an all-reduce member asks a peer about a missing chunk only after a receive timeout', () => {
   const { exchange, lent } = amongOthers({}, {});
   exchange.quantized(1, 12);
   const request = (chunk: number) => {
@@ -218,7 +218,7 @@ test('an all-reduce asks about missing chunks only after a period in which no ch
   assert.deepEqual([525, 774, 775].map(exchange.tick), [[], [], request(1)]);
 });
 
-test('quantization runs ahead of sending only if a single all-reduce member has non-zero gradients', () => {
+test("a member quantizes gradient chunks ahead of time only if all other members' gradients are zero", () => {
   const isDue = (other: Partial<Announcement>): boolean => {
     const { exchange } = amongOthers({}, other);
     exchange.quantized(1, 1);

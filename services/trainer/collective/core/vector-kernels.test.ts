@@ -130,7 +130,7 @@ const rooms = {
 for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
   Object.entries(rooms).map((room) => [range, room] as const),
 )) {
-  test(`the kernels write only the elements [${start}, ${end}) of vectors ${where}`, () => {
+  test(`quantizing, summing and dequantizing modify only the range [${start}, ${end}) of a vector ${where}`, () => {
     const length = 40_010;
     const [gradient, made, floats] = roomFor(3, length) as [Float32Array, Float32Array, Float32Array];
     gradient.set(Array.from({ length }, (_, i) => ((i * 7919) % 2003) - 1001.5));
@@ -159,7 +159,7 @@ for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
     );
   });
 
-  test(`the range [${start}, ${end}) of vectors ${where} survives a round trip through int16`, () => {
+  test(`integers in the range [${start}, ${end}) of a vector ${where} are unchanged by conversion to int16 and back`, () => {
     const length = 40_010;
     const [wide, other] = roomFor(2, length).map(
       ({ buffer, byteOffset }) => new Int32Array(buffer, byteOffset, length),

@@ -127,7 +127,7 @@ async function trainerOf(
   return { ...exchange, fetch, cacheFolder: folder, dropped, received };
 }
 
-test('eight trainers that start at once get the blob, and the coordinator sends it once', async (context) => {
+test('the coordinator sends a blob only once when eight trainers fetch the blob at the same time', async (context) => {
   const bytes = someBytes(4);
   const { address, digest, egress } = await coordinatorWith(context, bytes);
   const trainers = await Promise.all(Array.from({ length: 8 }, (_, i) => trainerOf(context, [address, i])));

@@ -12,7 +12,7 @@ async function taken(offered: ReturnType<typeof offeredBlob>, offset: number): P
   return Buffer.concat(parts);
 }
 
-test('the digest of a blob being served is correct, whichever byte ranges were fetched before', async () => {
+test('a served blob has the correct digest even after partial or repeated reads', async () => {
   assert.equal(offeredBlob(bytes).digest(), expected);
   const offered = offeredBlob(bytes);
   assert.ok((await taken(offered, 0)).equals(bytes));

@@ -7,7 +7,7 @@ import { type LockTiming, onePerHost } from './one-per-host.ts';
 
 const patience: LockTiming = { pollMilliseconds: 5, staleMilliseconds: 250 };
 
-test('the per-host lock lets one caller run a shared task, and another caller retry if the task fails', async (context) => {
+test('if the holder of the per-host lock fails its task, exactly one waiting caller runs the task again', async (context) => {
   const folder = await temporaryFolder(context);
   const file = path.join(folder, 'lock');
   let [done, atOnce, calls] = [false, 0, 0];

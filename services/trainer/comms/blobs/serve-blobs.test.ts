@@ -53,7 +53,7 @@ test("each streamed chunk of a blob includes its offset and the blob's total siz
   assert.deepEqual({ offset, totalBytes }, { offset: 2, totalBytes: 6 });
 });
 
-test('a trainer limits concurrent blob downloads by peers, but not by the coordinator', async (context) => {
+test('a trainer that is serving blobs to four peers refuses a fifth, but still serves the coordinator', async (context) => {
   const { client, fetch, grow } = await aServer(context);
   const calls = Array.from({ length: servedCallsMax }, () => client.fetch({ digest: 'half' }));
   await Promise.all(calls.map((call) => once(call, 'data')));

@@ -76,7 +76,7 @@ for (const [task, height, whole] of [
   ['languageModeling', 640, blockSize * positions],
   ['chat', 528, blockSize * lossPositionsMax],
 ] as const) {
-  test(`evaluating ${task} computes logits in chunks of positions`, {
+  test(`evaluation of the ${task} task computes the logits for a limited number of tokens at a time`, {
     skip,
   }, async (context) => {
     await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

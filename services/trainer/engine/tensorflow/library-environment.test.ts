@@ -57,7 +57,7 @@ it("TensorFlow logging is silenced by default, while the user's CUDA library var
   assert.deepEqual(env, { ...own, ...always, CUDA_VISIBLE_DEVICES: '-1', TF_CPP_MIN_LOG_LEVEL: '2' });
 });
 
-it('CUDA_CACHE_PATH is left alone if it is already set or there is no cache folder', () => {
+it("a GPU engine does not override the user's CUDA_CACHE_PATH", () => {
   const callers: NodeJS.ProcessEnv[] = [{ THAW_CACHE: '/cache', CUDA_CACHE_PATH: '/own' }, {}];
   for (const env of callers) setEnvironment(env, { threads: 2, gpus: 1 });
   assert.deepEqual(

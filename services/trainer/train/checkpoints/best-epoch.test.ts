@@ -55,7 +55,7 @@ test("the best epoch's checkpoint is uploaded in the background while training c
   assert.deepEqual(sent, [reportOf(1, 1)]);
 });
 
-test('a repeated request for the best checkpoint is acknowledged without a second upload', async () => {
+test('the best checkpoint is uploaded only once, even if the upload is requested repeatedly', async () => {
   const { best, follow, finish, sent, seen } = aMember();
   await follow({ member: rank });
   await follow({ member: rank });
@@ -78,7 +78,7 @@ test('every trainer keeps a copy of the best checkpoint, so that it can take ove
   assert.deepEqual(sent, [reportOf(1, 2)]);
 });
 
-test('in-memory copies of the best checkpoint are freed once they are no longer needed', async () => {
+test('a trainer frees its in-memory copy of the best checkpoint when the job no longer needs the copy', async () => {
   const { best, train, follow, seen, weights } = aMember();
   await follow({ member: other, isTested: true });
   train(2);
@@ -89,7 +89,7 @@ test('in-memory copies of the best checkpoint are freed once they are no longer 
   assert.deepEqual([best.weights(), seen.disposed, weights.disposed], [null, [1], [1]]);
 });
 
-test("the best epoch's weights are kept only if the test evaluation needs them", async () => {
+test("a trainer keeps no copy of the best epoch's weights for testing unless a test evaluation is planned", async () => {
   const { best, follow } = aMember();
   await follow({ member: other });
   assert.equal(best.weights(), null);

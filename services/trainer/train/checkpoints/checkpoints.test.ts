@@ -94,7 +94,7 @@ test('when uploads of large checkpoints fall behind, only the newest waiting che
   );
 });
 
-test('training pauses if a fourth small checkpoint is due while three are still waiting for upload', async () => {
+test('training pauses at the next checkpoint if three small checkpoints have not finished uploading', async () => {
   const { after, finish, seen } = aTrainer('small');
   for (const step of [1, 2, 3]) await after(step, { endStoredBy: 1 });
   const fourth = after(4, { endStoredBy: 1 });
@@ -124,7 +124,7 @@ test('an on-demand checkpoint contains the current training state, not an earlie
   assert.deepEqual([await storedNow(), seen.started], [blobOf(3), [1, 2, 3]]);
 });
 
-test('an on-demand checkpoint of an unchanged state is uploaded only if the stored copy was lost', async () => {
+test('an on-demand checkpoint is not uploaded if an identical checkpoint is already in storage', async () => {
   const { checkpoints, after, finish, state, seen, sent } = aTrainer();
   for (const step of [1, 2]) await after(step, { endStoredBy: 1 });
   const stored = checkpoints.store();
@@ -135,7 +135,7 @@ test('an on-demand checkpoint of an unchanged state is uploaded only if the stor
   assert.deepEqual(seen.started, [1, 2, 2]);
 });
 
-test('an on-demand checkpoint cancels a queued periodic upload, but not the upload of the best epoch', async () => {
+test('an on-demand checkpoint replaces a periodic checkpoint in the upload queue, but not the best checkpoint', async () => {
   const { checkpoints, uploads, after, finish, state, seen } = aTrainer();
   for (const step of [1, 2]) await after(step, { endStoredBy: 1 });
   state.changes = 3;
@@ -150,7 +150,7 @@ for (const [size, started, disposed] of [
   [undefined, [2], [1]],
   ['small', [1, 2], []],
 ] as const) {
-  test(`an on-demand save ${size ? 'keeps a small' : 'skips a large'} earlier checkpoint that is still being copied from the GPU`, async () => {
+  test(`a new on-demand checkpoint ${size ? 'keeps a small' : 'skips a large'} older one that is still being copied from the GPU`, async () => {
     const { checkpoints, after, finish, state, seen } = aTrainer(size);
     state.downloaded = turn();
     await after(1, { endStoredBy: 1 });
@@ -178,7 +178,7 @@ test('a request to halt training takes effect only once all trainers have acknow
   assert.deepEqual([seen.copied, sent], [[], []]);
 });
 
-test('a trainer acknowledges a superseded checkpoint request without saving a checkpoint', async () => {
+test('a trainer saves no checkpoint for a request that a newer request has replaced', async () => {
   const { after, open, halt, seen, sent } = aTrainer();
   open(2, 1);
   await after(1, { acknowledgedSyncPoint: 1 });

@@ -63,7 +63,7 @@ for (const [size, copies, when] of [
   ['small', 3, 'two uploads are queued'],
   ['large', uploadLagMax - 1, 'the running upload would become too old for the coordinator'],
 ] as const) {
-  test(`taking a ${size} checkpoint blocks if ${when}`, async () => {
+  test(`taking a ${size} checkpoint waits for an upload to finish if ${when}`, async () => {
     const queue = slowUploads(size);
     for (let i = 0; i < copies; i++) (await uploadNext(queue)).release();
     const next = uploadNext(queue);

@@ -42,7 +42,7 @@ test("the next chunk's features are extracted while the previous chunk is still 
   assert.deepEqual(reports.at(-1), [0, 2]);
 });
 
-test('a trainer reports assigned samples as done, without recomputing, if the features are already stored', async () => {
+test('feature extraction skips samples whose features are already stored, and reports the work as done', async () => {
   const { reports, extracted, assign } = aPass();
   await assign([0]);
   assert.deepEqual([reports, extracted], [[[0], [0]], []]);

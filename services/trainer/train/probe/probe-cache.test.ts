@@ -19,7 +19,7 @@ const engine: EngineClass = {
 };
 const [one, other] = ['a'.repeat(64), 'b'.repeat(64)];
 
-test('a determinism check result is reused only on a CPU, with the same inputs, engine and decoder', async (t) => {
+test('a cached determinism check result is ignored on a GPU, or if the inputs, engine or decoder changed', async (t) => {
   const cache = await temporaryFolder(t);
   const open = (changes: Partial<EngineClass> = {}, reader = 'decoder 1') =>
     probeCache(cache, { ...engine, ...changes }, reader) as DigestCache;

@@ -27,13 +27,13 @@ const dependencies: Readonly<Record<string, (block: Uint8Array, row: number) => 
 };
 
 for (const [what, featureOf] of Object.entries(dependencies)) {
-  test(`features of a sample must not depend on ${what}`, () => {
+  test(`the determinism check fails if a sample's features depend on ${what}`, () => {
     const message = new RegExp(`depend on ${what}\\)`);
     assert.throws(() => verified(featureOf, false), { code: 'EngineUnavailable', message });
   });
 }
 
-test('the determinism check allows position-dependent features if each sample has a fixed batch position', () => {
+test('the determinism check lets features vary by batch position if samples never change position', () => {
   assert.deepEqual(
     verified((_, row) => row, true),
     [...input.keys()],
@@ -49,7 +49,7 @@ test("the determinism check fails if a batch's features differ between two runs"
   assert.throws(() => verified(() => rows++, true), { message: /prefix differs/ });
 });
 
-test('the determinism check gets the features of several consecutive frozen layers from one forward pass', () => {
+test('the determinism check computes the outputs of consecutive frozen layers in a single forward pass', () => {
   const passes: string[] = [];
   const prefixProgram = ({ targets }: PrefixPass) => {
     passes.push(targets.map(({ boundary }) => boundary).join());

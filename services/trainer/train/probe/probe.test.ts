@@ -136,7 +136,7 @@ const measuring: readonly Stage[] = [
   { select: ['**'], microBatch: 4, batchNorm: 'train' },
 ];
 
-test('the determinism check runs only once for stages with the same trainable tensors and micro-batch size', async () => {
+test('stages with the same trainable tensors and micro-batch size share one determinism check', async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const probe = await runProbe({ model, context: aContext(headThenAll), loadBlock, tick: () => {} });
@@ -177,7 +177,7 @@ const unfreezing: readonly Stage[] = [
   { select: ['head/**'], microBatch: 2 },
 ];
 
-test('the determinism check runs the frozen layers only twice for a whole multi-stage job', async () => {
+test('the determinism check of a multi-stage job runs the frozen layers twice in total, not twice per stage', async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const { stageDigests } = await runProbe({ model, context: aContext(unfreezing), loadBlock, tick: () => {} });
@@ -387,7 +387,7 @@ test("the determinism check's hash changes if batch norm statistics differ sligh
   assert.equal(new Set(digests).size, 3);
 });
 
-test('the determinism check builds long video inputs by concatenating short clips', () => {
+test('the determinism check builds a long test video by concatenating short clips', () => {
   const rows = Float32Array.of(1, 10, 2, 20, 3, 30);
   assert.deepEqual([...withWindows(rows, { blockSize: 3, windows: 2 })], [1, 10, 2, 20, 2, 20, 3, 30, 3, 30, 1, 10]);
 });
@@ -421,7 +421,7 @@ test('a cached determinism check is keyed by samples, labels, model and training
   );
 });
 
-test('a cached determinism check reads no samples unless the data or the augmentation has changed', async (t) => {
+test('a repeated determinism check loads samples only if the dataset or the augmentation has changed', async (t) => {
   const proofs = new Map<string, string>();
   const cache = { keyOf: JSON.stringify, find: proofs.get.bind(proofs), keep: proofs.set.bind(proofs) };
   const context = aContext(headThenAll);

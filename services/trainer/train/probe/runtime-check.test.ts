@@ -17,7 +17,7 @@ const decodingTo = (value: number) => async (refs: readonly SampleRef[]) => ({
   present: refs.map(() => true),
 });
 
-test('the decoder check adds samples so that every file format in the dataset is covered', () => {
+test('the samples chosen to verify decoding include every file format in the dataset', () => {
   const ids = ['a.jpg', 'b.JPG', 'c.webp', 'd.webp', 'e.mp4#3', 'row 7', 'version 1.25'];
   assert.deepEqual(
     samplesOfOtherFormats(aContext(ids)).map(({ index }) => ids[index]),

@@ -193,7 +193,7 @@ for (const optimizer of [adam, { kind: 'rmsprop', rho: 0.9, epsilon: 1e-7, momen
     [20, 1.05],
     [1, 1.15],
   ] as const) {
-    test(`${optimizer.kind} makes as much progress with local steps as without, on 4 to 128 shards with noise ${noise}`, async () => {
+    test(`local SGD with ${optimizer.kind} converges about as fast as synchronous training (noise ${noise})`, async () => {
       for (const shards of [4, 8, 32, 128]) {
         const ratio = await relativeProgress({ optimizer, shards, noise, normalizesRounds: true });
         assert.ok(ratio > 0.9 && ratio < ratioMax, `${shards} shards: ${ratio}`);

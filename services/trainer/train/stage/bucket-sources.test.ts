@@ -71,7 +71,7 @@ async function openStage(test: TestContext, changes: Fields, { memoryBytes = 2 *
 const lastBlock = { train: { schedule: { stages: [stageOf('last', 'last(1)')] } } };
 
 for (const changes of [textClassChanges, entityChanges]) {
-  test(`${changes.task}: length buckets give the same gradients as full-length sequences, with a smaller cache`, {
+  test(`bucketing texts by length shrinks the feature cache without changing the gradients (${changes.task})`, {
     skip,
   }, async (t) => {
     const [short, full] = [
@@ -94,7 +94,7 @@ for (const changes of [textClassChanges, entityChanges]) {
   });
 }
 
-test("a text's features do not depend on the texts that are computed with it", { skip }, async (t) => {
+test("a text's features do not depend on the other texts in the batch", { skip }, async (t) => {
   const [together, alone] = [
     await openStage(t, textClassChanges, lastBlock),
     await openStage(t, textClassChanges, lastBlock),
@@ -106,7 +106,7 @@ test("a text's features do not depend on the texts that are computed with it", {
   }
 });
 
-test('a nearly full cache keeps the text features that the current training stage needs', {
+test('the current training stage has no cache misses even if the feature cache is nearly full', {
   skip,
 }, async (t) => {
   const train = { schedule: { stages: [stageOf('head'), stageOf('last', 'last(1)')] } };

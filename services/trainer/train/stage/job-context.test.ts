@@ -61,7 +61,7 @@ const filled = (value: number, length: number): Tensor => ({
   data: new Float32Array(length).fill(value),
 });
 
-test("a trainer loads a job's model, dataset and shards, and leaves omitted optional inputs unset", async (context) => {
+test("a trainer loads a job's settings, model, dataset manifest and shards", async (context) => {
   const { source, manifest, shards, ...rest } = await fetched(context, new Map());
   assert.deepEqual(rest, { job, graph: JSON.parse(JSON.stringify(graph)), dataRoot: '/data', stageGpuBytes: [] });
   assert.deepEqual(
@@ -90,7 +90,7 @@ test('a trainer memory-maps large frozen tensors without changing the values', a
     assert.equal(tensorDigest(source.get(name) as Tensor), tensorDigest(more[name]));
 });
 
-test("a training stage is compiled with the job's seed, task and loss settings", () => {
+test("a training stage uses the job's seed, task and loss settings", () => {
   const ofStage = { trainable: ['head/output/bias'], microBatch: 4 };
   const expected = { ...ofStage, seed: 5, blockSize: 32, task: job.task, loss, lossPositionsMax: 7 };
   assert.deepEqual(programOptions({ job, graph, lossPositionsMax: 7 } as never, ofStage), expected);

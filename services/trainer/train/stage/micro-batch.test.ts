@@ -8,7 +8,7 @@ const context = {
   manifest: { classes: ['a', 'b', 'c'], sets: { train: { ids: ['x', 'y', 'z'], labels: [0, 1, 2] } } },
 } as unknown as JobContext;
 
-test('samples get their class weights, and padding and unreadable samples get zero', () => {
+test("a sample's loss weight is its class weight, or zero if the sample is padding or unreadable", () => {
   const refs = [2, 1, 0].map((index) => ({ set: 'train', index, view: 0 }) as const);
   const rows = { refs, present: [true, false, true], features: new Float32Array(4), microBatch: 4, epoch: 5 };
   const { labels, weights, sampleIds, epoch } = microBatchOf(context, rows, weightsOf(context));

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../../../test/support/fixtures/temporary-fol
 import { smallGraph } from '../../testing/small-model.ts';
 import { sourceWeightsIn } from './source-weights.ts';
 
-test('a large tensor stays memory-mapped only if no stage can train it', async (context) => {
+test('a large tensor is memory-mapped only if it is frozen in every training stage', async (context) => {
   const name = 'backbone/block1_conv/kernel';
   const file = path.join(await temporaryFolder(context), 'blob');
   const large = { shape: [smallFloatsMax + 1], data: new Float32Array(smallFloatsMax + 1) };

@@ -149,7 +149,7 @@ for (const [what, stages, given, passes] of routes) {
   });
 }
 
-test("storing one layer's cached features as float16 does not lower the precision of earlier layers", async () => {
+test("caching one layer's output as float16 leaves the cached outputs of earlier layers in float32", async () => {
   const plain = smallGraph();
   const layers = plain.layers.map((one) =>
     one.path === 'head/pool' ? { ...one, config: { ...one.config, stored_as: 'float16' } } : one,
@@ -162,13 +162,13 @@ test("storing one layer's cached features as float16 does not lower the precisio
   );
 });
 
-test('on a GPU, computing the features of one sample loads only that sample', async () => {
+test("on a GPU, computing one sample's features loads no other samples", async () => {
   for (const boundary of ['pool', 'input'] as const) {
     assert.deepEqual(new Set((await through([boundary], { device: 'GPU' })).loaded), new Set([sample]));
   }
 });
 
-test('the feature cache key of a video does not depend on the number of time windows per sample', async () => {
+test("changing the number of clips per training sample does not change a video's feature cache key", async () => {
   const inWindows = (windows: number) => {
     const preprocessing = { frames: 4, framesPerSecond: 2, windows };
     return through(['pool'], { job: { task: 'actionDetection', model: { preprocessing } } });

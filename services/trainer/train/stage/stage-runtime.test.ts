@@ -115,7 +115,7 @@ function apply(runtime: StageRuntime, gradient: number, { step = 1, rate = 1 } =
   runtime.apply({ step, sums, exponents, ...totals, ...measured, statistics: said }, rate);
 }
 
-test('evaluation and the next stage use the EMA weights, while training continues from the raw weights', async () => {
+test('the EMA weights are used for evaluation and to start the next stage, but not for training steps', async () => {
   const name = 'head/output/bias';
   const { model, stages } = await theStages(headThenWhole.map((stage) => ({ ...stage, emaDecay: 0.5 })));
   const held = (): number => model.readWeights([name]).get(name)?.data[0] as number;
@@ -216,7 +216,7 @@ async function assertFresh({ features, program, stage }: StageRuntime): Promise<
   assert.deepEqual(features.rows(refs, refs.length).features, Float32Array.from(fresh), stage.name);
 }
 
-test('cached features stay consistent with the weights after unfreezing, refreezing and checkpoint restores', async () => {
+test('cached features are never stale after layers are unfrozen or refrozen, or a checkpoint is restored', async () => {
   const { stages, counts } = await theStages(trained);
   const computed: [string, number][][] = [];
   const decoded: number[] = [];
@@ -296,7 +296,7 @@ for (const { order, later } of [
   });
 }
 
-test('features that do not fit in the cache are logged once per stage, in samples and megabytes', async () => {
+test('a feature cache that is too small causes one warning, which says how many samples are affected', async () => {
   const { stages, warnings } = await theStages(headThenWhole, 3 * 8 * 4);
   const runtime = stages.enter(0, { resetOptimizer: false, revision: 1 });
   await assertFresh(runtime);
@@ -365,7 +365,7 @@ test('the frozen-weight check detects an unexpected change to batch norm running
 const bias = 'head/output/bias';
 const entering = { resetOptimizer: false, revision: 1 };
 
-test("the job's gradient clipping and L2 penalty and the stage's L2-SP penalty apply to the update", async () => {
+test('a weight update applies the configured gradient clipping, L2 penalty and L2-SP penalty', async () => {
   const kernel = 'head/output/kernel';
   const cases = [
     // The layer has 40 weights with the same gradient, which is cut to a norm of 1.
@@ -412,7 +412,7 @@ for (const [sent, open] of [
   [0, 1],
   [1, 0],
 ] as const) {
-  test(`a trainer in stage ${open} ends up with the same weights as a stage-${sent} peer after a state transfer`, async () => {
+  test(`a trainer in stage ${open} that receives the state of a peer in stage ${sent} gets the peer's weights`, async () => {
     const [sender, taker] = [await theStages(withMomentum), await theStages(withMomentum)];
     apply(sender.stages.enter(sent, entering), 1);
     const runtime = taker.stages.enter(open, entering);
@@ -427,7 +427,7 @@ for (const [sent, open] of [
   });
 }
 
-test('a state transfer also overwrites tensors that only the receiving trainer had trained', async () => {
+test("a trainer that receives a peer's state discards its own updates to tensors that the peer never trained", async () => {
   const [sender, taker] = [await theStages(), await theStages()];
   sender.stages.enter(0, entering);
   for (const index of [1, 0]) apply(taker.stages.enter(index, entering), 1);
@@ -435,7 +435,7 @@ test('a state transfer also overwrites tensors that only the receiving trainer h
   assert.equal(taker.stages.digest(), sender.stages.digest());
 });
 
-test('a weight update, a bit flip and a checkpoint restore each mark the training state as changed', async () => {
+test("the training state's change counter increases on a weight update, a bit flip or a checkpoint restore", async () => {
   const { model, stages } = await theStages([aStage('a', ['head/output'])]);
   const runtime = stages.enter(0, entering);
   const start = encodeState(stages.current());
@@ -453,7 +453,7 @@ test('a weight update, a bit flip and a checkpoint restore each mark the trainin
   }
 });
 
-test('an optimizer reset or a state transfer marks the training state as changed, but a warm-up does not', async () => {
+test("the training state's change counter increases on an optimizer reset or a transfer from a peer", async () => {
   const { stages } = await theStages(withMomentum);
   const runtime = stages.enter(0, entering);
   apply(runtime, 1);
@@ -467,7 +467,9 @@ test('an optimizer reset or a state transfer marks the training state as changed
   }
 });
 
-test("a stage's step counts, feature map shapes and batch norm settings follow from the job", async ({ mock }) => {
+test('a stage derives its step count, feature map shapes and batch norm settings from the job configuration', async ({
+  mock,
+}) => {
   const stage = aStage('a', ['head/**', 'last(1)'], 'train');
   const { model, stages } = await theStages([{ ...stage, length: { kind: 'epochs', epochs: 2 } }]);
   const opened = mock.method(model, 'stageProgram').mock;
@@ -482,7 +484,7 @@ test("a stage's step counts, feature map shapes and batch norm settings follow f
   assert.deepEqual(measure(runtime, moments, 3), shardStatistics(rule, moments, 3));
 });
 
-test('after a stage restarts, feature computation can still be canceled by the coordinator', async ({ mock }) => {
+test('the coordinator can cancel feature extraction in a restarted stage', async ({ mock }) => {
   const { stages, link } = await theStages([aStage('whole', ['**'])]);
   mock.method(link, 'check', (revision: number) => assert.fail(`${revision} is superseded`));
   stages.enter(0, entering);

@@ -28,7 +28,7 @@ test('with flips as the only augmentation, a sample has at most two distinct vie
   assert.equal(distinctViews(data.job), 2);
 });
 
-test('with brightness augmentation, no two augmented views of a sample are treated as duplicates', () => {
+test('with brightness augmentation, every augmented copy of a sample counts as a distinct input', () => {
   const data = aJob([...flipped, { kind: 'brightness', amount: 0.1 }]);
   assert.deepEqual(
     trainRefs(data)(rows.subarray(0, 2), 5),

@@ -43,7 +43,7 @@ test('a training state sent to a peer in parts arrives intact for any part size'
   }
 });
 
-test("a state transfer writes into the receiver's existing buffers where the sizes match", () => {
+test('a trainer that receives a training state reuses its existing tensor buffers if the sizes match', () => {
   const [fitting, short] = [bits(0), bits(0)];
   const tensor = (value: Float32Array): TensorState => ({ shape: [1], value, slots: new Map(), updates: 0 });
   const { received } = transferred(100, new Map(Object.entries({ a: tensor(short), b: tensor(fitting) })));
@@ -51,7 +51,7 @@ test("a state transfer writes into the receiver's existing buffers where the siz
   assert.equal(received.get('b')?.value, fitting);
 });
 
-test('a small training state is sent in a message that is not padded to the maximum size', () => {
+test('the message that carries a small training state is not padded to the maximum message size', () => {
   const lengths = [1000, 9].map((bytes) => partLayout({ bytes, partBytes: 16 }).length);
   assert.deepEqual(lengths, [2 + 4, 2 + 3]);
 });

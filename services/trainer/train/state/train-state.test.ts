@@ -76,7 +76,7 @@ for (const { first, next, reset, slots, updates } of entries) {
   });
 }
 
-test('a trained tensor keeps its values in the training state when a later stage freezes it', () => {
+test("freezing a tensor in a later stage preserves the tensor's trained values", () => {
   const state = trainedKernel(adam);
   enterStage(state, [bias], { optimizer: adam, reset: true, source });
   assert.deepEqual([...(state.get(kernel.name) as TensorState).value], [7, 7]);
@@ -140,7 +140,7 @@ test('loading a training state fails, naming the file, if its version or file ki
   }
 });
 
-test('a training state does not match a stage with other trainable tensors, optimizer state or EMA', () => {
+test('a training state is incompatible with a stage whose trainable tensors, optimizer or EMA differ', () => {
   const state = trainedKernel(adam);
   const isEnteredWith = (specs: WeightSpec[], optimizer: Optimizer, stage = 1) => isEntered(state, specs, { optimizer, stage }); // biome-ignore format: one line
   assert.deepEqual(
@@ -180,7 +180,7 @@ test("a state's bytes and digest do not depend on the insertion order of tensors
   assert.deepEqual([stateDigest(reversed), encodeState(reversed)], [stateDigest(state), encodeState(state)]);
 });
 
-test('adding batch norm statistics to a training state leaves already trained values unchanged', () => {
+test('adding batch norm statistics to a training state does not overwrite existing tensors', () => {
   const state = trainedKernel(sgd);
   holdStatistics(state, [kernel.name, bias.name], source);
   assert.deepEqual(Array.from(state.values(), ({ value, updates }) => [...value, updates]), [[7, 7, 5], [3, 0]]); // biome-ignore format: one tensor a row

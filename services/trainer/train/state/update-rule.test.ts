@@ -150,7 +150,7 @@ test("AdamW's weight decay is decoupled from the gradient and skips biases", () 
   });
 });
 
-test("each tensor's learning rate is scaled by its own factor", () => {
+test('a weight update applies per-tensor learning rate multipliers', () => {
   const { values } = update({ learningRate: 0.5, rule: { rateFactors: [0.25, 1, 1] } });
   assert.deepEqual(values, {
     'backbone/a/kernel': [1 - 0.25, -2],

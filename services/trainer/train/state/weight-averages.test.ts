@@ -60,7 +60,7 @@ function averagedState(): TrainState {
   return state;
 }
 
-test('a stored state keeps both the weights and their EMA, and the digest covers the EMA', () => {
+test('a checkpoint stores the EMA weights and includes them in its checksum', () => {
   const state = averagedState();
   const again = decodeState(encodeState(state), 'stored');
   assert.deepEqual(again, state);

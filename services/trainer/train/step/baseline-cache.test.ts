@@ -25,7 +25,7 @@ test('a cached baseline evaluation is reused only for the same weights and train
   assert.deepEqual(await reported(cache, tested(4), { rank: 1 }), tested(4));
 });
 
-test('a baseline evaluation is repeated if it had bad samples or its cache file is corrupt', async (context) => {
+test('a cached baseline evaluation is not reused if samples were unreadable or the cache file is corrupt', async (context) => {
   const cache = await temporaryFolder(context);
   await reported(cache, tested(1, 1));
   assert.deepEqual(await reported(cache, tested(2)), tested(2));

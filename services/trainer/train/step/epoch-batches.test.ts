@@ -53,7 +53,7 @@ function takenAt(step: number, shard: number): number[] {
   return [...order].slice(3 * (step - 11), 3 * (step - 10));
 }
 
-test("a micro-batch contains its step's samples with the current epoch's augmentation", async () => {
+test('a micro-batch contains the samples scheduled for the step, augmented for the current epoch', async () => {
   const { cached, make } = batchesOf(null);
   const taken = takenAt(12, 2);
   assert.deepEqual(
@@ -83,7 +83,7 @@ test('mixup on features blends each sample with a partner that is reproducible f
   }
 });
 
-test('images for pixel-level mixup are prefetched one micro-batch ahead, but not past the last step', async () => {
+test('mixup on images prefetches exactly one micro-batch ahead', async () => {
   const { make, loaded } = batchesOf({ alpha: 1, at: 'pixels' });
   const places = [[11, 1], [11, 2], [12, 1], [12, 2]] as const; // biome-ignore format: a table
   const all = places.map(([step, shard]) => takenAt(step, shard));

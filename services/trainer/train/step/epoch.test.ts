@@ -32,7 +32,7 @@ test('an epoch halted by agreement of all trainers can be resumed and completed'
   assert.deepEqual([appliedStep, sums.count], [perEpoch, 19]);
 });
 
-test('gradients computed during a pause in training are reused when training resumes', async () => {
+test("a paused trainer precomputes the next step's gradients and uses them after resuming", async () => {
   const gradients = noGradients();
   const halted = anEpoch({ gradients, plan: () => haltingPlan });
   const { appliedStep, computeNext } = await halted.trained;
@@ -62,7 +62,7 @@ test('the end-of-epoch checkpoint is requested only after the last step of the e
   );
 });
 
-test("the epoch's running totals are recorded after each step, so that a halted epoch can resume", async () => {
+test('an epoch records its step number and cumulative sample count after every step', async () => {
   const { trained, done, places } = anEpoch({ steps: [2, perEpoch] });
   await trained;
   assert.deepEqual(
@@ -142,7 +142,7 @@ test('an unreadable sample stays in the batch with weight 0 and is not counted',
   );
 });
 
-test("class weights scale each sample's loss, and the total is still divided by the number of samples", async () => {
+test("class weights scale each sample's loss but not the sample count used for averaging", async () => {
   const classWeights = Array.from({ length: 19 }, (_, label) => 0.5 + label);
   const { trained, seen, contributed } = anEpoch({ classWeights });
   assert.equal((await trained).sums.count, 19);
@@ -315,7 +315,7 @@ test('an epoch fails if all of its samples are unreadable', async () => {
   });
 });
 
-test('an epoch that is paused early does not fail, even if all samples so far were unreadable', async () => {
+test('pausing an epoch before any readable sample was seen is not an error', async () => {
   assert.equal((await anEpoch({ bad: samplesOf(1), plan: () => haltingPlan }).trained).appliedStep, 1);
 });
 

@@ -150,7 +150,7 @@ test('evaluation on the test set also reports confidence histograms and misclass
   );
 });
 
-test('evaluation reports a separate sample count and loss for each dataset partition, in order', async () => {
+test('evaluation reports a sample count and loss for each data partition, sorted by partition number', async () => {
   const asked: number[] = [];
   // A sample's only feature is its number, and so is its loss.
   const features = {

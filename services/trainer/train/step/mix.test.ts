@@ -112,7 +112,7 @@ test("CutMix's label ratio equals the share of the area outside the pasted box",
   );
 });
 
-test('a CutMix box in the center of an image covers the area that the mixing ratio specifies', () => {
+test('a centered CutMix box leaves a fraction of the image uncovered that matches the mixing ratio', () => {
   const side = 200;
   const grid = { offset: 0, height: side, width: side, channels: 1 };
   for (const share of [0, 0.25, 0.5, 0.9, 1]) {
@@ -148,7 +148,7 @@ test('mixup does not round float32 features', () => {
   assert.deepEqual([...rows], [10.75, 12.25]);
 });
 
-test('the center and edges of a CutMix box are rounded down to the grid', () => {
+test('CutMix box coordinates are rounded down to whole pixels', () => {
   const rows = Uint8Array.from({ length: 2 * 35 }, (_, i) => Number(i >= 35));
   const mix: Mix = { at: 'pixels', share: 0.75, cut: { x: 0.5, y: 0.7 } };
   const grid = { offset: 0, height: 5, width: 7, channels: 1 };

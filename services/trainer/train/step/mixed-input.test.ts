@@ -43,7 +43,7 @@ test('pixel-level mixup blends the images before the frozen layers run', async (
   assert.equal(loaded.length, 3);
 });
 
-test('the determinism check rejects an engine whose two runs differ, even only in the sign of a zero', () => {
+test('the determinism check fails if one run outputs 0 and the other outputs -0', () => {
   assert.equal(computeTwice('x', () => Float32Array.of(1))[0], 1);
   const zeros = [0, -0];
   const changing = () => Float32Array.of(zeros.pop() as number);

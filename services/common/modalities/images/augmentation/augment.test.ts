@@ -120,7 +120,7 @@ async function coordinates(width: number, height: number): Promise<Uint8Array> {
     .toBuffer();
 }
 
-test('a crop has the sampled area and aspect ratio, anywhere in the image', async () => {
+test('random crops stay within the configured ranges of area and aspect ratio', async () => {
   const [width, height] = [200, 100];
   const image = await coordinates(width, height);
   const large: ImageGeometry = { height: 50, width: 50, resize: 'squash' };
@@ -171,7 +171,7 @@ test('image augmentation is deterministic for a given seed, copy index and sampl
   for (const other of others) assert.notDeepEqual(other, first);
 });
 
-test('non-image bytes are a bad sample, with or without a crop', async () => {
+test('augmenting a file that is not an image throws BadSample', async () => {
   const options = { geometry, stream: keyedStream(1, 'augment', 0, 'a') };
   for (const augment of [
     [{ kind: 'flip', axis: 'horizontal' }],

@@ -86,7 +86,7 @@ it('boxes and masks are transformed consistently with the augmented pixels', asy
 
 const input = { width: 40, height: 30 };
 
-it('without augmentation, image coordinates map to the model input for resize modes squash, pad and crop', () => {
+it('image corners map to the expected model input coordinates in each resize mode', () => {
   const [wide, high] = [{ width: 200, height: 100 }, { width: 100, height: 200 }]; // biome-ignore format: a table
   for (const [fit, from, corners] of [
     [{ resize: 'squash' }, wide, [0, 0, 40, 30]],
@@ -113,7 +113,7 @@ function sourceOf([x, y]: readonly [number, number], step: Step): readonly [numb
   return [across + input.width / 2, down + input.height / 2];
 }
 
-it("inverting a view's augmentation steps maps a point back to its original position", () => {
+it('a point in an augmented image maps back to its position in the original image', () => {
   const augment: readonly Augmentation[] = [
     whole,
     { kind: 'flip', axis: 'vertical' },

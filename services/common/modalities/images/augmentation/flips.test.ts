@@ -11,7 +11,7 @@ const [across, upright] = [
   augmentationOf({ flip: { axis: 'vertical' } }),
 ];
 
-test('augmented copies of an image with identical flips are detected as duplicates', () => {
+test('two augmented copies of an image count as duplicates if they are flipped the same way', () => {
   for (const augment of [[across], [across, upright], [across, upright, across]]) {
     const alike = duplicateViews({ ...job, data: { augment, views: 8 } });
     const mirrored = (id: string, view: number): string => {

@@ -19,7 +19,7 @@ const byte = (value: number): number => Math.min(255, Math.max(0, Math.round(val
 const at = (pixels: ArrayLike<number>, x: number, y: number, c: number): number =>
   pixels[(y * side + x) * 3 + c] as number;
 
-test('operations with a magnitude are the identity at magnitude 0', () => {
+test('RandAugment operations other than autocontrast and equalize change nothing at magnitude 0', () => {
   for (const name of Object.keys(operations)) {
     if (name === 'autoContrast' || name === 'equalize') continue;
     // No pixel reaches the solarization threshold at magnitude 0.

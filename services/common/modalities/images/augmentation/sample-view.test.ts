@@ -12,7 +12,7 @@ function drawing(...shares: number[]): RandomStream {
   return { uniform, below, uint32: () => below(2 ** 32) };
 }
 
-test('image augmentation computes the expected crop, flips and color changes from a fixed random sequence', () => {
+test('image augmentation picks the expected crop, flips and color changes for given random numbers', () => {
   const augment = [
     augmentationOf({ flip: { axis: 'horizontal' } }),
     augmentationOf({ rotate: { degrees: 30 } }),

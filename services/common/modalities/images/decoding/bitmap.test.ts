@@ -75,7 +75,7 @@ test('the BMP decoder reads 4-bit, 24-bit and 32-bit images', () => {
   }
 });
 
-test('the BMP decoder reads rows that are longer than four bytes', () => {
+test('the BMP decoder reads pixel rows that span several 32-bit words', () => {
   const redsOf = (kind: BitmapKind) =>
     readBitmap(bitmapFile(kind))
       .pixels.filter((_, i) => i % 3 === 0)

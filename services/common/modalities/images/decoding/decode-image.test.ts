@@ -157,7 +157,7 @@ test("resize mode crop applies the model's crop fraction", async () => {
     assertNear(colourAt(pixels, big, x, y), green, 25);
 });
 
-test('center and edge crops select exactly the expected pixels when the crop fraction is below 1', async () => {
+test('center and edge crops of an image contain exactly the expected pixels', async () => {
   // 8 x 4 pixels are 0.7 of 11 x 5, rounded down, so that none of these images is scaled.
   const geometry: ImageGeometry = { width: 8, height: 4, resize: 'crop', cropFraction: 0.7 };
   for (const [width, height, end, left, top] of [

@@ -195,7 +195,7 @@ test('a BMP file is decoded to RGB pixels', async () => {
   assert.deepEqual([...(await levelsOf(file))], [30, 20, 10]);
 });
 
-test('a pure blue drawing with a transparent background is flattened onto black', async () => {
+test('the transparent background of a pure blue drawing becomes black', async () => {
   const drawn = sharp(Uint8Array.of(0, 0, 0, 0, 0, 0, 200, 255), { raw: { width: 2, height: 1, channels: 4 } });
   assert.deepEqual([...(await levelsOf(await drawn.png().toBuffer()))], [0, 0, 0, 0, 0, 200]);
 });

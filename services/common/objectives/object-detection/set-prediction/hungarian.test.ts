@@ -10,7 +10,7 @@ function leastCost([row, ...others]: readonly number[][], pairs: number): number
   return Math.min(leastCost(others, pairs), ...row.map((cost, column) => cost + leastCost(without(column), pairs - 1)));
 }
 
-it('Hungarian matching finds the least cost of an exhaustive search, for any shape and with ties', () => {
+it('Hungarian matching finds the same minimum cost as an exhaustive search on random matrices', () => {
   const rows = (length: number) => fc.array(fc.integer({ min: -9, max: 9 }), { minLength: length, maxLength: length });
   const matrices = fc.nat(6).chain((columns) => fc.array(rows(columns), { maxLength: 6 }));
   fc.assert(

@@ -45,7 +45,7 @@ describe('set prediction targets', () => {
   });
 });
 
-it('an object query decodes to its best real class and a box clipped to the image', () => {
+it('a DETR object query is decoded to its top class other than "no object", with a clipped box', () => {
   const output = Float32Array.of(-99, 0, 0, 0, 0.5, 0.5, 0.5);
   assert.deepEqual(decodeQueries(output, 1), [{ label: 1, score: 0.5, box: [0, 0.25, 0.25, 0.5] }]);
 });

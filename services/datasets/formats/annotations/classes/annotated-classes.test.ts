@@ -19,7 +19,7 @@ function listed(names: readonly string[], samples: readonly (readonly number[])[
 
 const asked = { labels: 'boxes', location: '/data' } as const;
 
-test('the class list contains only classes that have annotations, sorted by name with background first', () => {
+test('classes without any annotation are left out of the class list', () => {
   const list = listed(['zebra', 'unused', 'ant', 'background'], [[0, 3], [2], [0]]);
   assert.deepEqual(annotatedClasses(list, ['train', 'train', 'test'], asked), ['background', 'ant', 'zebra']);
   assert.deepEqual(annotatedClasses(list, ['train', 'train', 'test'], { ...asked, labels: 'classes' }), []);

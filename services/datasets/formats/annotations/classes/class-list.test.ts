@@ -52,7 +52,7 @@ test('class list files are recognized by conventional names such as classes.txt 
   assert.deepEqual([...lists, ...others].filter(isClassList), lists);
 });
 
-test('among several class list files, the one with the highest-priority name is used', async (context) => {
+test('class names are read from data.yaml in preference to classes.txt and other class list files', async (context) => {
   const folder = await temporaryFolder(context);
   const files = ['data.yaml', 'classes.txt', 'obj.names', '_classes.csv', 'pets.yaml', '_darknet.labels'];
   await writeFiles(folder, Object.fromEntries(files.map((file) => [`set/${file}`, 'names: [cat]'])));

@@ -119,7 +119,7 @@ test('a Roboflow COCO export keeps its train, valid and test folders as splits',
   assert.deepEqual(warnings, ['1 class never occurs: cat']);
 });
 
-test('COCO train and valid folders are not used as splits if a third folder also has images', async (context) => {
+test('a COCO dataset is split again, with a warning, if some images are outside its train and valid folders', async (context) => {
   const root = await temporaryFolder(context);
   const setsOf = async (): Promise<unknown> => (await loadImages(root)).taken.map(({ set }) => set);
   for (const set of ['train', 'valid', 'more']) {
@@ -246,7 +246,7 @@ test('malformed optional fields in a COCO file are ignored', async (context) => 
   assertMessages(found.warnings, [/\["annotations\.attribution"\]$/]);
 });
 
-test('Label Studio boxes are rescaled to the real image size only if the declared aspect ratio matches', async (context) => {
+test('Label Studio boxes annotated on a resized image are rescaled only if the aspect ratio is unchanged', async (context) => {
   const root = await temporaryFolder(context);
   for (const [width, height, line, warned] of [
     [16, 12, 'a.jpg dog 0.5 1 2 2', /are rescaled/],
@@ -262,7 +262,7 @@ test('Label Studio boxes are rescaled to the real image size only if the declare
   }
 });
 
-test('a COCO file with a standard name takes precedence over other COCO files', async (context) => {
+test('the COCO reader prefers result.json over a file with a nonstandard name such as draft.json', async (context) => {
   const root = await folderWith(context, {
     'draft.json': list({ annotations: [{ ...dog, category_id: 3 }] }),
     'draft.json.bak': list(),

@@ -45,7 +45,7 @@ for (const [what, polygons, counts] of drawnByCoco) {
   });
 }
 
-test('an instance mask is built from the first available of polygons, RLE and bounding box', () => {
+test('instance mask rasterization prefers polygons over RLE, and RLE over the bounding box', () => {
   const runs = { ...size, counts: [9, 2, 69] };
   for (const [object, borders] of [
     [{ edges: [1, 2, 3, 5] }, [10, 13, 18, 21]],

@@ -79,7 +79,7 @@ test('COCO: a wrong number of keypoints is rejected only if the task needs keypo
   assert.equal((await loadImages(root)).taken.length, 1);
 });
 
-test('YOLO: keypoints follow the box coordinates, with or without a visibility flag', async (context) => {
+test('YOLO keypoints are parsed with or without a visibility flag', async (context) => {
   for (const [numbers, line] of [
     [3, '0.25 0.5 2 0.1 0.1 0'],
     [2, '0.25 0.5 0 0'],
@@ -214,7 +214,7 @@ test('COCO: skeleton links are read as 0-based if any link uses the index 0', ()
   );
 });
 
-test('COCO: the keypoints file is preferred if the task needs keypoints', async (context) => {
+test("keypoint detection reads COCO's person_keypoints_val.json instead of instances_val.json", async (context) => {
   const [withPoints, without] = [coco({ keypoints: [1, 2, 2, 0, 0, 0, 0, 0, 0] }), coco({}, {})];
   const root = await folderWith(context, {
     'person_keypoints_val.json': withPoints['list.json'],

@@ -120,7 +120,7 @@ test('a dataset with both semantic and instance masks uses the semantic masks, w
   assert.deepEqual(other.manifest.classes, ['background', '1', '2', '3']);
 });
 
-test('a second set of masks with a different naming pattern is reported as unused', async (context) => {
+test('a warning names the unused masks if a dataset has two alternative mask folders', async (context) => {
   const files = await drawFiles(20, (i) => ({
     [`images/${i}_training.png`]: noise(`${i}`),
     [`manual/${i}_manual1.png`]: stripes(binary),
@@ -129,7 +129,7 @@ test('a second set of masks with a different naming pattern is reported as unuse
   assertMessages((await indexFiles(context, task, files)).warnings, [/manual\/0_manual1\.png.*further masks/]);
 });
 
-test('the mapping from pixel values to classes is inferred from all masks', async (context) => {
+test('a class is detected even if it appears in only 2 of 60 masks', async (context) => {
   const files = await drawFiles(60, (i) => ({
     [`images/${100 + i}.png`]: noise(`${i}`),
     [`masks/${100 + i}.png`]: stripes(i === 1 || i === 58 ? binary : [0]),

@@ -147,7 +147,7 @@ test('a gray+alpha pixel decodes to its gray level, or to 0 if it is transparent
   assert.deepEqual([kind, ...values], ['grey', 9, 0]);
 });
 
-test('the alpha channel of an RGBA PNG decodes as grayscale', async () => {
+test('the PNG decoder can return the alpha channel of an RGBA image as a grayscale image', async () => {
   const { kind, white, values } = await pngValues(pngOf([[0, 1, 2, 3, 40]], { type: 6 }), undefined, 'alpha');
   assert.deepEqual([kind, white, ...values], ['grey', 255, 40]);
 });

@@ -19,7 +19,7 @@ function sampleOf(name: string, classes: readonly number[]): SuggestedSample {
   return { name, size, doubt: 1, label: { kind: 'masks', packed: packAnnotations({ kind: 'mask', ...size, mask }) } };
 }
 
-test('masks round-trip, whatever the index of the background class', async (context) => {
+test('exported segmentation masks are read back with the same class for every pixel', async (context) => {
   const known = fc.constantFrom(['background', 'a "b"', 'c'], ['a "b"', 'background', 'c'], ['a', 'c, d']);
   const label = fc.constantFrom(0, 1, ignoreIndex);
   const mask = fc.array(label, { minLength: places, maxLength: places });

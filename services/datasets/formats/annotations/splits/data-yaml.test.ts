@@ -108,7 +108,7 @@ test('runs of older releases ignore the splits in data.yaml', async (context) =>
   );
 });
 
-test('the dataset root is the deepest folder that contains all splits', async (context) => {
+test('the dataset folder is inferred as the common parent of the split paths in data.yaml', async (context) => {
   const root = await folderWith(context, {
     'pets/images/a/1.jpg': '',
     'pets/more/b/1.jpg': '',
@@ -149,7 +149,7 @@ test('a data.yaml in the parent folder provides class names but not splits', asy
   assert.deepEqual([names, taken.map(({ set }) => set)], [['cat'], [undefined, undefined]]);
 });
 
-test('relative split paths in data.yaml are resolved against the YAML folder or the dataset root', async (context) => {
+test('relative split paths in data.yaml are resolved to existing folders', async (context) => {
   const root = await folderWith(context, { 'a/1.jpg': '', 'cfg/a/1.jpg': '', 'pets/a/1.jpg': '' });
   for (const [yaml, within, folder] of [
     ['train: a\nval: a', undefined, 'cfg/a'],

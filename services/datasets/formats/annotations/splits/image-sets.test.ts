@@ -119,7 +119,7 @@ test('the entry v1/a.jpg in train.txt does not match v2/a.png, except in runs of
   assert.deepEqual(await known(false), ['train', 'none', 'test', 'validation']);
 });
 
-test('unlisted images are skipped only if train.txt and a validation or test list both exist', async (context) => {
+test('images that no split file lists are skipped if both train.txt and valid.txt or test.txt exist', async (context) => {
   const root = await folderWith(context, { 'train.txt': ' a \n', 'valid.txt': 'b\n', 'test.txt': 'c\n' });
   const images = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
   const inNone = async (...files: readonly string[]) => {

@@ -18,7 +18,7 @@ for (const [sets, warned] of cases) {
   });
 }
 
-test("a dataset's own splits are used only if every image is assigned to a split", () => {
+test('predefined splits are used only if every image belongs to one of them', () => {
   const kept = cases.map(([sets]) => sets).filter((sets) => haveSplits(sets.map((set) => ({ set }))));
   assert.deepEqual(kept, [['train', 'test']]);
 });

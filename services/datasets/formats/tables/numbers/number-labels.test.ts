@@ -128,11 +128,11 @@ test('strict number parsing rejects a regression label that is blank, infinite o
     });
 });
 
-test('labels are rejected if both "." and "," could be decimal or thousands separators', () => {
+test('a column with the regression labels 1.250 and 2,375 is rejected because the decimal mark is ambiguous', () => {
   assert.throws(() => readNumbers(column(['1.250', '2,375'], ','), 'x'), /:2: .*"1\.250", .* 1\.25 or 1250;/);
 });
 
-test('an ambiguous regression label such as 1,250 is interpreted using the rest of the table', () => {
+test('a label such as 1,250 is read as 1.25 or 1250 depending on the CSV delimiter and the other labels', () => {
   for (const [labels, separator, last, isReported] of [
     ['1,250 2,375', ';', 2.375, false],
     ['1,250 2,375', ',', 2375, false],
@@ -152,7 +152,7 @@ test('an ambiguous regression label such as 1,250 is interpreted using the rest 
   }
 });
 
-test('a regression label is an outlier if it is ten times as far from the median as the other labels', () => {
+test('up to three regression labels that are very far from the median are reported as outliers', () => {
   const near = Array.from({ length: 11 }, (_, i) => 100 + i);
   const far = (...others: readonly number[]) => findOutliers(Float64Array.from([...near, ...others]));
   // The median is 105 or 106, and the others are within 6 of it.

@@ -120,7 +120,7 @@ testCases('a mask may contain infinities, although weights may not', [
   ['Min', [[1, 2], [0, Number.POSITIVE_INFINITY]], [0, 2]],
 ]);
 
-test('arithmetic with a scalar is imported as a Rescaling layer unless the scale or offset is infinite', () => {
+test('an ONNX Add or Div with a finite, nonzero scalar is imported as a Rescaling layer', () => {
   const kindOf = (operation: string, number: number): string => {
     const net = modelBuilder();
     translated(operation, [symbolicInput([2], net), number], { net });

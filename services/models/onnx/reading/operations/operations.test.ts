@@ -18,7 +18,7 @@ test('standard operators are accepted at opset 7, with or without the ai.onnx do
   refuses(modelOf('ai.onnx.ml:Relu'), /unsupported .*\(ai\.onnx\.ml\.Relu, /);
 });
 
-test('if several ONNX operators are unsupported, the error names a quantized or fused one first', () => {
+test('the unsupported-operator error names a quantized or fused operator in preference to others', () => {
   for (const name of ['QLinearConv', 'DynamicQuantizeLinear', 'ConvInteger', 'MatMulNBits', 'MatMulBnb4']) {
     refuses(modelOf('Loop', 'Attention', name), new RegExp(`quantized .* \\(${name}, first at the node "2"\\)`));
   }

@@ -66,7 +66,7 @@ testCases('training-mode batch normalization of a constant uses batch statistics
   ['BatchNormalization', [[[1], [7]], [1], [0], [5], [5]], [[-0.6], [0.6]], { epsilon: 16, training_mode: 1 }],
 ], []);
 
-test('batch normalization keeps the file’s momentum, which defaults to 0.9', () => {
+test('ONNX import reads the momentum attribute of BatchNormalization, with a default of 0.9', () => {
   const momentum = (attributes: Attributes): unknown => {
     const net = modelBuilder();
     translated('BatchNormalization', [symbolicInput([1, 1], net), [1], [0], [0], [1]], { attributes, net });

@@ -42,7 +42,7 @@ test('an ONNX initializer counts as a trainable parameter unless it is a scalar 
   );
 });
 
-test('rescaling and erf give correct values when applied to ONNX constants', () => {
+test('constant folding computes correct values for scale-and-offset and erf operations', () => {
   assertNear(rescaled(modelBuilder(), floats([1, 2]), { scale: 3, offset: 10 }), [13, 16]);
   assert.deepEqual([-20, 20].map(erf), [-1, 1]);
 });

@@ -100,7 +100,7 @@ test('concatenating a tensor with empty tensors returns it unchanged', () => {
   assert.equal(concatenated(net, [someNumbers([0, 6, 3]), x], 0), x);
 });
 
-test('ONNX import can merge transposed axes in a reshape without reordering the data', () => {
+test('ONNX import keeps the memory layout of a tensor for a Reshape that merges two transposed axes', () => {
   const { net, x } = started();
   const merged = reshaped(net, transposed(x, [0, 2, 1]), [12, 6]) as SymbolicTensor;
   assert.deepEqual(memoryOrder(merged), [1, 0]);
@@ -112,7 +112,7 @@ test('ONNX import adds no extra layer for a no-op gather, zero-width padding or 
   assert.equal(arranged(net, x, [2, 0, 1]), arranged(net, x, [2, 0, 1]));
 });
 
-test('ONNX import inserts an axis of size 1 without reordering the data', () => {
+test('ONNX import keeps the memory layout of a tensor for a Reshape that inserts an axis of size 1', () => {
   const { net, x } = started();
   assert.deepEqual(memoryOrder(reshaped(net, x, [4, 6, 1, 3]) as SymbolicTensor, [2]), [0, 1, 2, 3]);
 });

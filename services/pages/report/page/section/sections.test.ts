@@ -72,7 +72,7 @@ test("the epoch table has a row per epoch, with a star on each stage's best epoc
   assert.match(words, / 3 block .* 4 ★ block [\d.]+ 0\.1000 60\.0 % 90\.0 %/);
 });
 
-test('the cache section shows its savings and omits zero counts', () => {
+test('the feature cache section shows cache usage and omits counters that are zero', () => {
   const choice = {
     level: 'conv',
     chosen: 'compute',
@@ -132,7 +132,7 @@ test('the near-duplicates section shows the similar pairs and the number of samp
   assert.match(words, / 99\.87 % similar test: a train: b$/);
 });
 
-test('the ranking section lists blocks with the gradient-to-weight ratio that determined their order', () => {
+test('the ranking section shows the gradient-to-weight ratio of each model block', () => {
   const ranking = { samples: 64, blocks: [{ block: 'top', ratio: 0.25, gradient: 0.5, weights: 2 }] };
   const [section] = rankingSection(data({ ranking }));
   assert.match(section ? wordsOf(section) : '', / 64 training samples, .* top 0\.25 0\.5 2$/);
@@ -180,7 +180,7 @@ test("the model card's example code preprocesses images as in training", () => {
   assert.doesNotMatch(inOrder.join(), /::-1|reverse/);
 });
 
-test('the calibration section points out overconfident and underconfident bins even if they cancel out', () => {
+test('the calibration section warns of miscalibrated bins even if mean confidence equals mean accuracy', () => {
   const calibration = [
     { count: 0, correct: 0, confidence: 0 },
     { count: 10, correct: 8, confidence: 0.6 },
@@ -244,7 +244,7 @@ test('the test results section states how many crops each prediction is averaged
   assert.match(words, / 10 70 dog \(1\) dog .* 10 – cat \(1\) By size size AP small 5$/);
 });
 
-test('the report header says why a model is not served, and suggests --set options for the next run', () => {
+test('the report header shows why a model was not deployed and which --set options to try next', () => {
   const advice = { reason: 'it still learns', set: ['epochs=6', 'data.augment=[{flip: {}}]'] };
   const body = summaryHeader(data({ advice, serving: { isServed: false, reason: 'no better' } }));
   assert.match(
@@ -327,7 +327,7 @@ test("a rolled-back stage's summary shows its metric drop and the state that was
   assert.match(card(4, 1), /<dd>2<\/dd>.*to the state of epoch 2:/);
 });
 
-test('the header shows correct predictions, time, steps and trainers', () => {
+test('the report header shows the test accuracy, run time, step count and trainer count', () => {
   const words = wordsOf({ id: '', title: '', body: summaryHeader(data({}, { accuracy: 0.57, count: 100 })) });
   assert.match(
     words,
@@ -401,7 +401,7 @@ test("epochs missing from the event log still count toward the report header's e
   assert.doesNotMatch(wordsOf(stagesSection(usual)), /no breakdown/);
 });
 
-test('a task without accuracy has no accuracy column and no confidence interval', () => {
+test('the report omits the accuracy column and confidence interval for a task with no accuracy metric', () => {
   const epochs = usual.history.epochs.map(({ accuracy: _accuracy, ...one }) => one);
   assert.doesNotMatch(wordsOf(curvesSection({ ...usual, history: { epochs, epochsMissing: 0 } })), /training accuracy/);
   const { accuracy: _accuracy, ...figures } = usual.report.test;

@@ -20,6 +20,6 @@ it("the time section shows each activity's duration and its share of the total",
   assert.match(text, / Start-up 10\.0 s 20\.0 % .* Steps 25\.0 s 50\.0 % .* Export 1\.0+ s 2\.0 % /);
 });
 
-it('the time section shows a note instead of a table for an older report', () => {
+it('the time section shows a note instead of a table if the run recorded no timings', () => {
   assert.match(timeText({}), /did not record its time[^%]*$/);
 });

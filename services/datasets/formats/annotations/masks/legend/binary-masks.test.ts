@@ -214,7 +214,7 @@ test('an all-black mask image with transparency is read from its alpha channel',
   }
 });
 
-test('gray mask pixels that do not fill a 3 x 3 square are treated as anti-aliasing, not as a class', async () => {
+test('a gray area smaller than 3 x 3 pixels in a black-and-white mask does not become a class', async () => {
   for (let lacking = 0; lacking < 9; lacking++) {
     const mask = maskValues([...Array(9).fill(100).with(lacking, 0), 0, 0, 255], { width: 3 });
     assert.deepEqual(await readAfter([mask], mask), [...Array(11).fill(0), 255], `pixel ${lacking}`);

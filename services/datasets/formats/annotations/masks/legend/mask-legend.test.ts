@@ -84,7 +84,7 @@ for (const [what, files, values, classes] of meanings) {
 
 const gray = { kind: 'grey', palette: [] } as const;
 
-test('one atypical mask does not change how the other masks are read', async (context) => {
+test('one mask with unusual pixel values does not change the classes of the other masks', async (context) => {
   const lists = [{}, listOf(2), listOf(3), { 'classes.txt': 'sky\nroad\nwood' }];
   const usual = [
     [0, 255],
@@ -114,7 +114,7 @@ test('one atypical mask does not change how the other masks are read', async (co
   }
 });
 
-test('mask value 255 means unlabeled only if it appears in the same masks as class indices', async (context) => {
+test('pixel value 255 is read as unlabeled if masks contain it together with class indices such as 1', async (context) => {
   const whiteNextTo = async (levels: number[]) =>
     (await legendOf(context, {}, [...Array(10).fill([0, 255]), ...Array(10).fill(levels)])).classOf(255, gray);
   assert.deepEqual([await whiteNextTo([0, 1]), await whiteNextTo([0, 1, 255])], ['255', null]);
