@@ -10,7 +10,7 @@ const output = (entryPoint: string | undefined, inputs: readonly string[], chunk
   imports: chunks.map((path) => ({ path, kind: 'import-statement' as const })),
 });
 
-test('selecting tests by changed file picks the non-slow tests that import the file, even indirectly', () => {
+test('a source change selects the fast tests that import the changed file, directly or indirectly', () => {
   const tests = ['a.test.ts', 'b.test.ts', 'b.slow.test.ts', 'run.test.ts'].map((name) => ({ in: name }));
   const outputs = {
     'a.mjs': output('a.test.ts', ['a.test.ts', 'a.ts'], ['chunk.mjs']),
@@ -29,7 +29,7 @@ test('selecting tests by changed file picks the non-slow tests that import the f
   assert.deepEqual(reach('README.md'), ['', 2]);
 });
 
-test('selecting tests by changed file picks tests that spawn a trainer if trainer code changed', () => {
+test('a change to trainer code selects the tests that spawn a trainer process', () => {
   const outputs = {
     'asks.mjs': output('asks.test.ts', ['asks.test.ts', 'services/trainer/inference/inference-process.ts']),
     'other.mjs': output('other.test.ts', ['other.test.ts']),

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../test/support/fixtures/temporary-folder.ts';
 import { testProcesses } from './test-processes.mjs';
 
-test('the test runner uses one process per package, and one process per file under test/', () => {
+test('the test runner groups unit tests into one process per package, and isolates each end-to-end file', () => {
   const sources = [
     'services/a/x.test.ts',
     'services/a/deep/y.test.ts',
@@ -21,7 +21,7 @@ test('the test runner uses one process per package, and one process per file und
   );
 });
 
-test('a test process loads all of its test files before running any test', async (context) => {
+test('the test runner loads all test files that share a process before it runs any test', async (context) => {
   const folder = await temporaryFolder(context);
   const [text = ''] = testProcesses([{ in: 'services/a/quick.mjs' }, { in: 'services/a/slow.mjs' }]).values();
   await writeFiles(folder, {

@@ -10,7 +10,7 @@ import { compiledProgram } from './support/compiled-program.ts';
 /** What tells two exports apart although they were loaded twice. */
 const formOf = (exported: object): string => `${exported.constructor?.name} ${Object.keys(exported).sort()}`;
 
-test('a bundled package has the same default export as when it is imported from source', async () => {
+test("bundling an npm dependency into the CLI does not change the dependency's default export", async () => {
   const starter = await compiledProgram('cli');
   const folder = path.dirname(starter);
   const [, packages = ''] = /'(\.\.\/packages-\w+)'/.exec(await readFile(starter, 'utf8')) ?? [];

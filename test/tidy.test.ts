@@ -218,7 +218,7 @@ const rules: readonly Rule[] = [
   },
 ];
 
-test('the repository lint rules find the source files to check', () => {
+test('the repository checks scan more than 100 source files, so they cannot pass vacuously', () => {
   assert.ok(sources.length > 100 && files.length > sources.length, `${sources.length} sources, ${files.length} files`);
 });
 

@@ -7,7 +7,7 @@ import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
 import type { Command } from 'commander';
 import { commandReference } from './command-reference.ts';
 
-test('every public command is listed with all its options', () => {
+test('the generated command reference lists every public command with all its options', () => {
   const entries = commandReference().split('\n- ');
   const check = (command: Command, parent: string): void => {
     const name = `${parent} ${command.name()}`;

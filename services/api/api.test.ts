@@ -122,7 +122,7 @@ test('a command that cannot be spawned throws a ThawError', async () => {
   await assert.rejects(plan('a', { cwd: '/nowhere' }), { name: 'ThawError', message: /^cannot start \S+thaw: / });
 });
 
-test('a successful run yields all events and waits for its process to exit', async (context) => {
+test("the API's run() yields every event of a successful run, and ends after the CLI process exits", async (context) => {
   const events = [{ kind: 'x' }, { kind: 'runEnded', outcome: 'succeeded' }];
   const said = events.map((event) => `echo '${JSON.stringify(event)}'`).join('\n');
   const options = await shellForThaw(context, `${said}\nexec >&-\n: > ended`);
@@ -130,18 +130,18 @@ test('a successful run yields all events and waits for its process to exit', asy
   assert.ok((await readdir(options.cwd)).includes('ended'));
 });
 
-test("omitted options use the CLI's defaults", async (context) => {
+test('the API passes no CLI flags for options that the caller omits', async (context) => {
   const options = await shellForThaw(context, `printf '{"said":"%s"}\\n' "$*"`);
   assert.match(JSON.stringify(await plan('a', options)), / plan a --json"/);
   assert.match(JSON.stringify(await eventsOf(resume('a', options))), / run --resume a --json"/);
 });
 
-test("the error message of a failed API call holds only the last 20000 characters of the CLI's stderr", async (context) => {
+test('an API error message keeps just the end of a very long stderr output', async (context) => {
   const options = await shellForThaw(context, "printf 'first%019996dlast' 0 >&2\nexit 1");
   await assert.rejects(plan('a', options), { code: 'Internal', message: `${'0'.repeat(19_996)}last` });
 });
 
-test('concurrent jobs passed as objects get separate temporary files, which are deleted on failure', async (context) => {
+test('the API writes concurrent job objects to separate temporary files, and cleans up after an error', async (context) => {
   const cwd = await temporaryFolder(context);
   const outer = withJobFile({}, cwd, (first) =>
     withJobFile({}, cwd, (second) => {

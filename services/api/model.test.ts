@@ -76,7 +76,7 @@ test('predict returns predictions in input order, even across several batches', 
   assert.match((await calls()).at(-1) ?? '', / --json$/, 'the largest sample is left to the command');
 });
 
-test('load throws if the server process exits before printing its URL', async (context) => {
+test('loading a model through the API throws if the model server exits before it is ready', async (context) => {
   const { PATH } = await shellPrograms(context, { node: version });
   await assert.rejects(load('out/a', { env: { PATH } }), {
     code: 'Internal',
@@ -91,13 +91,13 @@ test('predict throws with the socket error if a running server drops the connect
   await assert.rejects(model.predict({ text: '' }), { code: 'Internal', message });
 });
 
-test("load throws with the server's error code and message if the model server fails to start", async (context) => {
+test("loading a model through the API throws the model server's own error if that server fails to start", async (context) => {
   const node = `${version}\necho 'error [SourceNotFound] no report' >&2\nexit 1`;
   const { PATH } = await shellPrograms(context, { node });
   await assert.rejects(load('out/a', { env: { PATH } }), { code: 'SourceNotFound', message: 'no report' });
 });
 
-test('the gpus option is passed to the server, even if it is 0', async (context) => {
+test('predict passes "gpus: 0" to the model server as --gpus 0', async (context) => {
   const { options, calls } = await aServer(context, () => [200, {}]);
   await predict('out/a', [], { ...options, gpus: 0 });
   assert.match((await calls()).at(-1) ?? '', / --gpus 0$/);

@@ -4,7 +4,7 @@ import { taskNames } from './task-names.ts';
 import { inferenceCommand, isLowerBetter, metricRules, modelDescription, nounOf, tasks } from './tasks.ts';
 
 for (const kind of ['losses', 'metrics'] as const) {
-  it(`${kind} with the same name have the same definition in every task`, () => {
+  it(`tasks that use the same name for one of their ${kind} also define it identically`, () => {
     const known = new Map<string, unknown>();
     for (const [name, meaning] of taskNames.flatMap((task) => Object.entries(tasks[task].objective[kind]))) {
       assert.deepEqual(known.get(name) ?? meaning, meaning, `"${name}" means two things`);

@@ -73,7 +73,7 @@ test('a resumed run from an older release still treats the label "#N/A" as a cla
   await assert.rejects(prepareAgain({ ...options, out }, await readSavedJob(out)), /found the label "#N\/A"/);
 });
 
-test("a run that was split without the CSV's group column by an older version resumes with the same splits", async (context) => {
+test("a run from an older version, which ignored the CSV's group column, resumes with the same splits", async (context) => {
   const folder = await temporaryFolder(context);
   const classes = ['circle', 'square'];
   await writeTinyJob(folder, { images: { classes, perClass: 12 } });
@@ -122,7 +122,7 @@ test('a language model run started by an older version resumes with the same tok
   }
 });
 
-test('a BERT question-answering run from an older version resumes without token types', async (context) => {
+test('a BERT run that an older version started without token type embeddings resumes with the same model', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyQuestions(folder);
   await writeTinyEncoder(folder, 'bert');
@@ -150,7 +150,7 @@ test('a run that started without TensorFlow resumes on wasm, even if TensorFlow 
   requireSameJob(given, again);
 });
 
-test('a resumed run keeps its original microBatch and views settings', async (context) => {
+test('a resumed run keeps its original micro-batch size and number of augmented views', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const jobText = aTinyJob({ spec: { data: { augment: [{ flip: {} }] }, train: { microBatch: undefined } } });

@@ -55,7 +55,7 @@ test('a job does not wait for uploads of inputs that come from another job or a 
   await requireUploads({ jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir }, path.join(baseDir, 'cache'));
 });
 
-test('an unreachable model hub becomes a NotUploaded error that suggests thaw upload', () => {
+test('if the model hub is unreachable, the error suggests uploading the model with thaw upload', () => {
   const cause = new HubUnreachable('nobody answers');
   const found = new ThawError('SourceNotFound', 'hf:owner/net is not there', { cause });
   const outer = new ThawError('SourceNotFound', 'job.yaml:7:5: hf:owner/net is not there', { cause: found });
@@ -66,7 +66,7 @@ test('an unreachable model hub becomes a NotUploaded error that suggests thaw up
   assert.equal(orNotUploaded(other), other);
 });
 
-test('a failed download of an example dataset is reported as a NotUploaded error', () => {
+test('an example dataset that cannot be downloaded is reported as a missing upload', () => {
   const found = new ThawError('SourceNotFound', 'no example', { cause: new PackageUnreachable('nobody answers') });
   assert.equal((orNotUploaded(found) as ThawError).code, 'NotUploaded');
 });

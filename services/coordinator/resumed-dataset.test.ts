@@ -157,7 +157,7 @@ test('resuming fails and names a deleted or replaced S3 object, even if its size
   }
 });
 
-test("resuming fails if the dataset's bucket returns HTTP 403, except during a coordinator failover", async (context) => {
+test("HTTP 403 from the dataset's bucket fails a normal resume, but does not fail a coordinator failover", async (context) => {
   const { begun, resume } = await runOnBucket(context);
   const s3 = { endpoint: `http://${await serveHttp(context, (_, response) => response.writeHead(403).end())}` };
   await assert.rejects(resume({ s3 }), { code: 'SourceNotFound', message: /403/ });

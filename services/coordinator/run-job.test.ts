@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { orFullDisk } from './run-job.ts';
 
-test('an error is replaced by StorageFailed if the disk has at most 64 KiB free', async (context) => {
+test('a failure on a nearly full disk is reported as StorageFailed instead of the original error', async (context) => {
   const folder = await temporaryFolder(context);
   const silence = new Error('no answer');
   const failing = (place: string) => orFullDisk(place, () => Promise.reject(silence));

@@ -225,7 +225,7 @@ describe('a coordinator', () => {
     ['BrokerLost', true, 'Running'],
     ['Cancelled', true, 'Cancelled'],
   ] as const) {
-    it(`that exits with ${code} marks the run as ${state} ${isReplaced ? 'with' : 'without'} a replacement coordinator`, async () => {
+    it(`${isReplaced ? 'with' : 'without'} failover leaves the run marked as ${state} when it exits with ${code}`, async () => {
       const openNats = () => Promise.reject(new ThawError(code, 'before the broker was there'));
       const { ended } = start(state, { openNats, ...(isReplaced && { dismissed: Promise.resolve() }) });
       await assert.rejects(ended, { code });

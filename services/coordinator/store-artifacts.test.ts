@@ -27,7 +27,7 @@ it('the job definition, model graph, weights and dataset manifest are stored for
   assert.deepEqual([...stored, artifacts.served], [prepared.job, prepared.graph, previousGraph, digestOf('served')]);
 });
 
-it('the shared cache folder is created, unless it is in a bucket', async (context) => {
+it("the coordinator creates the folder for the trainers' shared cache, unless the cache is in a bucket", async (context) => {
   const folder = await temporaryFolder(context);
   const blobs = diskBlobStore(path.join(folder, 'blobs'));
   const sharedFolder = path.join(folder, 'features', 'digits');
@@ -43,7 +43,7 @@ it('the shared cache folder is created, unless it is in a bucket', async (contex
   await assert.rejects(storeArtifacts(blocked, { blobs }), { code: 'StorageFailed', message: /cache\.shared/ });
 });
 
-it('pretrained weights are not copied to the blob store in advance if an earlier run cached their hash', async (context) => {
+it('a later run can serve the same pretrained weights without writing them to its blob store first', async (context) => {
   const folder = await temporaryFolder(context);
   const stored = async (run: string, offers: boolean, value = 3) => {
     const gamma = largeTensor([4], { type: 'F32', origin: `all ${value}` }, () => new Float32Array(4).fill(value));

@@ -34,7 +34,7 @@ it('a coordinator that is waiting to start streams the reason to watching client
   taken.close();
 });
 
-it('waiting for an upload retries after a NotUploaded error, but fails on other errors', async () => {
+it('the coordinator keeps waiting while an upload has not arrived, but fails on any other error', async () => {
   const told: Wait[] = [];
   const waiting = { report: (wait: Wait) => told.push(wait), over: async () => undefined };
   const errors = [
@@ -49,7 +49,7 @@ it('waiting for an upload retries after a NotUploaded error, but fails on other 
   ]);
 });
 
-it('the status message for an unreachable broker suggests applying the Kubernetes egress policy', () => {
+it('if the NATS broker is unreachable, the job status suggests applying the Kubernetes egress policy', () => {
   const { reason, message } = brokerWait(new Error('timeout'));
   assert.equal(reason, 'BrokerUnreachable');
   assert.match(message, /^timeout; .*-n NAMESPACE -f deploy\/k8s\/egress\.yaml/);

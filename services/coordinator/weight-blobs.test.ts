@@ -28,7 +28,7 @@ it("a large text model's weights are split into blobs of about 2^27 values", () 
   ]);
 });
 
-it('adapter weights are stored in the same blob as the other randomly initialized weights', () => {
+it('adapter weights are stored apart from the pretrained weights', () => {
   const kernels = ['text_adapter_down/kernel', 'text_adapter_up/kernel'];
   const specs = kernels.map((name) => ({ name, shape: [4], role: 'kernel' as const }));
   const layer: Layer = { path: 'text', kind: 'Dense', config: {}, inputs: [], weights: specs, outputShape: [4] };
@@ -37,7 +37,7 @@ it('adapter weights are stored in the same blob as the other randomly initialize
   assert.deepEqual(namesIn(adapted, all), [source, [...drawn, ...kernels]]);
 });
 
-it("a pretrained model's original head is stored in a separate blob", () => {
+it("a pretrained model's original head is stored apart from the other weights", () => {
   const withOld = new Map([...weights, ['backbone/head/kernel', hollow(4)]]);
   assert.deepEqual(namesIn(graph, withOld), [source, drawn, ['backbone/head/kernel']]);
 });

@@ -118,7 +118,7 @@ test('the data check reports both labels if two identical texts are labeled diff
   );
 });
 
-test('in action detection, data.maxBadSamples limits the fraction of bad segments, not of bad videos', async (context) => {
+test('in action detection, the data.maxBadSamples limit counts each action segment as one sample', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = ['a.mp4,1,2,run,9', 'a.mp4,3,4,run,9', 'a.mp4,5,4,run,9', 'a.mp4,7,,run,9'];
   await writeFiles(folder, { 'a.mp4': '', 'list.csv': ['path,start,end,label,video_duration', ...rows].join('\n') });
@@ -170,7 +170,7 @@ async function checkedAs(
   return checkData(parseJobFile(aTinyJob({ spec }), 'job.yaml').job.spec, directories, () => {});
 }
 
-test('a conversation without an answer is reported, even if it is the only conversation', async (context) => {
+test('the data check reports a conversation that has no assistant reply', async (context) => {
   for (const answered of [9, 0]) {
     const lines = Array.from({ length: answered }, (_, i) => JSON.stringify({ prompt: `Q${i}`, completion: 'a' }));
     const list = ['{"messages": [{"role": "user", "content": "Who?"}]}', ...lines].join('\n');
@@ -195,7 +195,7 @@ test('an unreadable sample in an S3 bucket is reported with its id and label', a
   );
 });
 
-test('flip augmentation without keypoint pairs causes a warning', async (context) => {
+test('the data check warns about flip augmentation if no left/right keypoint pairs are defined', async (context) => {
   const ids = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
   const coco = JSON.stringify({
     images: ids.map((id) => ({ id, file_name: `${id}.jpg` })),

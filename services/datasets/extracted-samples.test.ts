@@ -26,7 +26,7 @@ test('texts from table cells are cached in one file, each with a byte offset and
   );
 });
 
-test('a text larger than the write buffer does not corrupt the texts that are cached after it', async (context) => {
+test('caching a very long text does not corrupt the next cached text', async (context) => {
   const folder = await temporaryFolder(context);
   const long = await listWithExtraction(folder, 'list', async (list) => {
     list.add('x'.repeat(2 ** 20));
@@ -37,7 +37,7 @@ test('a text larger than the write buffer does not corrupt the texts that are ca
   assert.equal(await readFile(other.file, 'utf8'), 'other');
 });
 
-test('the digests of thousands of extracted texts are returned in order', async (context) => {
+test('each text gets its own SHA-256 digest when thousands of texts are cached in one file', async (context) => {
   const { written } = await listWithExtraction(await temporaryFolder(context), 'list', async (list) => {
     for (let i = 0; i < 2500; i++) list.add(String(i));
     return {};
@@ -49,7 +49,7 @@ test('the digests of thousands of extracted texts are returned in order', async 
   assert.deepEqual([facts.length, facts.at(2500)], [2500, undefined]);
 });
 
-test('a failed or empty text extraction leaves no cache file', async (context) => {
+test("caching a table's texts leaves no file behind if reading fails or finds no texts", async (context) => {
   const folder = await temporaryFolder(context);
   const failing = listWithExtraction(folder, 'list', async (list) => {
     // More than the write buffer holds.
@@ -62,7 +62,7 @@ test('a failed or empty text extraction leaves no cache file', async (context) =
   assert.deepEqual(await readdir(path.join(folder, writtenFolder)), []);
 });
 
-test('caching texts from table cells fails with a storage error if the cache folder is unwritable', async (context) => {
+test("a storage error is raised if a table's texts cannot be written to the cache folder", async (context) => {
   const folder = await temporaryFolder(context);
   await writeFile(path.join(folder, writtenFolder), 'a file where the folder would be');
   await assert.rejects(

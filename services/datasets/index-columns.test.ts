@@ -35,7 +35,7 @@ test('label strings are converted to class indices or regression targets', () =>
   assert.equal(readLabels(column('a'), { ...reading, labels: 'masks' }).numberOf('a'), 0);
 });
 
-test('samples stored in the same file get the same file size and version stamp', async () => {
+test("samples stored in the same file share that file's size and version", async () => {
   const stamps = new DigestColumn(Buffer.from('aabb', 'hex'), 2);
   const found = await readDistinctFiles(['a', 'a', 'b'], async () => ({
     bytes: Float64Array.of(1, 2),

@@ -358,7 +358,7 @@ test('the error for a single-class dataset mentions the samples that were skippe
   });
 });
 
-test('runs of older releases skip the HEIC and JFIF files that those releases did not support', async (context) => {
+test('a run resumed from an older release still skips image types added since, such as HEIC and JFIF', async (context) => {
   const folder = await folderWith(context, { 'set/a/1.heic': '', 'set/a/2.jfif': '', 'set/a/3.png': '' });
   const countBy = async (dataRules: 1 | 2 | 3): Promise<number> => {
     const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
@@ -391,7 +391,7 @@ test('tars selected by a brace pattern form one dataset, which is checked for du
   assert.match(warnings.join(), /2 images .*across splits/);
 });
 
-test('the data.split.group option accepts the value "path" for a dataset of class folders', async (context) => {
+test('splitting with data.split.group set to "path" is allowed for a dataset of class folders', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['a', 'b'], 1));
   const spec = {
     source: 'file:set',
@@ -403,7 +403,7 @@ test('the data.split.group option accepts the value "path" for a dataset of clas
   assert.deepEqual([...listed.ids], ['a/0.png', 'b/0.png']);
 });
 
-test('a spreadsheet error is not accepted as a class, except in runs of older releases', async (context) => {
+test('a spreadsheet error such as #N/A is rejected as a class label', async (context) => {
   const rows = splitNames.flatMap((set) => [`${set}-1.png,a,${set},p`, `${set}-2.png,#N/A,${set},p`]);
   const folder = await folderWith(context, csvRows(rows));
   const spec = { source: 'file:set.csv', split: byHash, of: anySample };
@@ -432,7 +432,7 @@ test('an indexed dataset is flagged as text pairs if its table has a text_pair c
   assert.deepEqual([await arePairsWith('text_pair'), await arePairsWith('note')], [true, undefined]);
 });
 
-test('jobs that read a table with different settings cache its texts in different files', async (context) => {
+test("a table's cached texts are not shared between jobs with different data settings", async (context) => {
   const list = 'text,title,label\nIt rains.,Rain,1';
   const folder = await folderWith(context, { 'a.csv': list, 'b.csv': list });
   const fileOf = async (spec: Partial<DataSpec>, rules: { readonly dataRules?: 3 } = {}) => {
@@ -455,7 +455,7 @@ test('jobs that read a table with different settings cache its texts in differen
 
 const column = (...labels: readonly string[]) => ({ labels, locationOf: () => 'list.csv:2' });
 
-test('runs of older releases parse the label 1.500 as 1.5, even if other labels use decimal commas', () => {
+test('a run resumed from an older release still reads the label 1.500 as 1.5 next to labels like 2,5', () => {
   const numberOf = (areByThemselves: boolean): number =>
     readLabels(column('1.500', '2,5'), {
       labels: 'numbers',

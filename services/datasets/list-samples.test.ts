@@ -94,7 +94,7 @@ test('a split whose keypoint names differ from those of the training set is reje
   );
 });
 
-test('a question answering file is accepted even if the data.format option is imageFolder', async (context) => {
+test('the data.format option does not prevent a question answering file from being read', async (context) => {
   const asked = JSON.stringify({ question: 'Who?', context: 'Ada', answer: 'Ada' });
   const { format } = await listed(context, 'jsonl', [asked, asked, asked], {
     labels: 'answers',
@@ -112,7 +112,7 @@ test('the group field of conversations is recognized when each split is a separa
   assert.match(samples.likelyGroupSource ?? '', /^of conversations .*group/);
 });
 
-test('line numbers and group columns are preserved when per-split tables are merged into one dataset', async (context) => {
+test('samples from separate train, validation and test tables keep their line numbers and group column', async (context) => {
   const list = (label: string) => `text,label,group\nHi,ham,1\nHo,${label},1`;
   const { samples, areParts } = await listed(context, 'csv', [list('ham'), list('spam'), list('ham')], {});
   assert.deepEqual(

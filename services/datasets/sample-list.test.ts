@@ -29,7 +29,7 @@ test('labels or group names that differ only in Unicode normalization are merged
   );
 });
 
-test('inferred group names and annotation class names are Unicode-normalized', () => {
+test('a SampleList merges equivalent Unicode spellings of a group name or object class', () => {
   const list = new SampleList(
     '/data',
     samples.map((sample) => ({ ...sample, likelyGroup: sample.label })),
@@ -61,7 +61,7 @@ test('a SampleList reports the table file and line where a label first occurs', 
   assert.equal(list.separator, undefined);
 });
 
-test('a SampleList rounds time ranges to milliseconds and preserves byte offsets', () => {
+test('a SampleList rounds the start and end times of clips to milliseconds', () => {
   const piece = { id: 'a', file: '/data/a.mp4', label: 'x' };
   const list = new SampleList('/data', [
     { ...piece, timeRange: { start: 0.0014, end: 2.5 }, offset: 0, bytes: 9 },
@@ -77,7 +77,7 @@ test('a SampleList rounds time ranges to milliseconds and preserves byte offsets
   assert.deepEqual([list.at(1)?.timeRange, list.at(1)?.offset, list.at(2)], [{ start: 3 }, 70, undefined]);
 });
 
-test('the start and end times of clips are stored as a flat array of milliseconds', () => {
+test('the time ranges of clips are serialized as a flat array of milliseconds', () => {
   const timeRanges = samples.map((sample, i) => ({ ...sample, timeRange: { start: i, end: i + 0.5 } }));
   assert.deepEqual(timeRangesOf(timeRanges), { timeRanges: [0, 500, 1000, 1500, 2000, 2500] });
   assert.deepEqual(timeRangesOf(samples), {});

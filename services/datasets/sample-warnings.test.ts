@@ -28,7 +28,7 @@ async function warningsOf(context: TestContext, given: readonly (number | Buffer
   return sampleWarnings(imageModality, { sets: { train, validation: none, test: none }, root });
 }
 
-test('distinct images cause no warning, even if each has a single color', async (context) => {
+test('the data sanity check accepts solid-color images that differ from each other', async (context) => {
   assert.deepEqual(await warningsOf(context, [0, 90, 200]), []);
 });
 
@@ -43,7 +43,7 @@ test('the data sanity check warns about undecodable images and gives the reason'
   assertMessages(warnings, [/^1 of 3 .*train.*2\.png: .*unsupported image format$/]);
 });
 
-test('the data sanity check inspects eight evenly spaced samples per split, skipping files over 64 MB', async () => {
+test('the data sanity check reads a few samples of each split and skips very large files', async () => {
   const columns = (byteLengths: number[]): SampleColumns => {
     const ids = byteLengths.map((_, i) => `${i}`);
     return { ids, paths: ids.map((id) => `${id}.png`), labels: ids.map(() => 0), byteLengths };

@@ -47,13 +47,13 @@ test('a download restarts if the partial file is empty or the server rejects the
   }
 });
 
-test('a partial download restarts if the ETag has changed, unless the file is marked as immutable', async (context) => {
+test("a partial download of a mutable file starts over if the file's ETag has changed", async (context) => {
   const rest: Answer = [206, { 'content-range': 'bytes 3-6/7', etag: '"b"' }, 'ghts'];
   assert.deepEqual(await continued(context, 'old', [rest, whole]), ['weights', 'bytes=3- of "a"', 'all']);
   assert.deepEqual(await continued(context, 'wei', [rest], { isFixed: true }), ['weights', 'bytes=3-']);
 });
 
-test('after a short range response, the download requests the remaining bytes', async (context) => {
+test('a download requests the rest of a range if the server sends only part of it', async (context) => {
   const parts: Answer[] = [
     [206, { 'content-range': 'bytes 3-4/7', etag: '"a"' }, 'gh'],
     [206, { 'content-range': 'bytes 5-6/7', etag: '"a"' }, 'ts'],

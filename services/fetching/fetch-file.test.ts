@@ -100,7 +100,7 @@ describe('a file from an HTTP URL', () => {
     );
   });
 
-  it('is revalidated if not pinned, and downloaded again only if it changed', async () => {
+  it('is downloaded again only if it changed on the server, when the URL has no checksum', async () => {
     answers = [file(content, '"one"'), file(content, '"one"'), file(other, '"two"')];
     const brought: string[] = [];
     const next = () => fetchSource(address, { cacheDirectory, fetching: (what) => void brought.push(what) });
@@ -117,7 +117,7 @@ describe('a file from an HTTP URL', () => {
     assert.match(first.warning ?? '', said);
   });
 
-  it('is identified by its full URL, including the query', async () => {
+  it('is cached separately for each query string', async () => {
     answers = [file(content, '"one"'), file(other, '"one"')];
     await fetchIt();
     assert.equal((await fetchIt('&version=2')).sha256, sha256(other));
@@ -131,7 +131,7 @@ describe('a file from an HTTP URL', () => {
     assert.equal(requests.length, 2);
   });
 
-  it('is downloaded again if its cache record is corrupt', async () => {
+  it("is downloaded again if the cache's metadata about it is corrupt", async () => {
     answers = [file(content)];
     await fetchIt();
     const notes = path.join(cacheDirectory, 'sources', 'addresses');
@@ -145,7 +145,7 @@ describe('a file from an HTTP URL', () => {
     assert.deepEqual(await readFile((await fetchIt(pin)).file), content);
   });
 
-  it('resumes after a dropped connection', async () => {
+  it('is completed with a range request after the connection drops', async () => {
     answers = [cutOff, cutOff, file(content)];
     assert.deepEqual(await readFile((await fetchIt(pin)).file), content);
     const ranges = requests.map(({ range }) => range);
@@ -157,7 +157,7 @@ describe('a file from an HTTP URL', () => {
     );
   });
 
-  it('resumes after a partial range response', async () => {
+  it('is downloaded completely even if the server sends less than the requested range', async () => {
     const part: Answer = (response, { range }) => {
       const from = Number(/\d+/.exec(range ?? '')?.[0]);
       const bytes = content.subarray(from, from + 50_000);
@@ -185,14 +185,14 @@ describe('a file from an HTTP URL', () => {
     assert.deepEqual([requests.length, requests[1]?.range, requests[1]?.['if-range']], [2, undefined, undefined]);
   });
 
-  it('is downloaded from the start if it changed during the download', async () => {
+  it('is downloaded from the start if it changes on the server during the download', async () => {
     answers = [cutOff, file(other)];
     const { file: place } = await fetchIt();
     assert.match(String(requests[1]?.range), /^bytes=/);
     assert.deepEqual(await readFile(place), other);
   });
 
-  it('resumes in the next run after the retries are exhausted', async () => {
+  it('is completed from the partial file that an earlier failed download left', async () => {
     answers = [cutOff];
     await assert.rejects(fetchIt(pin, { triesMax: 1 }), { code: 'SourceNotFound' });
     answers = [file(content)];
@@ -201,7 +201,7 @@ describe('a file from an HTTP URL', () => {
     assert.deepEqual(await left(), [`${sha256(content)}/net.h5`]);
   });
 
-  it('is retried after a transient error, but not after a permanent one', async () => {
+  it('is requested again after a transient error, but not after a permanent one', async () => {
     answers = [status(503), status(429), file(content)];
     await fetchIt(pin);
     assert.equal(requests.length, 3);

@@ -61,7 +61,7 @@ for (const [name, layout] of Object.entries(layouts)) {
   });
 }
 
-it('each key is listed once even if the server ignores start-after or returns unsorted keys', async (context) => {
+it('a bucket listing has no duplicates even if the server ignores start-after or does not sort', async (context) => {
   const keys = keysOf(idOf, 5 * pageKeys);
   assert.deepEqual((await listed(context, keys, { knowsStartAfter: false })).paths, keys);
   assert.deepEqual((await listed(context, keys.toReversed())).paths, keys);

@@ -54,7 +54,7 @@ it('http: sources use HTTP_PROXY without a tunnel, except for hosts in NO_PROXY'
   assert.deepEqual(asked, ['GET http://models.invalid/net.h5']);
 });
 
-it("an AWS request is retried in the bucket's region", async (context) => {
+it("an S3 download through a proxy follows a redirect to the bucket's region", async (context) => {
   const now = { from: new Date(), days: 1 };
   const pair = await makeCertificate(await makeAuthority(now), { role: 'coordinator', job: null }, now);
   const hosts: string[] = [];

@@ -104,7 +104,7 @@ it('AWS credentials come from a configured container or instance metadata endpoi
   assert.ok(asked.includes('PUT /latest/api/token'), asked.join());
 });
 
-it('a failed credential renewal is retried on the next lookup', async (context) => {
+it('a failed renewal of AWS credentials is retried the next time they are needed', async (context) => {
   const folder = await temporaryFolder(context);
   const program = path.join(folder, 'say.json');
   const say = (AccessKeyId: string, milliseconds: number): Promise<void> => {
@@ -196,7 +196,7 @@ for (const [service, fault] of [
   });
 }
 
-it('presigning a URL waits for the credential service instead of returning an unsigned URL', async (context) => {
+it('a URL is still presigned correctly if the AWS credential service is briefly unavailable', async (context) => {
   const answers = {};
   const { url } = await metadata(context, answers);
   await withHome(context, {}, { AWS_EC2_METADATA_SERVICE_ENDPOINT: url, AWS_EC2_METADATA_DISABLED: 'false' });
@@ -225,7 +225,7 @@ it('a failed search for AWS credentials reports why none were found', async (con
   assert.deepEqual(await find(), { keys: null, reason: 'Could not load credentials from any providers' });
 });
 
-it('a credential lookup that finds nothing is not repeated', async (context) => {
+it('the search for AWS credentials is not repeated after it has found none', async (context) => {
   const log = path.join(await temporaryFolder(context), 'log');
   await withHome(context, { config: `[default]\ncredential_process = printf . >> ${log}\n` });
   const finding = keyFinder(process.env);
@@ -249,7 +249,7 @@ it("S3 URLs are signed with a profile's credentials, unless environment variable
   );
 });
 
-it('the instance role is queried only on EC2 or if a metadata endpoint is set', async (context) => {
+it('AWS credentials are requested from instance metadata only on EC2 or with a configured endpoint', async (context) => {
   const machine = async (files: Readonly<Record<string, string>>): Promise<string> => {
     const folder = await temporaryFolder(context);
     for (const [name, text] of Object.entries(files)) await writeFile(path.join(folder, name), `${text}\n`);

@@ -17,7 +17,7 @@ async function asked(context: TestContext, environment: S3Environment) {
 
 const keys = { accessKeyId: 'id', secretAccessKey: 'secret' };
 
-test('an S3 request is signed for its region, sends the session token, and leaves Range unsigned', async (context) => {
+test('an S3 request is signed for the configured region and carries the session token', async (context) => {
   const { headers, remark } = await asked(context, { ...keys, sessionToken: 'session', region: 'eu-west-1' });
   assert.match(headers.authorization ?? '', /^AWS4-HMAC-SHA256 Credential=id\/\d{8}\/eu-west-1\/s3\/aws4_request, /);
   assert.doesNotMatch(headers.authorization ?? '', /range/);

@@ -11,7 +11,7 @@ import { isUploading, markUploadComplete, markUploadStarted } from './upload-mar
 const answer = (status: number, headers: Readonly<Record<string, string>> = {}) =>
   new Response(null, { status, headers });
 
-test('a transient HTTP error is retryable after the delay given in the response headers', () => {
+test('the retry delay for a transient HTTP error is read from the response headers', () => {
   assert.deepEqual([408, 429, 500, 503, 400, 404, 499].map(isBusy), [true, true, true, true, false, false, false]);
   assert.deepEqual(refusalOf(answer(404, { 'retry-after': '5' }), 'gone'), { reason: 'gone', isRetryable: false });
   const seconds = (headers: Readonly<Record<string, string>>) => refusalOf(answer(429, headers), 'busy').afterSeconds;

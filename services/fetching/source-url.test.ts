@@ -51,7 +51,7 @@ test('a model URL is parsed into its file name and optional SHA-256 checksum', (
   assert.deepEqual(['http://a', 's3://a', 'file:a', 'hf:a/b'].map(isRemote), [true, true, false, false]);
 });
 
-test('a model URL accepts every supported file extension, in a folder of any name', () => {
+test('a model URL may end in any supported file extension, such as .h5 or .onnx', () => {
   for (const name of ['a.h5', 'a.hdf5', 'a.KERAS', 'a.onnx', 'a.safetensors', 'model.json']) {
     assert.equal(parseSourceUrl(`https://host/s3:/${name}`).name, name);
   }

@@ -12,7 +12,7 @@ const preprocessing = { channelOrder: 'rgb', scale: 1, mean: [0, 0, 0], std: [1,
 const network = (graph: Graph) => ({ graph, task: 'imageClassification', preprocessing }) as const;
 const found = ({ graph }: { readonly graph: Graph }) => network(graph);
 
-it('hard_sigmoid, which Keras 3 defines differently, is rejected for Keras formats only', () => {
+it('a model with hard_sigmoid can be exported to tfjs or ONNX, but not to Keras', () => {
   const one = layerCases.find(({ graph }) => graph.layers.some(({ config }) => config.activation === 'hard_sigmoid'));
   assert.ok(one);
   requireFormats(found(one), ['tfjs', 'safetensors', 'onnx', 'savedModel']);
@@ -42,19 +42,19 @@ it("the export format check rejects a model that exceeds ONNX's 2 GB file limit"
   });
 });
 
-it('an unsupported export operation is named in the error', () => {
+it('the error for an operation that cannot be exported names the operation', () => {
   const ops = opsForLayers(recordingOps(startRecording({ input: inputValue({ name: 'x', shape: [1] }) })));
   assert.throws(() => ops.fft, { code: 'NotSupported', message: /operation fft / });
 });
 
-it('a job that exports only formats that Thaw cannot reload also gets a safetensors export', () => {
+it('safetensors is added to the export formats if Thaw can load none of the requested ones', () => {
   assert.deepEqual(withReadable(['onnx', 'savedModel']), ['onnx', 'savedModel', 'safetensors']);
   assert.deepEqual(withReadable(['onnx', 'keras']), ['onnx', 'keras']);
   for (const format of ['timm', 'transformers', 'gguf'] as const)
     assert.deepEqual(withReadable([format]), [format, 'safetensors']);
 });
 
-it('tfjs is a default export format only if it supports every layer of the model', () => {
+it('a model is exported to tfjs by default, unless tfjs lacks one of its layers', () => {
   const graphOf = (config: object) =>
     chain('x', [['Conv2D', { filters: 6, kernel_size: 1, ...config }]], [2, 2, 3]).graph;
   assert.deepEqual(defaultFormats(graphOf({ groups: 1 })), ['tfjs', 'safetensors']);

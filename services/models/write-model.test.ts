@@ -14,7 +14,7 @@ import { byteTokenizer, writeTinyTexts } from '../../test/support/fixtures/tiny-
 import { openModelSource } from './sources/open-model-source.ts';
 import { writeModel } from './write-model.ts';
 
-test('export adds a missing eos_token to tokenizer_config.json for language modeling, but not for chat', async (context) => {
+test('exporting a language model fills in a missing eos_token in tokenizer_config.json', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const [tokenizer = '', config = ''] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>

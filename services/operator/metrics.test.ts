@@ -33,7 +33,7 @@ it("job state metrics are exported even after the job's pods are gone", async ()
   ]);
 });
 
-it('the thaw_operator_jobs metric excludes the parent job of a scheduled run that is in progress', async () => {
+it('the thaw_operator_jobs metric does not count a recurring job in addition to its active run', async () => {
   const { status } = reconcile(someFacts({}));
   const jobs = new Map([true, false].map((is) => [`${is}`, aJob({}, { ...status, repeat: { isUnderWay: is } })]));
   const registry = new Registry();

@@ -24,7 +24,7 @@ it('the run history reads epochs from the event log if they are missing from the
   );
 });
 
-it('without an event log, the run history uses the report and counts the missing epochs', () => {
+it("without an event log, the run history has the report's epochs and counts those that the report omits", () => {
   const { epochs: known, epochsMissing } = runHistory(report.stages, new Map());
   assert.deepEqual([known.length, epochsMissing], [epochRecordsPerStageMax + 2, 12]);
   assert.deepEqual([known.at(-1)?.epoch, known.at(-1)?.stage], [last.epoch, last.stage]);

@@ -21,7 +21,7 @@ function aStage(
   return { stage, statistics, tensors: 9, shards: 4, trainSamples: 400, views: 1, ...changes };
 }
 
-test('batch normalization with full micro-batches causes no warning', () => {
+test('batch normalization causes no warning if the micro-batches are large enough', () => {
   assert.deepEqual(checkStatistics(aStage('train')), []);
   assert.deepEqual(checkStatistics(aStage('adapt')), []);
 });
@@ -37,7 +37,7 @@ test('batch normalization on fewer than eight samples causes a warning', () => {
   assert.equal(others.length, 0);
 });
 
-test('the batch normalization warning appears if the smallest shard has 2 to 7 samples', () => {
+test('the batch normalization warning states the size of the smallest shard if that is below eight samples', () => {
   const fewest = (trainSamples: number) =>
     checkStatistics(aStage('train', { trainSamples })).map(
       (warning) => /as (\d) samples.* 8 or more/.exec(warning)?.[1],
@@ -45,7 +45,7 @@ test('the batch normalization warning appears if the smallest shard has 2 to 7 s
   assert.deepEqual([8, 31, 32].map(fewest), [['2'], ['7'], []]);
 });
 
-test('a micro-batch size of one causes no warning if the batchNorm option is "adapt"', () => {
+test('a micro-batch of one sample causes no warning if batch normalization uses batchNorm: adapt', () => {
   assert.deepEqual(checkStatistics(aStage('adapt', { microBatch: 1, trainSamples: 4, views: 2 })), []);
 });
 
@@ -64,7 +64,7 @@ for (const [what, stage, message] of [
   ],
 ] as const) {
   // biome-ignore format: a table
-  test(`batch normalization is rejected for ${what}`, () => {
+  test(`a stage that updates batch normalization statistics is rejected if it has ${what}`, () => {
     assert.throws(() => checkStatistics(stage), { code: 'JobInvalid', message, data: { field: 'batchNorm' } });
   });
 }

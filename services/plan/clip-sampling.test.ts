@@ -75,12 +75,12 @@ test("the default number of segments sampled per video depends on the training v
   }
 });
 
-test('an image model used on video gets 3 segments of 2 frames as a single 6-frame clip', async () => {
+test('an image model used on video gets the frames of all sampled segments as a single clip', async () => {
   const model = { source: 'file:model', input: { frames: 2, segments: 3 } };
   assert.deepEqual(samplingIn(await prepare('file:whole.csv', { spec: { model } })), ['dense', 3, 6]);
 });
 
-test('the default number of sampled segments is the same for videos in a bucket as for local videos', async (context) => {
+test('videos in a bucket get the same default frame sampling as local videos', async (context) => {
   const objects: Record<string, Buffer> = {};
   for (const [row, split] of splits.entries())
     objects[`${split}/${'ab'[row % 2]}/${row}.mp4`] = await readFile(path.join(folder, `${row}.mp4`));
@@ -88,7 +88,7 @@ test('the default number of sampled segments is the same for videos in a bucket 
   assert.deepEqual(samplingIn(await prepare('s3://data', { s3: { endpoint } })), ['dense', 3, 24]);
 });
 
-test('a failed download while probing video durations is an error', async () => {
+test("measuring the durations of a dataset's videos fails if a video cannot be downloaded", async () => {
   const { manifest, dataRoot: root } = await prepare('file:whole.csv');
   const read: RemoteFiles['read'] = async (sample, options) => {
     assert.ok(!options?.isPreview, 'a preview does not wait for the end of an outage');
@@ -110,7 +110,7 @@ test('a resumed run samples video frames with the same settings as when the run 
   }
 });
 
-test('a job pinned to older defaults samples only the middle of each video, with a warning', async () => {
+test('a job pinned to version 3 of the defaults samples only the middle of each video, and gets a warning', async () => {
   const spec = { defaults: 3 };
   const centered = await prepare('file:whole.csv', { spec });
   assert.deepEqual(samplingIn(centered), [undefined, undefined, 8]);

@@ -30,27 +30,30 @@ it('an object detection job gets a default head, loss and schedule that suit its
     },
   );
 
-  await context.test("DETR's lp-ft schedule trains the head, then the decoder, then the whole model", async () => {
-    const { job, graph } = await prepare('train.schedule={preset: lp-ft}');
-    const boundaries = job.stages.slice(1).map(({ select }) => {
-      return partitionFor(
-        graph,
-        selectTrainable(graph, select).tensors.map(({ name }) => name),
-      ).boundary;
-    });
-    assert.deepEqual(boundaries, [
-      ['backbone/decoder_norm'],
-      ['backbone/encoder_1_mlp_norm', 'backbone/memory_positions'],
-      [graph.input],
-    ]);
-  });
+  await context.test(
+    "DETR's linear-probe-then-fine-tune schedule trains the head, then the decoder, then the whole model",
+    async () => {
+      const { job, graph } = await prepare('train.schedule={preset: lp-ft}');
+      const boundaries = job.stages.slice(1).map(({ select }) => {
+        return partitionFor(
+          graph,
+          selectTrainable(graph, select).tensors.map(({ name }) => name),
+        ).boundary;
+      });
+      assert.deepEqual(boundaries, [
+        ['backbone/decoder_norm'],
+        ['backbone/encoder_1_mlp_norm', 'backbone/memory_positions'],
+        [graph.input],
+      ]);
+    },
+  );
 
   await context.test('DETR gets adapters in all attention layers', async () => {
     assert.equal((await prepare('model.adapters={rank: 2}')).graph.adapters?.length, 12);
   });
 
   await context.test(
-    'a detection job pinned to older defaults gets the older head, loss and learning rate schedule',
+    "a detection job pinned to version 1 of the defaults keeps that version's head, loss and schedule",
     async () => {
       const [{ job }, { job: first }] = [await prepare(asBackbone), await prepare(asBackbone, 'defaults=1')];
       assert.deepEqual([job.train.loss.kind, job.stages[0]?.curve], ['qualityBoxes', 'cosine']);

@@ -59,7 +59,7 @@ test('a trainer requests enough CPU cores to keep its GPU busy, capped by datase
   }
 });
 
-test('the estimated GPU time is higher in float32, and higher when all layers are trained', async () => {
+test('the estimated GPU time increases if a job switches to float32 or unfreezes all layers', async () => {
   const seconds = async (trainers: Fields, stage: Fields) =>
     gpuFeeding(enlarged(await aGpuJob(trainers, { stages: [stage] }), 1e9)).gpuSeconds;
   const frozen = await seconds({}, head);
@@ -80,7 +80,7 @@ for (const [trainers, shards, microBatch] of [
   [{ replicas: 2, max: 4 }, 4, 32],
   [{ replicas: 2, max: 8 }, 8, 16],
 ] as const) {
-  test(`the batch advice for trainers ${JSON.stringify(trainers)} is ${shards} shards with a micro-batch of ${microBatch}`, async () => {
+  test(`a GPU job with the trainer settings ${JSON.stringify(trainers)} is advised ${shards} shards and a micro-batch of ${microBatch}`, async () => {
     const followed = await aGpuJob(trainers, { shards, microBatch });
     const [bytes] = followed.stages.map((stage) => gpuMemoryBytes(followed, stage));
     assert.deepEqual(gpuBatches(await aGpuJob(trainers)).advised, {

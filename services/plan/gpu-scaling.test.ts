@@ -40,7 +40,7 @@ async function estimate(
   return { configured, advised, own, best };
 }
 
-test('a second GPU node is estimated to speed up training only if the nodes synchronize less often', async () => {
+test('a second GPU node is estimated to speed up training with local steps, but not with a sync at every step', async () => {
   const [one, two] = [await estimate({}, 1), await estimate({}, 2, 'nodes')];
   assert.ok(two.own.stepSeconds > one.best.stepSeconds);
   assert.deepEqual([two.own.fastest.trainers, two.best.fastest.trainers], [1, 2]);
@@ -84,7 +84,7 @@ test('adding a GPU to a machine does not shorten the estimated time of CPU-bound
   assertNear([await seconds(2), 2 * (await seconds(4))], [await seconds(1), await seconds(1)], 1e-6);
 });
 
-test('one GPU is advised for a dataset that is too small for local steps', async () => {
+test('a single GPU is advised if the dataset is too small to benefit from more', async () => {
   const small = await aLargeGpuJob(folder, { stepsPerEpoch: 8, epochs: 2, parameters: [100e6] });
   const { advisedGpus, estimates } = gpuScaling(small, hardware);
   assert.deepEqual(
@@ -107,7 +107,7 @@ test('neither more GPUs nor the advised settings ever increase the estimated tim
   }
 });
 
-test('estimated transfers are faster with several nodes only if the data is in a bucket', async () => {
+test('adding nodes shortens the estimated data transfer time only if the data is in a bucket', async () => {
   const local = await aLargeGpuJob(folder, { trainable: ['head/**'] });
   const inBucket = { ...local, remote: {}, sharedBucket: {} } as PreparedJob;
   const transfers = (prepared: PreparedJob, placement: Placement) => {
@@ -134,7 +134,7 @@ test('the time estimate counts one download for a file that several samples shar
   );
 });
 
-test('the advice for a large dataset keeps the default batch settings on any number of GPUs', async () => {
+test('batch settings that were already scaled for a large dataset are advised for any number of GPUs', async () => {
   const scaled = await aLargeGpuJob(folder, { shards: 32, train: { localSteps: 4 } });
   const prepared = { ...scaled, hasScaledBatch: true, hasPreset: true } as const;
   for (const { advised, configured } of gpuScaling(prepared, hardware).estimates)
@@ -148,7 +148,7 @@ test('more GPUs are recommended only if they save at least 10% of the time and a
   assert.deepEqual([chosen(60, 40, 31), chosen(1000, 910, 600, 550), chosen(1000, 1100)], [60, 600, 1000]);
 });
 
-test('local steps are not advised if they exceed GPU memory', async () => {
+test('local steps are not advised if they would need more memory than the GPU has', async () => {
   const size = { parameters: [1e9], shards: 2, width: 1 };
   const plain = await aLargeGpuJob(folder, size);
   const memoryBytes = gpuReserveBytes + 1.34 * gpuMemoryBytes(plain, plain.stages[0] as PreparedStage);
@@ -179,7 +179,7 @@ test('suggested multi-GPU settings split the global batch evenly among the GPUs'
   );
 });
 
-test('synchronizing after local steps sends four bytes per parameter, even with int16 gradients', async () => {
+test('with local steps, the traffic estimate assumes four bytes per parameter regardless of gradient precision', async () => {
   const bytes = async (localSteps: number) => {
     const { job, stages } = await aLargeGpuJob(folder, { train: { gradientPrecision: 'int16', localSteps } });
     return exchangeSize(job, stages[0] as PreparedStage).wireBytes;

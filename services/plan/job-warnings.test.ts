@@ -62,7 +62,7 @@ test('a keypoint job warns if it flips images without swapping keypoints', () =>
   assert.deepEqual([warnings(), warnings('crop'), warnings('crop', 'flip')], [0, 0, 1]);
 });
 
-test('trainers.cache.alsoFor causes a warning if it names layers that the model lacks', () => {
+test('a job gets a warning if it asks to cache extra features for layers that the model lacks', () => {
   const job = resolved({ trainers: { cache: { alsoFor: [['last(3)'], ['last(4)']] } } }) as never;
   const warnings = jobWarnings(aJob({}), job, { graph: tinyGraph(), trainSamples: 25 });
   assert.equal(warnings.length, 1);

@@ -40,7 +40,7 @@ test('the decoding benchmark fails if a download fails', async () => {
   );
 });
 
-test("slow measured decoding raises the estimated CPU cores needed, but not the pod's CPU request", () => {
+test("a slow decoding benchmark raises the CPU core estimate but leaves the pod's CPU request unchanged", () => {
   const [typical, slow] = [gpuFeeding(prepared), gpuFeeding({ ...prepared, decodeSeconds: 1 })];
   assert.ok(slow.cores > typical.cores && slow.isDecodingMeasured && slow.cappedBy !== null);
   assert.equal(slow.requestedCores, typical.requestedCores);

@@ -7,7 +7,7 @@ import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.t
 import { tinyGraph } from '../../test/support/fixtures/tiny-graph.ts';
 import { nextBlocks } from './next-blocks.ts';
 
-test('only video jobs are advised to cache extra features for a later run that unfreezes more layers', () => {
+test('a video job, unlike an image job, is advised to also cache features for unfreezing one more block later', () => {
   const graph = tinyGraph();
   const next = (select: readonly string[], changes: Partial<ResolvedJob> = {}): readonly string[] | null => {
     const job = resolvedTinyJob();
@@ -28,7 +28,7 @@ test('only video jobs are advised to cache extra features for a later run that u
   assert.equal(next(['head/**'], { trainers: { ...trainers, cache: { alsoFor: [['head/**', 'last(2)']] } } }), null);
 });
 
-test('action detection, adapter and full fine-tuning jobs are not advised to cache features for later runs', () => {
+test('the plan does not suggest caching extra features for action detection, adapters or full fine-tuning', () => {
   const graph = tinyGraph();
   const resolved = resolvedTinyJob();
   const job = { ...resolved, task: 'videoClassification' } as const;

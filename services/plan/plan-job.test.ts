@@ -85,7 +85,7 @@ test("the training plan includes a stage's optimizerState, onEnter and onWorse o
   });
 });
 
-test('a job on a PyTorch model keeps its module names, for exporting adapters', async (context) => {
+test("preparing a job records the model's PyTorch module names, which adapter export needs", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 10 } });
   await writeSyntheticModel(path.join(folder, 'net'), syntheticFamilies.ConvNeXt);

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts
 import { aTinyJob, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { prepareJob } from './prepare-job.ts';
 
-test('a video job inflates an image model, and gets a head that pools frames', async (context) => {
+test('a video job can use an image model, with a head that pools the frames', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 1 } });
   const rows = ['path,label,split'];

@@ -38,7 +38,7 @@ const data = (changes: Fields): Fields => ({ spec: { data: changes } });
 const stage = (changes: Fields): Fields =>
   train({ schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1, ...changes }] } });
 
-test('the output.metric option selects the best epoch of the last stage only', async () => {
+test("output.metric sets the metric that picks the last stage's best epoch, and leaves earlier stages alone", async () => {
   const stages = [
     { name: 'head', trainable: ['head/**'], epochs: 2, advanceOn: { metric: 'accuracy' } },
     { name: 'block', trainable: ['head/**', 'last(1)'], epochs: 2, advanceOn: { metric: 'loss' } },
@@ -96,7 +96,7 @@ test('balanced class weights are computed from the training set', async () => {
   );
 });
 
-test('mixup and CutMix on pixels cause a feature cache warning in the plan', async () => {
+test('the plan warns that mixup and CutMix on input pixels disable the feature cache for training', async () => {
   const { plan } = await prepare(train({ mixup: {}, cutmix: { at: 'pixels' } }));
   assert.match(plan.warnings?.[0] ?? '', /^mixup and cutmix at pixels .*feature cache/);
   assert.equal((await prepare(train({ mixup: { at: 'boundary' } }))).plan.warnings, undefined);
@@ -155,7 +155,7 @@ test('each stage splits the model into a frozen part and a part that contains al
   }
 });
 
-test('a built-in model with random weights is prepared, with a warning in its plan', async () => {
+test('a job that starts a built-in model from random weights is accepted with a warning', async () => {
   const builtin = { source: 'builtin:mobilenetV2', weights: { none: {} }, input: { preset: undefined, size: 32 } };
   const { plan, job, graph, origin } = await prepare(model(builtin));
   assert.match(plan.warnings?.join() ?? '', /^builtin:mobilenetV2 starts from random weights/);
@@ -194,7 +194,7 @@ test('the backbone keeps its pretrained weights, and the head is initialized fro
   assert.notDeepEqual(other.get('head/output/kernel'), weights.get('head/output/kernel'));
 });
 
-test('digests are independent of the folder and trainer count, but change with the model and data', async (context) => {
+test("a job's digest changes with its model and data, but not with its folder or trainer count", async (context) => {
   const { jobDigest, modelDigest, manifest } = await prepare();
   const elsewhere = await temporaryFolder(context);
   await cp(folder, elsewhere, { recursive: true });
@@ -330,12 +330,12 @@ const oldTasks: readonly (readonly [what: string, changes: Fields, code: ErrorCo
 ];
 
 for (const [what, changes, code, message] of oldTasks) {
-  test(`the error for an invalid retention option points to the field in the job file: ${what}`, async () => {
+  test(`invalid settings for monitoring forgetting are rejected with the field's location: ${what}`, async () => {
     await assert.rejects(prepare(changes), { code, message });
   });
 }
 
-test('the retention option adds a dataset split that is evaluated with the pretrained classifier', async () => {
+test('a job that monitors forgetting gets an extra dataset split, evaluated with the pretrained classifier', async () => {
   await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 3 });
   const [plain, watched] = [await prepare(), await prepare({ spec: { retention: { source: 'file:old' } } })];
   const { retention, ...others } = watched.manifest.sets;

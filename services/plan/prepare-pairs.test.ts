@@ -43,7 +43,7 @@ test('a BERT sentence-pair job adds separator tokens and token type embeddings',
   assert.deepEqual([await firstRow(alone), alone.job.model.preprocessing], ['|.|', { tokens: 16, hasBuckets: true }]);
 });
 
-test('regression supports sentence pairs like classification', async (context) => {
+test('a text regression job accepts sentence pairs', async (context) => {
   const prepare = await preparing(context, 'bert');
   const columns = { label: 'score' };
   const { manifest, graph, job } = await prepare({
@@ -55,7 +55,7 @@ test('regression supports sentence pairs like classification', async (context) =
   assert.deepEqual(graph.layers.find(({ path }) => path === graph.output)?.outputShape, [1]);
 });
 
-test('RoBERTa has two separator tokens between the texts, and no token types', async (context) => {
+test('a RoBERTa sentence-pair job puts two separator tokens between the sentences, and uses no token types', async (context) => {
   const prepared = await (await preparing(context, 'roberta'))();
   assert.equal(await firstRow(prepared), '|.||.|');
   assert.ok(prepared.graph.layers.every(({ kind }) => kind !== 'TokenTypes'));

@@ -16,16 +16,19 @@ it('a semantic segmentation job gets a default head, loss and schedule', async (
   const prepare = (...set: string[]) =>
     prepareJob({ jobText, fileName: 'job.yaml', baseDir, cacheDirectory: path.join(baseDir, 'cache'), set });
 
-  await context.test('a feature pyramid head trains on three cached feature maps, with the Dice loss', async () => {
-    const { job, graph } = await prepare();
-    assert.deepEqual(outputShapeOf(graph), [12, 16, 3]);
-    const trained = selectTrainable(graph, ['head/**']).tensors.map(({ name }) => name);
-    assert.deepEqual(
-      partitionFor(graph, trained).boundary,
-      [3, 6, 13].map((block) => `backbone/block_${block}_expand_relu`),
-    );
-    assert.deepEqual([job.train.loss, job.output.metric], [{ kind: 'crossEntropyDice', dice: 1 }, 'meanIou']);
-  });
+  await context.test(
+    'by default, a segmentation head reads three backbone feature maps and trains with a Dice loss term',
+    async () => {
+      const { job, graph } = await prepare();
+      assert.deepEqual(outputShapeOf(graph), [12, 16, 3]);
+      const trained = selectTrainable(graph, ['head/**']).tensors.map(({ name }) => name);
+      assert.deepEqual(
+        partitionFor(graph, trained).boundary,
+        [3, 6, 13].map((block) => `backbone/block_${block}_expand_relu`),
+      );
+      assert.deepEqual([job.train.loss, job.output.metric], [{ kind: 'crossEntropyDice', dice: 1 }, 'meanIou']);
+    },
+  );
 
   await context.test(
     'the default learning rate is constant until the mean IoU plateaus, then follows a cosine decay',
@@ -42,13 +45,16 @@ it('a semantic segmentation job gets a default head, loss and schedule', async (
     },
   );
 
-  await context.test('jobs with older defaults (version 3) train in one stage of fixed length', async () => {
-    const { job } = await prepare('defaults=3');
-    assert.deepEqual(
-      job.stages.map((stage) => [stage.length, stage.learningRate, stage.warmupSteps, stage.curve, stage.batchNorm]),
-      [[{ kind: 'epochs', epochs: 31 }, 0.03, 10, 'cosine', 'train']],
-    );
-  });
+  await context.test(
+    'a segmentation job pinned to version 3 of the defaults trains in one stage of fixed length',
+    async () => {
+      const { job } = await prepare('defaults=3');
+      assert.deepEqual(
+        job.stages.map((stage) => [stage.length, stage.learningRate, stage.warmupSteps, stage.curve, stage.batchNorm]),
+        [[{ kind: 'epochs', epochs: 31 }, 0.03, 10, 'cosine', 'train']],
+      );
+    },
+  );
 
   await context.test(
     "an explicit loss, learning rate and epoch count override the feature pyramid head's defaults",
@@ -66,14 +72,17 @@ it('a semantic segmentation job gets a default head, loss and schedule', async (
     },
   );
 
-  await context.test('a custom head with a feature pyramid gets the default loss and schedule', async () => {
-    const { job } = await prepare('model.head=[{featurePyramid: {filters: 8}}]');
-    assert.deepEqual(job.model.head.slice(0, -1), [{ kind: 'featurePyramid', filters: 8 }]);
-    assert.deepEqual([job.train.loss.kind, job.stages[0]?.batchNorm], ['crossEntropyDice', 'train']);
-  });
+  await context.test(
+    'a segmentation job that customizes its feature pyramid head keeps the default loss and schedule',
+    async () => {
+      const { job } = await prepare('model.head=[{featurePyramid: {filters: 8}}]');
+      assert.deepEqual(job.model.head.slice(0, -1), [{ kind: 'featurePyramid', filters: 8 }]);
+      assert.deepEqual([job.train.loss.kind, job.stages[0]?.batchNorm], ['crossEntropyDice', 'train']);
+    },
+  );
 
   await context.test(
-    'jobs with older defaults (version 2) use one feature map, cross-entropy and a constant learning rate',
+    "a segmentation job pinned to version 2 of the defaults keeps that version's head, loss and schedule",
     async () => {
       const { job, graph } = await prepare('defaults=2');
       assert.deepEqual(outputShapeOf(graph), [3, 4, 3]);
@@ -87,8 +96,11 @@ it('a semantic segmentation job gets a default head, loss and schedule', async (
     'train.schedule={preset: full}',
     'train.schedule={stages: [{name: head, trainable: [head/**], epochs: 1}]}',
   ]) {
-    await context.test(`a segmentation job that sets ${field} uses version 2 of the defaults`, async () => {
-      assert.equal((await prepare(field)).jobDigest, (await prepare(field, 'defaults=2')).jobDigest);
-    });
+    await context.test(
+      `a segmentation job that sets ${field} falls back to the older defaults (version 2)`,
+      async () => {
+        assert.equal((await prepare(field)).jobDigest, (await prepare(field, 'defaults=2')).jobDigest);
+      },
+    );
   }
 });

@@ -54,7 +54,7 @@ test('the estimated compute time per epoch is four times shorter with four train
   assert.ok(Math.abs(ratio - 4) < 1e-6, String(ratio));
 });
 
-test('the measured machine speed is barely affected by the fixed overhead of a training step', async (context) => {
+test("the estimate of a machine's speed is not dominated by the fixed overhead of a training step", async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 20 } });
   const schedule = { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] };
@@ -73,7 +73,7 @@ test('the measured machine speed is barely affected by the fixed overhead of a t
   assert.equal(relativeSpeedOf(prepared, { stages: [] }), undefined);
 });
 
-test('the recommended training method is a slightly slower one if it needs less memory', () => {
+test('the plan recommends a method that is nearly as fast as the fastest if that method needs less memory', () => {
   const way = (name: string, epochSeconds: number, memoryBytes: number) => {
     return { name, epochSeconds, memoryBytes, trainableParameters: 1, brokerBytesPerStep: 1 };
   };

@@ -10,7 +10,7 @@ for (const [what, before, expected] of [
   ['makes Node ignore SIGHUP under nohup', "trap '' HUP;", 'heeds 1'],
   ['keeps the default SIGHUP behavior without nohup', '', 'heeds '],
 ] as const) {
-  it(`./thaw ${what}`, async (context) => {
+  it(`the ./thaw launcher script ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     const node = '#!/bin/sh\n[ "$1" = --version ] && echo v20.19.0 || echo "heeds $THAW_NOHUP"\n';
     await writeFile(path.join(folder, 'node'), node, { mode: 0o755 });

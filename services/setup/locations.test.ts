@@ -15,7 +15,7 @@ for (const [version, isTaken] of [
   ['3.0.1', true],
   ['1.12.5', false],
 ] as const) {
-  it(`setup ${isTaken ? 'takes' : 'does not take'} nats-server ${version} from PATH`, async (context) => {
+  it(`setup ${isTaken ? 'takes' : 'does not take'} the nats-server on PATH if its version is ${version}`, async (context) => {
     const folder = await temporaryFolder(context);
     const file = path.join(folder, 'nats-server');
     await writeFile(file, `#!/bin/sh\necho 'nats-server: v${version}'\n`);

@@ -56,7 +56,7 @@ describe('a storage error is reported with its cause and remedy for', () => {
 });
 
 describe('storage problem detection', () => {
-  it('ignores a missing file, a non-executable program and a refused socket connection', async (context) => {
+  it('does not blame storage for a missing file, a non-executable program or a refused connection', async (context) => {
     const folder = await temporaryFolder(context);
     await writeFile(path.join(folder, 'program'), '');
     const missing = await readFile(path.join(folder, 'none')).catch((cause: unknown) => cause);

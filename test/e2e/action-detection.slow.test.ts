@@ -68,7 +68,7 @@ it('action detection learns a synthetic task, with bitwise identical weights for
   assert.ok((momentMap as number) > 0.6, `mAP ${momentMap}`);
 });
 
-it('action detection reports the same precision and recall as `thaw predict` gives on the same videos', () =>
+it('the precision and recall in an action detection report agree with the output of `thaw predict`', () =>
   assertReportMatchesPredictions(folder, 'job.yaml', 'out-1'));
 
 it('`thaw predict` returns the class, start and end time of each action in a video', async () => {

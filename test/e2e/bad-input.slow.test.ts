@@ -16,7 +16,7 @@ const endless = { name: 'head', trainable: ['head/**'], epochs: 100_000 };
 
 const root = await temporaryFolder({ after });
 
-describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine() }, () => {
+describe('thaw run with bad input', { skip: await skipWithoutEngine() }, () => {
   let folders = 0;
   /** Contains the finished run of the first test. */
   let finishedFolder = '';
@@ -28,7 +28,7 @@ describe('thaw run reports or skips bad input', { skip: await skipWithoutEngine(
     return folder;
   }
 
-  it('an unreadable and a truncated image are skipped, counted and listed', async () => {
+  it('unreadable or truncated images are skipped and listed in the report', async () => {
     const folder = await aFolder({ spec: { data: { maxBadSamples: 0.1 } } });
     finishedFolder = folder;
     await corruptImages(folder, 2);

@@ -147,13 +147,13 @@ describe('thaw run reports bad input', { skip: needsEngine }, () => {
     });
   }
 
-  it('a missing job file', async () => {
+  it('a missing job file causes an error that names the file', async () => {
     const { status, stderr } = await runThaw(['run', 'jbo.yaml'], { cwd: await aFolder({}) });
     assert.equal(status, 1);
     assert.match(stderr, /error \[SourceNotFound\] .*jbo\.yaml: no such file; expected a job file/);
   });
 
-  it('an invalid job file, with --json', async () => {
+  it('an invalid job file causes a JSON error on stdout if --json is set', async () => {
     const folder = await aFolder('kind: {');
     const { status, stdout, stderr } = await runThaw(['run', 'job.yaml', '--json'], { cwd: folder });
     const { kind, outcome, code } = JSON.parse(stdout) as Record<string, unknown>;

@@ -79,7 +79,7 @@ it('a V-JEPA 2 model is fine-tuned to classify video segments', async () => {
   assert.ok((accuracy as number) >= 0.75, `accuracy ${accuracy}`);
 });
 
-it('training on video features downsampled from the cache gives the same weights as recomputing features', async () => {
+it('downsampling cached high-resolution video features trains the same weights as recomputing them', async () => {
   await writeClipModel(path.join(folder, 'vjepa'), 'V-JEPA 2');
   const job = aTinyJob({
     spec: {

@@ -61,7 +61,7 @@ const normalizing = {
 
 const folder = await temporaryFolder({ after });
 
-describe('bitwise identical weights for any number of trainers', { skip: await skipWithoutEngine() }, () => {
+describe('the trained weights', { skip: await skipWithoutEngine() }, () => {
   let first: Report | null = null;
 
   before(async () => {
@@ -76,7 +76,7 @@ describe('bitwise identical weights for any number of trainers', { skip: await s
     [1, 'all features', undefined],
     [3, 'a few features', '6000'],
   ] as const) {
-    it(`with ${trainers} trainers and a memory cache that holds ${memory}`, async () => {
+    it(`do not depend on the trainer count or the cache size (trainers: ${trainers}, in memory: ${memory})`, async () => {
       const out = path.join(folder, `out-${trainers}`);
       const thaw = await startThaw(['run', 'job.yaml', '--trainers', `${trainers}`, '--out', out, '--json'], {
         cwd: folder,
@@ -103,7 +103,7 @@ describe('bitwise identical weights for any number of trainers', { skip: await s
     });
   }
 
-  it('with batch norm statistics that are updated', async () => {
+  it('are bitwise identical for 1 and 3 trainers when training updates the batch norm statistics', async () => {
     await trainedBy([1, 3], path.join(folder, 'normalizing'));
   });
 });

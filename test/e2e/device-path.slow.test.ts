@@ -23,7 +23,7 @@ import { play } from './chaos/play.ts';
 const weightTolerance = 1e-5;
 
 describe('a job that keeps the training state in simulated GPU memory', { skip: await skipWithoutEngine() }, () => {
-  it('trains bitwise identical weights on one trainer and on four, despite kills, a join and a resume', async (context) => {
+  it('ends with bitwise identical weights on one undisturbed trainer and on four trainers with faults', async (context) => {
     process.env.THAW_TEST_DEVICE_PATH = '1';
     const folder = await temporaryFolder(context);
     await writeChaosJob(folder, { epochs: 4 });

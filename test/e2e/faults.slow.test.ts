@@ -19,7 +19,7 @@ const endedMilliseconds = 120_000;
 
 const folder = await temporaryFolder({ after });
 
-describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
+describe('a run that is signaled', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
     await writeEndlessJob(folder);
   });
@@ -35,7 +35,7 @@ describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
   }
 
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    it(`by ${signal} saves a checkpoint and prints how to resume`, async (context) => {
+    it(`with ${signal} saves a checkpoint and prints how to resume`, async (context) => {
       const { thaw, out } = await aRunUnderWay(folder, `out-${signal}`);
       thaw.kill(signal);
       const { status, stderr, stdout } = await endedSoon(thaw, context);
@@ -52,7 +52,7 @@ describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
     });
   }
 
-  it('by SIGHUP under nohup keeps training with all its processes', async () => {
+  it('with SIGHUP under nohup keeps training with all its processes', async () => {
     const { thaw } = await aRunUnderWay(folder, 'out-nohup', { THAW_NOHUP: '1' });
     const kinds = (): string[] => eventsOf(thaw.stdout()).map(({ kind }) => kind);
     const epochs = (): number => kinds().filter((kind) => kind === 'epochEvaluated').length;
@@ -77,7 +77,7 @@ describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
     { when: 'the trainers start', reached: runs('trainer') },
   ];
   for (const [i, { when, reached }] of phases.entries()) {
-    it(`by Ctrl-C when ${when} leaves no processes or temporary files behind`, async (context) => {
+    it(`with Ctrl-C when ${when} leaves no processes or temporary files behind`, async (context) => {
       const begun = path.join(folder, `begun-${i}`);
       const out = path.join(folder, `out-early-${i}`);
       const env = { PATH: await pathWithBroker(folder, `: > '${begun}'\nsleep 2`) };
@@ -89,7 +89,7 @@ describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
     });
   }
 
-  it('by kill -9 of the command itself leaves no process behind', async () => {
+  it('with SIGKILL to the thaw command leaves no process behind', async () => {
     const { thaw } = await aRunUnderWay(folder, 'out-SIGKILL');
     thaw.kill('SIGKILL');
     await thaw.ended;
@@ -100,7 +100,7 @@ describe('a run that is stopped', { skip: await skipWithoutEngine() }, () => {
     }
   });
 
-  it('can be restarted in the same folder with --overwrite', async () => {
+  it('to stop can be restarted in the same folder with --overwrite', async () => {
     const out = path.join(folder, 'out-SIGINT');
     const refused = await (await startThaw(['run', 'job.yaml', '--out', out], { cwd: folder })).ended;
     assert.match(refused.said, /OutputConflict.*unfinished run.*thaw run --resume .*--overwrite/);

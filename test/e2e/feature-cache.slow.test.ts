@@ -35,7 +35,7 @@ const slowlyComputed: Fields = {
   },
 };
 
-describe('bitwise identical weights for any feature cache state', { skip: await skipWithoutEngine() }, () => {
+describe('a job whose feature cache', { skip: await skipWithoutEngine() }, () => {
   let folder = '';
   let first: string | null = null;
 
@@ -62,23 +62,23 @@ describe('bitwise identical weights for any feature cache state', { skip: await 
     return (await Promise.all(files.map((file) => readFile(path.join(logs, file), 'utf8')))).join('');
   };
 
-  it('cache off: all features are recomputed and none are written to disk', async () => {
+  it('is disabled writes no features to disk', async () => {
     assert.match(await run('off', { memory: '0', disk: '0' }), /features of 0 of \d+ samples fit/);
     assert.equal(await bytesUnder(features()), 0);
   });
 
-  it('cache too small: the size limits are respected', async () => {
+  it('is too small stays within the size limit and trains the same weights as an uncached job', async () => {
     assert.match(await run('small', { memory: '1k', disk: '8Ki' }), /features of \d+ of \d+ samples fit/);
     const bytes = await bytesUnder(features());
     assert.ok(bytes > 0 && bytes <= 8 * 1024, `${bytes} bytes`);
   });
 
-  it('cache large enough: all features are cached', async () => {
+  it('is large enough caches all features and trains the same weights as an uncached job', async () => {
     await rm(features(), { recursive: true });
     assert.doesNotMatch(await run('on', plenty), /samples fit|damaged/);
   });
 
-  it('warm cache: features from another machine are verified and then read', async () => {
+  it('was filled by another machine verifies the features and then reuses them', async () => {
     await forgetWriters(features());
     assert.match(await run('warm', plenty), /features at .* are read from the cache/);
     const { featureCache } = await reportIn(folder, 'warm', 'out');
@@ -87,7 +87,7 @@ describe('bitwise identical weights for any feature cache state', { skip: await 
     assert.ok(choices.length > 0 && choices.every(({ otherBits }) => !otherBits), JSON.stringify(choices));
   });
 
-  it('truncated and corrupt cache: a warning is logged and features are recomputed', async () => {
+  it('is corrupt logs a warning and trains the same weights as an uncached job', async () => {
     const packs = (await readdir(features(), { recursive: true })).filter((file) => file.endsWith('.pack'));
     assert.ok(packs.length >= 2, packs.join());
     for (const [i, name] of packs.entries()) {

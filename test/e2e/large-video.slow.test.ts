@@ -41,7 +41,7 @@ async function runWatched(setup: Setup, options: RunOptions, states: readonly st
   return run;
 }
 
-describe('a video job in a bucket', { skip: await skipWithoutEngine() }, () => {
+describe('a job that reads its videos from a bucket', { skip: await skipWithoutEngine() }, () => {
   let setup: Setup;
   let calm: Run;
   const fields = epochs(8);
@@ -55,7 +55,7 @@ describe('a video job in a bucket', { skip: await skipWithoutEngine() }, () => {
   });
   after(() => rm(setup.folder, { recursive: true, force: true }));
 
-  it('ends with the same weights if trainers join and leave during feature extraction', async () => {
+  it('ends with the weights of an undisturbed run if trainers join and leave during feature extraction', async () => {
     const options: RunOptions = {
       replicas: 1,
       fields,
@@ -89,7 +89,7 @@ describe('a video job in a bucket', { skip: await skipWithoutEngine() }, () => {
     assert.ok(calm.measured.decodesPerClip >= 1 && measured.decodesPerClip < 0.1, JSON.stringify(measured));
   });
 
-  it('ends with the same weights despite outages, failing requests and killed coordinators', async () => {
+  it('ends with the weights of an undisturbed run despite outages, failed requests and killed coordinators', async () => {
     const disturb = everyFault(5, { stalls: false });
     const options = { replicas: 2, fields, trainers: streamedFeatures, disturb };
     const { measured, events } = await runWatched(setup, options, ['Extracting', 'Training', 'Succeeded']);

@@ -27,7 +27,7 @@ interface Reading {
 
 const folder = await temporaryFolder({ after });
 
-describe('2,000 training steps', { skip: await skipWithoutEngine() }, () => {
+describe('a run of 2,000 training steps', { skip: await skipWithoutEngine() }, () => {
   before(async () => {
     const stages = [{ name: 'long', trainable: ['head/**', 'last(2)'], steps }];
     await writeTinyJob(folder, {
@@ -42,7 +42,7 @@ describe('2,000 training steps', { skip: await skipWithoutEngine() }, () => {
     });
   });
 
-  it('do not increase memory use or the number of live tensors', async (context) => {
+  it('shows no growth in memory use or in the number of live tensors', async (context) => {
     const out = path.join(folder, 'out');
     const thaw = await startThaw(['run', 'job.yaml', '--trainers', '2', '--out', out, '--json'], {
       cwd: folder,

@@ -104,7 +104,7 @@ it('a recurring job without new data trains nothing and keeps serving the previo
   assert.deepEqual([await served(), await readdir(at('out'))], [second, ['discs', second, run]]);
 });
 
-it('a recurring job replaces the served model with a different architecture only if forced', async () => {
+it('a recurring job needs repeat.serve=always to replace the served model with another architecture', async () => {
   const other = ['--set', 'model.head=[{globalMaxPooling: {}}]'];
   const { report } = await runNightly(300, 1, ...other);
   assert.match(

@@ -73,7 +73,7 @@ describe('a job that monitors forgetting of the pretraining task', { skip: await
     assert.match(page, /<section id="forgetting"/);
   });
 
-  it('produces the same metrics and weights with 3 trainers', async () => {
+  it('produces the same metrics and weights with 3 trainers as with 1', async () => {
     const args = ['--trainers', '3', '--overwrite'];
     const { report } = await next('watched', { retention: { source: 'file:images' } }, { args });
     assert.equal(report.weightsDigest, watched?.weightsDigest);

@@ -88,7 +88,7 @@ describe('object detection and semantic segmentation', { skip: await skipWithout
     assert.ok(Math.abs((evaluated.meanIou as number) - (test.meanIou as number)) < 0.2);
   });
 
-  it('the default feature pyramid head gets bitwise identical weights with 1 and 2 trainers', async () => {
+  it('a segmentation model with the default head trains bitwise identical weights on 1 and 2 trainers', async () => {
     await writeSyntheticModel(path.join(folder, 'levels'), syntheticFamilies.RegNetY);
     const job = {
       task: 'semanticSegmentation',

@@ -42,7 +42,7 @@ async function readJson<T>(...names: readonly string[]): Promise<T> {
   return JSON.parse(await readFile(path.join(folder, ...names), 'utf8')) as T;
 }
 
-it('multi-label image tagging learns colors, with bitwise identical weights for 1 and 3 trainers', async () => {
+it('multi-label image tagging learns a synthetic task, with bitwise identical weights for 1 and 3 trainers', async () => {
   const one = await trainedBy([1, 3], folder);
   assert.deepEqual(await readJson('out-1', 'thresholds.json'), await readJson('out-3', 'thresholds.json'));
   const { averagePrecision, microF1 } = one.test as unknown as Readonly<Record<string, number>>;

@@ -87,7 +87,7 @@ it('enabling multi-view testing changes the test metrics without retraining', as
     assert.match(await textOf('1', file), /6 views \(2 clips x 3 crops\)/);
 });
 
-it('thaw evaluate and thaw predict average over the same views as multi-view testing', async () => {
+it("thaw evaluate and thaw predict apply the same test-time augmentation as the job's test evaluation", async () => {
   const report = JSON.parse(await textOf('1', 'report.json')) as Report;
   await assertEvaluateMatches('1', report);
   let loss = 0;

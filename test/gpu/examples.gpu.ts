@@ -9,7 +9,7 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { runThaw } from '../support/thaw-process.ts';
 
 for (const example of ['digits-gpu', 'camera-moves-gpu']) {
-  it(`examples/${example}.yaml gets faster with two and with four GPUs`, async (context) => {
+  it(`thaw plan estimates that examples/${example}.yaml speeds up from 1 to 2 to 4 GPUs`, async (context) => {
     const args = [
       'plan',
       path.join(repositoryRoot, 'examples', `${example}.yaml`),

@@ -36,7 +36,7 @@ async function runOnDriver(cwd: string, ...args: readonly string[]) {
   return { ...ended, machine };
 }
 
-test('GPU inference with an image classifier', async (context) => {
+test('the inference commands run an image classifier on the GPU', async (context) => {
   const cwd = await trained(context, 'imageClassification');
   const images = (await readdir(path.join(cwd, 'images'), { recursive: true })).filter((name) => path.extname(name));
 
@@ -58,7 +58,7 @@ test('GPU inference with an image classifier', async (context) => {
     assert.equal((await readdir(path.join(machine.env.THAW_CACHE as string, featureFolder))).length, 2);
   });
 
-  await context.test('thaw serve answers a prediction request with a single GPU worker process', async (serving) => {
+  await context.test('thaw serve starts one GPU worker process and answers a prediction request', async (serving) => {
     const machine = { cwd, ...(await nullGpu(cwd)) };
     const thaw = await startThaw(['serve', 'out', '--listen', '127.0.0.1:0', '--json'], machine);
     serving.after(() => killAll(thaw));

@@ -10,7 +10,7 @@ import { runThaw } from '../support/thaw-process.ts';
 import { aGpuJob, logsPeaks, peakBytes, trainerLog, trainOnGpu } from './train-workload.ts';
 import { longContextWorkload, taskWorkload } from './workloads.ts';
 
-it('GPU training does not use the ptxas of a CUDA toolkit on PATH', async (context) => {
+it('GPU training ignores a CUDA compiler (ptxas) that the user has on PATH', async (context) => {
   const stages = [{ name: 'all', trainable: ['**'], steps: 2 }];
   const logging = { TF_CPP_MIN_LOG_LEVEL: '0', TF_CPP_VMODULE: 'meta_optimizer=1' };
   const job = await aGpuJob(context, { ...taskWorkload('imageClassification'), stages }, logging);

@@ -36,7 +36,7 @@ describe('mixed precision on the GPU', { concurrency }, () => {
   }
 });
 
-describe('each GPU generation with its oldest supported driver', { concurrency }, () => {
+describe('a job on the oldest supported driver for its GPU', { concurrency }, () => {
   const drivers = {
     '6.0': '525.60',
     '7.5': '525.60',
@@ -46,7 +46,7 @@ describe('each GPU generation with its oldest supported driver', { concurrency }
     '12.0': '575.51',
   };
   for (const [capability, driver] of Object.entries(drivers)) {
-    it(`a job trains on compute capability ${capability}`, async (context) => {
+    it(`trains on a GPU of compute capability ${capability}`, async (context) => {
       const settings = { NULL_GPU_CAPABILITY: capability, NULL_GPU_DRIVER: driver };
       const { gpu } = await trainOnGpu(await aGpuJob(context, taskWorkload('keypointDetection'), settings));
       assert.ok(gpu.includes(`compute capability ${capability},`), gpu);

@@ -38,18 +38,18 @@ describe('the real NVIDIA libraries', () => {
     assertLibraryCheck(await execute(packedThaw, 'doctor', '--json'));
   });
 
-  describe('in the trainer image', () => {
+  describe('the trainer image', () => {
     before(createContainer);
     after(() => execute('buildah', 'rm', 'trainer'));
 
-    it('the libraries pass the check of `thaw doctor`', async () =>
+    it('contains NVIDIA libraries that pass the check of `thaw doctor`', async () =>
       assertLibraryCheck(await inImage(['thaw', 'doctor', '--json'])));
 
-    it('a job without a GPU driver fails with a hint to set runtimeClassName', async () => {
+    it('suggests setting runtimeClassName when a job finds no GPU driver', async () => {
       await assert.rejects(inImage(['env', 'CUDA_VISIBLE_DEVICES=0', ...train]), /runtimeClassName/);
     });
 
-    it('a base image without zlib is rejected as incompatible with cuDNN', async () => {
+    it('fails its base image check if zlib, which cuDNN needs, is missing', async () => {
       const script = `${repositoryRoot}/services/cli/images/check-base.cjs:/thaw/check-base.cjs:ro`;
       const mounts = [script, hidden('/lib/x86_64-linux-gnu/libz.so.1')];
       await assert.rejects(
@@ -58,11 +58,11 @@ describe('the real NVIDIA libraries', () => {
       );
     });
 
-    it("a job trains with the mock GPU driver mounted at GKE's driver path", async () => {
+    it('trains a job when the mock GPU driver is mounted where GKE mounts its driver', async () => {
       await inImage(train, await nullDriverMounts());
     });
 
-    it('TensorFlow compiles a kernel with ptxas and libdevice', async () => {
+    it('contains the CUDA compiler files that TensorFlow needs to compile a GPU kernel', async () => {
       const mounts = [
         ...(await nullDriverMounts()),
         `${repositoryRoot}/test/gpu/compile-kernel.cjs:/thaw/kernel.cjs:ro`,

@@ -28,7 +28,7 @@ async function runSelfTest(context: TestContext, env: NodeJS.ProcessEnv, options
   return { status, text, passed, stdout: world.stdoutText() };
 }
 
-it('the GPU self-test passes when the CPU substitutes for the GPU', async (context) => {
+it('the GPU self-test passes all its checks on a working GPU, simulated by the CPU', async (context) => {
   const { status, text, passed, stdout } = await runSelfTest(context, {}, { workloads: [transformer(16)], json: true });
   assert.deepEqual([status, passed], [0, [true, true, true, true, true]], text);
   assert.equal(stdout, text);

@@ -35,7 +35,7 @@ it('a single trainer copies only pixels to the GPU in each step, and no weights 
   assertMoves(steadySteps(calls, { shards, steps, isCheap: true }), { up: shards * microBatch * imageBytes, down: 0 });
 });
 
-it('in a two-trainer job, gradients are copied once from and once to each GPU per step', async (context) => {
+it('in each step of a two-trainer job, gradients make one round trip between each GPU and the host', async (context) => {
   const trainers = await train(context, cnn, allLayers, 2);
   assert.equal(trainers.length, 2);
   for (const calls of trainers) {

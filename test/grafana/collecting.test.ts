@@ -32,7 +32,7 @@ it('model serving pods are scraped by both the Prometheus Operator and standalon
   assert.match(port, new RegExp(`^(${keep.regex})$`));
 });
 
-it('the documented labeling command for kube-prometheus-stack covers the PodMonitor and the alert rules', async () => {
+it('the `kubectl label` command in the monitoring docs names the actual PodMonitor and PrometheusRule', async () => {
   const objects = await Promise.all(
     ['pod-monitor', 'rules'].map((name) => component(`prometheus-operator/${name}.yaml`)),
   );
@@ -40,7 +40,7 @@ it('the documented labeling command for kube-prometheus-stack covers the PodMoni
   assert.ok((await read('docs/monitoring.md')).includes(`label ${names.join(' ')} release=`));
 });
 
-it("the dashboard ConfigMap for Grafana's sidecar has a stable name, without a hash suffix", async () => {
+it("the ConfigMap with the Grafana dashboards has a fixed name, without Kustomize's hash suffix", async () => {
   const [{ name, options }] = (await component('prometheus-operator/kustomization.yaml')).configMapGenerator;
   assert.deepEqual([name, options.disableNameSuffixHash], ['thaw-dashboards', true]);
 });

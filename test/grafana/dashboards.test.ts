@@ -122,7 +122,7 @@ describe('the job dashboard', { skip: skipWithoutPrometheus() }, () => {
     .map(({ expr }): Expectation => [`count(${expr})`, [{ labels: '{}', value: 1 }]]);
 
   for (const name of operations) {
-    it(`has no empty panel on the first screen when the job's only metric is its current activity (${name})`, (context) =>
+    it(`fills every top panel even if a job has reported nothing but its current activity (${name})`, (context) =>
       evaluate(context, { [operation(name)]: '1x10' }, oneSeriesEach));
   }
 

@@ -41,7 +41,7 @@ describe('./thaw doctor', () => {
     assert.match(stderr, /\n {2}ok {7}npm +11\.1\n/);
   });
 
-  it('reports when Node is missing, or far too old', async () => {
+  it('says which Node.js version to install if Node.js is missing or too old', async () => {
     const without = await bareCheckout({});
     assert.match(
       (await runScript(without.file, without.env)).stderr,

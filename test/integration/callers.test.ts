@@ -188,12 +188,12 @@ it('a trainer certificate that is bound to a job is accepted only by that job', 
   assert.match(error.details, /for job 02OTHER; expected one for job 01TEST$/);
 });
 
-it('a gRPC method without an access rule is rejected', async () => {
+it('the coordinator rejects a call to an unknown gRPC method', async () => {
   const error = await call(ofRole.get('operator') as Client, '/thaw.v1.Jobs/Destroy', token);
   assert.ok(error?.code === status.PERMISSION_DENIED || error?.code === status.UNIMPLEMENTED);
 });
 
-it('mutual TLS rejects an untrusted client and a server without a coordinator certificate', async () => {
+it('a gRPC connection fails if the client is untrusted or the server only poses as the coordinator', async () => {
   const foreign = await makeAuthority(now);
   const impostor = await serve(await certificates('trainer'));
   const cases: readonly { readonly who: string; readonly client: Client; readonly said: RegExp }[] = [

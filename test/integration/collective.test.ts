@@ -228,7 +228,7 @@ test('all-reduce results stay exact across a broker restart', { skip }, async (t
   assertExact(3, await exchange(cluster, 3));
 });
 
-test('all-reduce fails with BrokerLost when the broker is killed', { skip }, async (t) => {
+test('all-reduce fails with a "not reachable" error when the broker is killed', { skip }, async (t) => {
   const cluster = await aCluster(t);
   assertExact(1, await exchange(cluster, 1));
   const start = performance.now();

@@ -19,7 +19,7 @@ const monotonic = (): number => performance.now();
 
 const folder = await temporaryFolder({ after });
 
-describe("the coordinator's leader lock in the NATS key-value store", {
+describe('coordinator state in NATS', {
   skip: natsFile ? false : 'nats-server is missing: run ./thaw doctor',
 }, () => {
   let nats: NatsServer;
@@ -37,7 +37,7 @@ describe("the coordinator's leader lock in the NATS key-value store", {
   const stateOf = (uid: string, coordinatorId = 'a'.repeat(16)) =>
     initialState(aPlan(), { uid, runToken: 'c'.repeat(16), coordinatorId, term: 1 });
 
-  it('is acquired by the first coordinator that asks for it', async () => {
+  it('the first coordinator that asks for the leader lock acquires it', async () => {
     const key = await openJobKey(broker, { uid: 'FIRST', monotonic });
     const taken = await key.take(stateOf('FIRST'));
     assert.equal(taken.term, 1);
@@ -45,7 +45,7 @@ describe("the coordinator's leader lock in the NATS key-value store", {
     await key.save({ ...taken, write: 2 });
   });
 
-  it('is taken over from a stalled coordinator, whose next write then fails', async () => {
+  it('a stalled coordinator loses the leader lock to another, and its next write fails', async () => {
     const first = await openJobKey(broker, { uid: 'OVER', monotonic });
     const held = await first.take(stateOf('OVER'));
     await first.save({ ...held, write: 7, reason: 'as the first one left it' });
@@ -58,7 +58,7 @@ describe("the coordinator's leader lock in the NATS key-value store", {
     await second.save({ ...taken, write: 2 });
   });
 
-  it('accepts the same write twice, so that a retry after a lost acknowledgment succeeds', async () => {
+  it('the leader can safely retry a write that has already succeeded', async () => {
     const key = await openJobKey(broker, { uid: 'LOST', monotonic });
     const taken = await key.take(stateOf('LOST'));
     const next = { ...taken, write: 1 };
@@ -68,7 +68,7 @@ describe("the coordinator's leader lock in the NATS key-value store", {
   });
 
   for (const order of ['first', 'second'] as const) {
-    it(`is acquired by only one of two competing coordinators (the ${order} one starts earlier)`, async () => {
+    it(`only one of two competing coordinators acquires the leader lock (lower ID starts ${order})`, async () => {
       const uid = `BOTH-${order}`;
       const incumbent = await openJobKey(broker, { uid, monotonic });
       await incumbent.take(stateOf(uid));

@@ -27,7 +27,7 @@ interface Coordinator {
 
 const folder = await temporaryFolder({ after });
 
-describe('a coordinator that waits for its broker', () => {
+describe('a coordinator that has not yet connected to its broker', () => {
   const started: ChildProcess[] = [];
 
   before(async () => {

@@ -273,7 +273,7 @@ describe('a job', { skip: noNats }, () => {
     await first.ended;
   });
 
-  it('reports a rejected local trainer to the launcher, with the reason, while still running', async (context) => {
+  it('keeps running when a local trainer is rejected, and the launcher learns the reason', async (context) => {
     const run = await startRun(context);
     const first = run.startTrainer(0, goodTrainer());
     await untilReady(run.address);
@@ -306,7 +306,7 @@ describe('a job', { skip: noNats }, () => {
   });
 });
 
-describe('a job that was trained before', { skip: noNats }, () => {
+describe('a second run of an identical job', { skip: noNats }, () => {
   const bad = { badSamples: { samples: [{ split: 'train', id: 'a', reason: 'truncated' }] } };
 
   /** Meets an unreadable sample, as every process does anew. */
@@ -341,7 +341,7 @@ describe('a job that was trained before', { skip: noNats }, () => {
   });
 });
 
-describe('trainers that join and leave', { skip: noNats }, () => {
+describe('changes in the set of trainers', { skip: noNats }, () => {
   /** The end of the undisturbed job: whoever trained it. */
   const expected = weightsDigest(
     finalWeights(prepared.graph, prepared.weights, readFloatTensors(stateOf(2), 'state'), 'state'),
@@ -366,7 +366,7 @@ describe('trainers that join and leave', { skip: noNats }, () => {
     );
   });
 
-  it('are removed from the job as soon as the launcher reports that the process exited', async (context) => {
+  it('take effect as soon as the launcher reports that a trainer process has exited', async (context) => {
     const run = await startRun(context);
     const silent: TrainerScript = { answer: async () => null };
     const trainers = [0, 1].map((i) => run.startTrainer(i, silent));

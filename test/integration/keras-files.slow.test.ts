@@ -60,7 +60,7 @@ describe('Keras files', { skip }, () => {
 
   for (const name of networks) {
     for (const format of wholeModels) {
-      it(`${name}.${format} gives Keras' outputs`, async () => {
+      it(`a model loaded from ${name}.${format} gives the same outputs in Thaw as in Keras`, async () => {
         const { graph, weights } = await openModelSource(`file:${name}.${format}`, { baseDirectory: folder });
         await requireOutputsOf(name, graph, weights);
       });
@@ -75,7 +75,7 @@ describe('Keras files', { skip }, () => {
   }
 
   for (const format of weightsAlone) {
-    it(`${format} loads into a model whose automatic layer names are numbered differently`, async () => {
+    it(`weights in a ${format} file load even if its auto-generated layer names differ from the model's`, async () => {
       assert.notDeepEqual(made.automatic?.layers, made['automatic-again']?.layers);
       const graph = await topologyOf('automatic');
       const { layers, what } = await readKerasWeights(path.join(folder, `automatic-again.${format}`));
@@ -90,7 +90,7 @@ describe('Keras files', { skip }, () => {
     await requireOutputsOf('automatic', graph, matchLayers(graph, nameless, what));
   });
 
-  it('layers are sorted into the order that Keras uses, whatever order the model lists them in', async () => {
+  it("Thaw reconstructs Keras' layer order from a model whose layers are listed in another order", async () => {
     const graph = await topologyOf('automatic');
     const turned = { ...graph, layers: [...depthFirst(graph, graph.output)] };
     assert.notDeepEqual(turned.layers, graph.layers);

@@ -114,7 +114,7 @@ test('the local NATS server binds its unencrypted port to 127.0.0.1 only', { ski
   assert.deepEqual([...new Set(listening)], ['0100007F']);
 });
 
-test("on a trainer's local NATS server, peers may only publish gradients and the trainer may only subscribe", {
+test("a trainer's local NATS server restricts peers to sending gradients and the trainer to receiving them", {
   skip,
 }, async (context) => {
   const { toPeerPort, toInboxPort } = await aServer(context);

@@ -124,7 +124,7 @@ for (const nodes of [
   ['a', 'a', 'a'],
   ['a', undefined, undefined],
 ]) {
-  test(`no peer-to-peer server starts unless trainers are known to be on different nodes: ${JSON.stringify(nodes)}`, {
+  test(`trainers start no peer-to-peer server if their nodes are the same or unknown: ${JSON.stringify(nodes)}`, {
     skip,
   }, async (context) => {
     const { step } = await aJob(context, nodes);
@@ -133,7 +133,7 @@ for (const nodes of [
 }
 
 for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
-  test(`a trainer's peer-to-peer server is replaced if it receives ${signal} during a step`, {
+  test(`a trainer restarts its peer-to-peer server process after that process gets ${signal} mid-step`, {
     skip,
   }, async (context) => {
     const { step, settlesAt } = await aJob(context, ['a', 'b', 'c']);

@@ -127,7 +127,7 @@ test('a trainer downloads samples through the coordinator if the data server red
   assert.deepEqual(said, []);
 });
 
-test('a trainer warns once about an unreachable data server, and does not contact it for the next reads', async (context) => {
+test('a trainer warns once about an unreachable data server and stops contacting it', async (context) => {
   const { asked, said, readAll } = await served(context, 'not at all');
   await readAll();
   const before = asked.filter((one) => one.startsWith('trainer')).length;
@@ -136,7 +136,7 @@ test('a trainer warns once about an unreachable data server, and does not contac
   assert.equal(said.length, 1);
 });
 
-test('samples relayed by the coordinator survive an outage, and an interrupted transfer resumes', async (context) => {
+test('a trainer downloads all samples through the coordinator despite an outage and broken transfers', async (context) => {
   const { faults, readAll } = await served(context, 'not at all');
   Object.assign(faults, { outageSeconds: 60, breaks: 2 });
   await readAll();

@@ -72,7 +72,7 @@ describe('the report page in a browser', { skip: noBrowser }, () => {
     });
   }
 
-  it('the test harness detects policy violations and network requests in a deliberately broken page', async () => {
+  it('blocks an injected external image through its Content Security Policy', async () => {
     const broken = path.join(folder, 'broken.html');
     const text = await readFile(pages.exported, 'utf8');
     const image = '<img src="http://127.0.0.1:9/x.png" onerror="document.title = 1">';

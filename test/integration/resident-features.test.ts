@@ -82,7 +82,7 @@ it('the GPU feature cache adds no samples when free memory is low', { skip }, ()
   assert.deepEqual([fromHost(1, 2, 3), fromHost(1, 2, 3)], [[3], [3]]);
 });
 
-it("the GPU feature cache uses spare memory in TensorFlow's pool even if the GPU reports no free memory", {
+it('the GPU feature cache can use memory that TensorFlow has reserved but training does not need', {
   skip,
 }, () => {
   const { device, memory, fromHost } = aCache();

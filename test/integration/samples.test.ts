@@ -87,7 +87,7 @@ test('reading a sample through the sample service gives the same bytes or error 
   assert.deepEqual([counted.samples, counted.bytes], [6, 7 + 2 * 4 + large.length + 4], 'a changed one comes twice');
 });
 
-test('the sample service delivers 200 small files intact and in order in four batched calls', async (context) => {
+test('the sample service batches many small files into a few calls, and delivers them intact and in order', async (context) => {
   const files = Array.from({ length: 200 }, (_, i) => [`${i}.png`, Buffer.from(`picture ${i}`)] as const);
   const { fetched, calls } = await served(context, Object.fromEntries(files));
   assert.deepEqual(

@@ -17,13 +17,13 @@ const skip = await skipWithoutTensorflow();
 const windows = /^(Conv|MaxPooling|AveragePooling)3D$/;
 const cases = clipCases.filter(({ graph }) => graph.layers.length === 2 && windows.test(graph.layers[1]?.kind ?? ''));
 
-describe('3D layers match TensorFlow', { skip }, () => {
+describe('3D layers', { skip }, () => {
   before(async () => {
     await tf.setBackend('tensorflow');
     registerClipKernels();
   });
   for (const layerCase of cases) {
-    it(`${layerCase.name}: output and gradients`, () => {
+    it(`${layerCase.name} has the same output and gradients as TensorFlow's own operations`, () => {
       const found = layerGradients(layerCase);
       for (const [name, values] of byDefinition(layerCase)) {
         const distance = relativeDistance(found.get(name) ?? [], values);

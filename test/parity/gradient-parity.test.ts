@@ -37,7 +37,7 @@ it('the gradient parity cases cover every layer kind', () => {
 for (const { engine, skip, compile } of engines) {
   describe(`layers on ${engine} versus plain JavaScript`, { skip }, () => {
     for (const layerCase of [...layerCases, ...batchCases, ...clipCases, ...tokenCases]) {
-      it(`${layerCase.name}: equal outputs and gradients`, async () => {
+      it(`${layerCase.name} gives the same outputs and gradients on both backends`, async () => {
         assertClose(
           await onBackend(engine, () => layerGradients(layerCase, compile())),
           await inPlainJavaScript(layerCase),
@@ -45,7 +45,7 @@ for (const { engine, skip, compile } of engines) {
       });
     }
     for (const layerCase of [...frozenCases, ...frozenClipCases]) {
-      it(`${layerCase.name}: equal outputs`, async () => {
+      it(`${layerCase.name} gives the same outputs on both backends`, async () => {
         assertClose(
           await onBackend(engine, () => layerOutput(layerCase)),
           await onBackend('cpu', () => layerOutput(layerCase)),
@@ -55,7 +55,7 @@ for (const { engine, skip, compile } of engines) {
   });
 }
 
-it('a ReLU with ceiling 0 gives zero and lets no gradient through', async () => {
+it('a ReLU with max_value 0 has zero outputs and zero gradients', async () => {
   const relu = layerCases.find(({ name }) => name === 'ReLU with ceiling 1') as LayerCase;
   const layers = relu.graph.layers.map((layer) =>
     layer.kind === 'ReLU' ? { ...layer, config: { max_value: 0 } } : layer,

@@ -57,7 +57,7 @@ describe('an image model inflated to a 3D video model', { skip }, () => {
   }
 
   for (const name of ['resnet18', 'mobilenetV2'] as const) {
-    it(`${name}: the output for a moving clip is the same whether the layers are frozen or trainable`, () => {
+    it(`${name}: a clip of differing frames gives the same output with frozen and with trainable layers`, () => {
       const graph = (networks[name] as Architecture['build'])({ height: 32, width: 32 });
       const clips = inflate(graph, soundWeights(graph), frames);
       const shape = [2, frames, 32, 32, 3];

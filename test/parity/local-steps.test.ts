@@ -65,7 +65,7 @@ function train(opened: Opened, rounds: number, members: readonly (readonly numbe
 
 for (const path of ['host', 'device'] as const) {
   describe(`local SGD steps with the training state on the ${path}`, { skip }, () => {
-    it('give the same state regardless of how shards are divided among trainers', async () => {
+    it('end with the same weights whether 1, 2 or 3 trainers share the data', async () => {
       const digests: string[] = [];
       for (const members of [[[0, 1, 2]], [[2], [1, 0]], [[0], [1], [2]]])
         digests.push(await using(path, everything, async (opened) => train(opened, 2, members).digest));
@@ -89,7 +89,7 @@ for (const path of ['host', 'device'] as const) {
       assert.equal(liveDeviceTensors(), before);
     });
 
-    it('report NaN in a gradient', () =>
+    it('identify the tensor whose gradient contains NaN', () =>
       using(path, { shards }, async (opened) => {
         const { replica } = localSteps(opened, 0, []);
         const features = new Float32Array(microBatch * 300).fill(Number.NaN, 5, 6);

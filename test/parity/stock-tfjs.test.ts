@@ -37,7 +37,7 @@ const stored = fc
     return { spec: { shape, dtype: 'float32', ...(type !== 'float32' && { quantization }) }, bytes };
   });
 
-test('weights in every storage format decode bitwise identically to tfjs, or are rejected if not finite', () => {
+test('Thaw decodes finite weights exactly as tfjs does, in every storage format', () => {
   fc.assert(
     fc.property(fc.array(stored, { maxLength: 5 }), (list) => {
       const specs: StoredWeight[] = list.map(({ spec }, i) => ({ ...spec, name: `w${i}` }));

@@ -60,7 +60,7 @@ interface Scenario {
 
 for (const engine of ['cpu', 'wasm', 'tensorflow'] as const) {
   describe(`a small model on ${engine}`, { skip: engine === 'tensorflow' && skip }, () => {
-    it('trains the same as the reference implementation', async () => {
+    it('trains the same as a simple single-process reference implementation', async () => {
       await trainsAsTheOracle(smallScenario(engine));
     });
   });

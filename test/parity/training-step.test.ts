@@ -17,7 +17,7 @@ for (const path of ['host', 'device'] as const) {
   describe(`a training step with its state on the ${path}`, { skip }, () => {
     const everything = { batchNorm: 'train', emaDecay: 0.9, l2sp: 0.1, clipNorm: 0.5 } as const;
 
-    it('gives the same weights if its tensors are released and recreated midway through training', async () => {
+    it('gives the same weights whether or not its working memory is freed between steps', async () => {
       const { digest } = await using(path, everything, ({ train }) => train(4));
       await using(path, everything, async ({ train, step, model, state }) => {
         await train(2);
@@ -38,7 +38,7 @@ for (const path of ['host', 'device'] as const) {
       assert.equal(liveDeviceTensors(), before);
     });
 
-    it('does not modify a checkpoint that is being serialized in the background', () =>
+    it('does not alter an earlier checkpoint that is still being serialized', () =>
       using(path, { ...everything, isSplit: true }, async ({ train, exchange, step, state }) => {
         await train(1);
         step.apply(await exchange(), 0.01);
@@ -52,7 +52,7 @@ for (const path of ['host', 'device'] as const) {
         assert.notDeepEqual(encodeState(state), expected);
       }));
 
-    it('has a state checksum that covers the weights, optimizer state, EMA and batch norm statistics', () =>
+    it('computes a checksum that changes with the weights, optimizer state, EMA or batch norm statistics', () =>
       using(path, { ...everything, isSplit: true }, async ({ train, step, state }) => {
         await train(2);
         const trained = step.digest();
@@ -68,7 +68,7 @@ for (const path of ['host', 'device'] as const) {
         assert.equal(new Set([trained, ...digests]).size, 6);
       }));
 
-    it('loads the EMA weights into the model on request', () =>
+    it('can switch the model from the trained weights to their EMA', () =>
       using(path, everything, async ({ train, step, model, state }) => {
         await train(2);
         step.useAverages();
@@ -76,14 +76,14 @@ for (const path of ['host', 'device'] as const) {
         assert.deepEqual(model.readWeights([...averages.keys()]), averages);
       }));
 
-    it('reports NaN in a gradient and in batch statistics', () =>
+    it('identifies the layers whose gradients or batch norm statistics contain NaN', () =>
       using(path, { batchNorm: 'train' }, async ({ exchange, layout, running }) => {
         const { nonFinite, statistics } = await exchange(new Float32Array(microBatch * 300).fill(Number.NaN, 5, 6));
         assert.ok(nonFinite.some((entry) => layout.entries[entry]?.name === 'backbone/block1_conv/kernel'));
         assert.equal(invalidStatistics(running, statistics)[0], 'backbone/block1_bn');
       }));
 
-    it('names the first tensor that an update makes infinite', () =>
+    it('fails with the name of the first tensor that overflows to infinity', () =>
       using(path, {}, async ({ exchange, step }) => {
         const result = await exchange();
         assert.throws(() => step.apply(result, 1e300), {
@@ -92,7 +92,7 @@ for (const path of ['host', 'device'] as const) {
         });
       }));
 
-    it('reports a total sample weight of zero and all-zero batch norm statistics if no sample is readable', () =>
+    it('contributes nothing to the sample count or batch norm statistics if no sample is readable', () =>
       using(path, { batchNorm: 'train', shards: [[0, 0, 0, 0]] }, async ({ exchange, running }) => {
         const { weight, statistics } = await exchange();
         assert.deepEqual([weight, statistics], [0, new BigInt64Array(running.length)]);
@@ -120,7 +120,7 @@ describe('a training step on the device', { skip }, () => {
   }
 
   for (const bits of [32, 16] as const) {
-    it(`produces the same ${bits}-bit gradient sums as a step on the host`, async () => {
+    it(`sums gradients in ${bits}-bit precision exactly as a step on the host does`, async () => {
       const options = { bits, isSplit: bits === 16 };
       const sums = await using('host', options, async ({ exchange }) => (await exchange()).sums.slice());
       const alone = await using('device', options, ({ train }) => train(1));
@@ -140,7 +140,7 @@ describe('a training step on the device', { skip }, () => {
   }
 
   for (const when of ['the device has no room', 'an allocation fails']) {
-    it(`moves a checkpoint to host memory if ${when}`, (context) =>
+    it(`keeps a pending checkpoint in host memory instead of device memory if ${when}`, (context) =>
       using('device', {}, async ({ exchange, step, state, model }) => {
         const { caches } = model.device ?? assert.fail();
         step.apply(await exchange(), 0.01);
@@ -154,7 +154,7 @@ describe('a training step on the device', { skip }, () => {
       }));
   }
 
-  it('refuses to write out gradients that have already been freed', () =>
+  it('declines to copy gradients to the host after they have been freed', () =>
     using('device', {}, async ({ exchange, layout }) => {
       const { local, computed, exponents } = await exchange();
       computed[0]?.dispose?.();

@@ -64,7 +64,7 @@ test('the job CRD declares the scale subresource and the columns for kubectl get
   assert.deepEqual(schema.properties?.spec?.properties?.trainers?.default, {}, 'and it is filled in');
 });
 
-test('the job CRD sets no default for the shards, microBatch and localSteps fields', () => {
+test('the job CRD leaves the shard count, micro-batch size and local step count unset by default', () => {
   const { data, train } = schema.properties?.spec?.properties ?? {};
   for (const field of [data?.properties?.shards, train?.properties?.microBatch, train?.properties?.localSteps])
     assert.ok(field && field.default === undefined);
@@ -159,7 +159,7 @@ const broken: [string, StructuralSchema | Record<string, unknown>, RegExp][] = [
 ];
 
 for (const [what, field, expected] of broken) {
-  test(`the check for Kubernetes structural schemas rejects a field with ${what}`, () => {
+  test(`the CRD schema validator rejects a field with ${what}`, () => {
     const { status: _status, ...properties } = schema.properties ?? {};
     const changed = { ...schema, properties: { ...properties, odd: field as StructuralSchema } };
     assert.match(structuralProblems(changed).join('\n'), expected);

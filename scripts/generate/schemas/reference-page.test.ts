@@ -36,7 +36,7 @@ test('every link on the reference page points to one of its headings', () => {
   assert.deepEqual(links.toSorted(), anchors.filter((anchor) => links.includes(anchor)).toSorted());
 });
 
-test('every table row of the reference page has four cells', () => {
+test('every table row in the generated job file reference has four cells', () => {
   for (const line of page.split('\n').filter((text) => text.startsWith('| '))) {
     assert.equal(line.replaceAll('\\|', '').split('|').length, 6, line);
   }
@@ -59,12 +59,12 @@ const cases: [string, unknown, boolean][] = [
 ];
 
 for (const [path, value, supported] of cases) {
-  test(`the reference page treats ${path}: ${JSON.stringify(value)} as ${supported ? 'supported' : 'not supported yet'}`, () => {
+  test(`the job file reference documents ${path}: ${JSON.stringify(value)} as ${supported ? 'supported' : 'not supported yet'}`, () => {
     assert.equal(isSupported(path.split('.'), value), supported);
   });
 }
 
-test('the reference page lists exactly the supported values of a field', () => {
+test('the job file reference lists exactly the supported values of a field', () => {
   assert.match(page, /^\| `task` \| `imageClassification`[^*]*\| \*\*required/m);
   assert.match(page, /^\| `format` \| `imageFolder`, `csv`, `jsonl`, `webdataset` \| /m);
   assert.match(page, /^\| `schedule.preset` \| .*`auto` \| /m);

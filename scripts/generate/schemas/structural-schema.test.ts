@@ -35,7 +35,7 @@ const translated: readonly (readonly [what: string, field: JsonSchema, expected:
 ];
 
 for (const [what, field, expected] of translated) {
-  test(`in the Kubernetes schema, ${what}`, () => assert.deepEqual(structural(field), expected));
+  test(`in the generated CRD schema, ${what}`, () => assert.deepEqual(structural(field), expected));
 }
 
 test('converting an untyped array or an unsupported union to a CRD schema fails with the field path', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sweepFields } from './sweep-fields.ts';
 
-test('the sweep field table gives the required fields, the defaults and a description of each field', () => {
+test('the sweep file reference describes each field, and shows defaults and required fields', () => {
   const rows = sweepFields();
   assert.deepEqual(
     rows.filter(([, preset]) => preset !== '').map((row) => row.slice(0, 2)),

@@ -29,14 +29,14 @@ test('paths are shown relative inside the working directory, and absolute outsid
   assert.equal(typedPath(world, '/home/a/my out'), "'my out'");
 });
 
-test('a file named like "..out" is displayed as a path inside the working directory', () => {
+test('a file whose name starts with two dots is not mistaken for a path outside the working directory', () => {
   assert.deepEqual(
     ['/home/a/..out', '/home/a/..out/x', '/home', '/home/..b'].map((file) => shownPath({ cwd: '/home/a' }, file)),
     ['..out', '..out/x', '/home', '/home/..b'],
   );
 });
 
-test('the hint on resuming a run suggests --finish only after an epoch has been validated', async (context) => {
+test('the resume hint offers to export the best epoch (--finish) only if an epoch has been validated', async (context) => {
   const out = await temporaryFolder(context);
   const world = { cwd: out, command: 'thaw' };
   const { events } = resultFiles(out);
@@ -51,7 +51,7 @@ test('the hint on resuming a run suggests --finish only after an epoch has been 
   assert.equal(resumeHint(world, out), '`thaw run --resume .` resumes');
 });
 
-test('a run that reused a cached training stage counts as having a validated epoch', async (context) => {
+test('a run that reused a cached training stage counts as having a best epoch to export', async (context) => {
   const { events } = resultFiles(await temporaryFolder(context));
   assert.equal(hasValidatedEpoch(events), false);
   for (const kind of ['stageReused', 'stageContinued']) {

@@ -94,7 +94,7 @@ test('chat wraps replies and notices at the terminal width', async () => {
   assert.match(world.stderrText(), /^.* echo\.\n(.{1,20}\n){4}/);
 });
 
-test('chat fails with OutOfMemory if the model runs out of memory', () =>
+test('an out-of-memory error in the model ends the chat session with the code OutOfMemory', () =>
   assert.rejects(talked(['huge\r']), { code: 'OutOfMemory' }));
 
 test('chat does not wrap replies written to a pipe', async () => {

@@ -32,7 +32,7 @@ for (const [what, text, expected] of [
   test(what, () => assert.equal(flowed(text, 10), expected));
 }
 
-test('a streamed word that reaches 24 characters is printed without waiting for the word to end', () => {
+test('streamed output prints the start of a very long word without waiting for the rest', () => {
   const flow = streamingWrapper(80);
   assert.deepEqual([flow.add('a'.repeat(23)), flow.add('b')], ['', `${'a'.repeat(23)}b`]);
 });

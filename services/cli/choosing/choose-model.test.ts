@@ -111,7 +111,7 @@ describe('model selection by linear probe', () => {
     });
   }
 
-  it('probes each model on a small subset, with at most 12 classes and no test samples', async (context) => {
+  it('evaluates each model on a small subset of the data that excludes the test set', async (context) => {
     const subjects = scriptFeatures(context, [], [other]);
     await choose('classes.csv', { set: ['model.input.segments=4', 'train.schedule={preset: full}'] });
     for (const source of ['file:usual', 'file:other']) {

@@ -95,7 +95,7 @@ for (const [what, job, last, expected] of [
   });
 }
 
-test("a cluster job's error points to the line in the user's job file, not in the cluster's copy", async (context) => {
+test("a configuration error from a cluster job points to the line in the user's local job file", async (context) => {
   const message = '/job/job.yaml:1:99: spec.train.schedule.stages[1].trainable[1]: no such layer';
   const { ending } = await endingOf(context, { job: null, last: { ...lastWords, message } as never });
   const place = parsed.where(['spec', 'train', 'schedule', 'stages', 1, 'trainable', 1]);
@@ -103,7 +103,7 @@ test("a cluster job's error points to the line in the user's job file, not in th
   assert.deepEqual([ending.code, ending.message], ['NonFinite', `${place}: no such layer`]);
 });
 
-test("a cluster job's report is read from the running coordinator pod, without starting another pod", async () => {
+test("the CLI reads a cluster job's report directly from the coordinator pod if that pod is still running", async () => {
   const { kubectl, calls } = fakeKubectl({
     'get pods': { items: [{ metadata: { name: 'coordinator' }, status: { phase: 'Running' } }] },
     'exec pod/coordinator --container=coordinator -- cat /workspace/jobs/team/digits/report.json': { name: 'digits' },

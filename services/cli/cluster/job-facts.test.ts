@@ -8,7 +8,7 @@ import { jobFacts, outputLocation, pageOfJob, sweepFacts } from './job-facts.ts'
 const condition = (type: string, status: string, reason: string, message = '') =>
   ({ type, status, reason, message }) as never;
 
-test("a running cluster job's status is converted to the status format of a local job", () => {
+test("the CLI reads a running job's state, trainer counts and progress from its Kubernetes resource", () => {
   const { progress, ...facts } = jobFacts(aFineTuneJob());
   assert.deepEqual(facts, {
     ...{ out: 'pvc/thaw/jobs/team/digits', running: true, name: 'digits', namespace: 'team', state: 'Training' },
@@ -20,7 +20,7 @@ test("a running cluster job's status is converted to the status format of a loca
   assert.equal(jobFacts(aFineTuneJob({ status: null })).state, 'Pending');
 });
 
-test('the status of a finished cluster job has its outcome and a desired trainer count of zero', () => {
+test('the status of a finished cluster job says whether it succeeded, failed or was cancelled', () => {
   const ended = (type: string, reason: string) => {
     const result = { weightsDigest: 'sha256:9', metrics: { testMacroF1: '0.5', testLoss: '1', validationLoss: '2' } };
     const conditions = [condition('Running', 'False', 'Ended'), condition(type, 'True', reason, 'why')];
@@ -68,7 +68,7 @@ test('job status uses the Kubernetes conditions to explain what a job is waiting
   assert.match(waitingText(aFineTuneJob(), true), /^stage "block5", epoch 3, 41\.0 %/);
 });
 
-test('job status reports trainers that fail to start, but not normal startup', () => {
+test('job status reports unschedulable trainers as a problem', () => {
   const troubleOf = (status: string, reason: string) =>
     trainerProblemText(aFineTuneJob({ conditions: [condition('Resizing', status, reason, 'x')] }));
   assert.equal(troubleOf('True', 'Unschedulable'), 'Unschedulable: x');
@@ -91,7 +91,7 @@ test("a recurring job's desired trainer count is zero between runs", () => {
   assert.deepEqual([wanted(true), wanted(false)], [2, 0]);
 });
 
-test("a cluster job's progress omits optional fields that the operator does not report", () => {
+test("the CLI reads a cluster job's progress with or without the optional progress fields", () => {
   const progressOf = (more: object) => {
     const progress = { stage: 'head', epoch: 2, step: 7, percent: 50, ...more };
     return jobFacts(aFineTuneJob({ status: { progress } as never })).progress;
@@ -110,7 +110,7 @@ test('a sweep that has no status yet is reported as Pending with no trials', () 
   assert.deepEqual(sweepFacts({ ...sweep, status: { conditions: [], best } } as never), { ...pending, best });
 });
 
-test('job status shows no problem while a job is being suspended or trainers are starting or leaving', () => {
+test('job status does not treat suspension or normal trainer startup and shutdown as a problem', () => {
   assert.equal(waitingText(aFineTuneJob({ spec: { suspend: true } })), 'connecting to the coordinator');
   for (const reason of ['TrainersLeaving', 'Starting', 'Preparing', 'Gathering', 'Suspended']) {
     assert.equal(trainerProblemText(aFineTuneJob({ conditions: [condition('Resizing', 'True', reason)] })), '', reason);

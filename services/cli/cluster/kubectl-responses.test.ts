@@ -34,7 +34,7 @@ function answering(answers: Readonly<Record<string, string | object>>) {
 const ended = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Completed' }] });
 const job = { name: 'digits', resource };
 
-test('a finished cluster job of the same name is deleted only with --overwrite', async () => {
+test('submitting a job deletes a finished job with the same name only if --overwrite is given', async () => {
   const { kubectl, calls } = answering({ get: ended, delete: '' });
   await assert.rejects(activeObject({ ...job, kubectl }, false, 'do this'), {
     code: 'OutputConflict',
@@ -63,7 +63,7 @@ test('resubmitting a job keeps its current replica count unless a trainer count 
   assert.deepEqual(await trainersFor(aFineTuneJob(), 4), { ...own, replicas: 4 });
 });
 
-test('resubmitting a job that was created with kubectl apply uses client-side apply', async () => {
+test('the CLI updates a job with client-side apply if the user created the job with kubectl apply', async () => {
   const argumentsFor = async (annotations: object): Promise<string> => {
     const held = aFineTuneJob();
     const { kubectl, calls } = answering({
@@ -148,7 +148,7 @@ test('logs of several pods are merged by timestamp, including the logs of a prev
   );
 });
 
-test('a data upload restarts a cluster job only if the job is waiting for that data', async () => {
+test('after an upload, the CLI wakes a job that was waiting for data, but not an unschedulable job', async () => {
   const woken = async (reason: string, status = 'False') => {
     const held = aFineTuneJob({ conditions: [{ type: 'Running', status: status as never, reason }] });
     const { kubectl, calls } = answering({ get: held, delete: '' });
@@ -165,7 +165,7 @@ test('a data upload restarts a cluster job only if the job is waiting for that d
   assert.equal(await wakeJob({ ...job, kubectl: answering({}).kubectl }), false);
 });
 
-test('creating a missing PVC is refused unless the PVC has the default name "thaw"', async () => {
+test('the CLI refuses to create a missing PVC that has a custom name', async () => {
   const made = { metadata: { namespace: 'team' } };
   assert.equal(await namespaceOfClaim(answering({ get: made }).kubectl, 'thaw'), 'team');
   assert.equal(await namespaceOfClaim(answering({ get: '\n' }).kubectl, 'thaw'), null);

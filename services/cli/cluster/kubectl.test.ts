@@ -74,7 +74,7 @@ for (const { stderr, code } of complaints) {
   });
 }
 
-it('a closed kubectl client rejects all commands except cleanup commands', async (context) => {
+it('during CLI shutdown, kubectl calls are rejected unless they are for cleanup', async (context) => {
   const { folder, calls } = await shellPrograms(context, { kubectl: 'echo gone' });
   const { stderr } = capturedWorld({ cwd: folder, cacheDirectory: folder });
   const kubectl = createKubectl({ env: { PATH: folder }, stderr }, {});
@@ -85,7 +85,7 @@ it('a closed kubectl client rejects all commands except cleanup commands', async
   assert.deepEqual(await calls(), ['kubectl delete pods']);
 });
 
-it("kubectl's stderr is shown to the user only if the call takes at least two seconds", async (context) => {
+it('the CLI shows the stderr of a slow kubectl call, which may be a login prompt, but not of a fast one', async (context) => {
   const { folder } = await shellPrograms(context, { kubectl: 'echo "log in for $1" >&2' });
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   const kubectl = createKubectl({ ...world, env: { PATH: folder } }, {});
@@ -178,7 +178,7 @@ it('a long-running kubectl process runs in its own process group and is killed w
   assert.deepEqual(process.listeners('exit'), before);
 });
 
-it('a password prompt from kubectl is shown to the user if the call keeps waiting', async (context) => {
+it("the CLI shows kubectl's password prompt to the user while kubectl waits for input", async (context) => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   const started = scriptedPrograms(context, () => undefined);
   const timer = context.mock.method(globalThis, 'setTimeout', () => undefined);

@@ -70,7 +70,7 @@ it('thaw logs --follow streams pod logs until the job ends', async (context) => 
   assert.match(await logs(context, script, '--follow'), /coordinator +info +ready/);
 });
 
-it('pod logs omit the node\'s "unable to retrieve container logs" message', async (context) => {
+it('thaw logs filters out the Kubernetes message "unable to retrieve container logs"', async (context) => {
   const gone = 'unable to retrieve container logs for containerd://0123';
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   const script = {
@@ -190,7 +190,7 @@ it("log lines from a sweep's pods are labeled with the trial number and the proc
   );
 });
 
-it('thaw logs queries no pods for a sweep without a running trial', async () => {
+it('thaw logs finds no pods to read for a sweep that has no running trial', async () => {
   const sweep = { ...aFineTuneJob({ status: null }), kind: 'FineTuneSweep' } as never;
   assert.deepEqual(await podsOf(fakeKubectl({}).kubectl, sweep), []);
 });

@@ -39,7 +39,7 @@ for (const [what, job, isAskedFor] of [
   });
 }
 
-test('manually triggering a suspended recurring job fails with the reason for the suspension', async () => {
+test('manually triggering a recurring job is rejected while the job is suspended, and the error says why', async () => {
   const { named, isUnlabeled } = aCluster('MODIFIED', begun);
   const suspended = repeating(before, { reason: 'Suspended', message: 'by its user' }, { suspend: true });
   await assert.rejects(runNow(named, suspended), { code: 'JobInvalid', message: /^digits .*: by its user$/ });
@@ -65,7 +65,7 @@ test('manually triggering a failed recurring job is rejected with the reason for
   await assert.rejects(runNow(named, failed), { message: /^digits .*: no such time zone$/ });
 });
 
-test('each manual trigger of a recurring job sets the run-now annotation to a new value', async () => {
+test('each manual trigger of a recurring job writes a unique annotation value to the job resource', async () => {
   const { kubectl, calls } = fakeKubectl({
     [`get ${resource} digits --watch`]: { type: 'MODIFIED', object: begun },
     get: begun,

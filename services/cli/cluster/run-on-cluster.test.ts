@@ -190,7 +190,7 @@ it('Ctrl-C before the cluster responds suggests thaw status to check whether the
   started[0]?.child.kill();
 });
 
-it('after a local error, thaw run --kube reports that the job is still on the cluster', async (context) => {
+it('if the CLI fails after submitting a job, thaw run --kube says that the job remains on the cluster', async (context) => {
   fakeCluster(context, { [`get ${job} digits`]: '', apply: aFineTuneJob() });
   const starting = (): never => {
     throw new ThawError('StorageFailed', 'no room');

@@ -19,7 +19,7 @@ test('a broken Kubernetes watch is reopened every second while the cluster is un
   assert.deepEqual(pauses, [1000, 1000]);
 });
 
-test('waiting for a cluster job fails with NotRunning if the job was deleted while the watch was down', async (context) => {
+test('waiting for a cluster job fails if the job was deleted while the CLI was disconnected', async (context) => {
   withoutPauses(context);
   const { kubectl } = fakeKubectl({ [watch]: away, get: '' });
   const waiting = untilObject({ name: 'digits', resource, kubectl }, aFineTuneJob(), () => false);

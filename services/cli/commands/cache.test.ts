@@ -107,7 +107,7 @@ describe('thaw cache', () => {
     assert.ok(text.endsWith(` in ${path.join(folder, 'cache')}\n`));
   });
 
-  it('shows the default age and size limits of gc as "30d" and "20Gi" in the help', () => {
+  it('shows the default limits for garbage collection in readable units in the help', () => {
     const options = cacheCommand(capturedWorld({ cwd: folder, cacheDirectory: folder })).commands[1]?.options ?? [];
     const said = options.flatMap(({ defaultValueDescription: text, defaultValue }) =>
       text === undefined ? [] : [[text, defaultValue]],
@@ -190,7 +190,7 @@ describe('thaw cache', () => {
       ],
     },
   ]) {
-    it(`gc ${args.join(' ')} removes ${gone.join(', ')}`, async () => {
+    it(`gc ${args.join(' ')} evicts exactly these cache entries: ${gone.join(', ')}`, async () => {
       await fill();
       const before = (await itemsOf('ls')).map(({ name }) => name);
       assert.deepEqual(
@@ -218,29 +218,29 @@ describe('thaw cache', () => {
   }
 });
 
-describe('cache ages and sizes', () => {
+describe('the thaw cache command', () => {
   for (const [text, milliseconds] of [
     ['90m', 5_400_000],
     ['12h', 43_200_000],
     ['30d', 2_592_000_000],
   ] as const) {
-    it(`parses the age ${text}`, () => assert.equal(parseAge(text), milliseconds));
+    it(`accepts ${text} as a maximum age`, () => assert.equal(parseAge(text), milliseconds));
   }
   for (const [text, bytes] of [
     ['1000', 1000],
     ['20Gi', 20 * 2 ** 30],
     ['0', 0],
   ] as const) {
-    it(`parses the size ${text}`, () => assert.equal(byteCount(text), bytes));
+    it(`accepts ${text} as a maximum size`, () => assert.equal(byteCount(text), bytes));
   }
   for (const text of ['', '30', '-1d', '1.5h', '3w']) {
-    it(`rejects the age "${text}"`, () =>
+    it(`rejects "${text}" as a maximum age`, () =>
       assert.throws(() => parseAge(text), {
         message: new RegExp(`^found "${text}"; .*minutes`),
       }));
   }
   for (const text of ['', '20GB', '-1', '1e3']) {
-    it(`rejects the size "${text}"`, () =>
+    it(`rejects "${text}" as a maximum size`, () =>
       assert.throws(() => byteCount(text), { message: new RegExp(`^found "${text}"; expected bytes, such as 20Gi`) }));
   }
   for (const [milliseconds, text] of [
@@ -252,6 +252,6 @@ describe('cache ages and sizes', () => {
     [86_400_000, '1 d'],
     [172_800_000, '2 d'],
   ] as const) {
-    it(`formats ${milliseconds} ms as ${text}`, () => assert.equal(ageText(milliseconds), text));
+    it(`shows an age of ${milliseconds} ms as ${text}`, () => assert.equal(ageText(milliseconds), text));
   }
 });

@@ -73,7 +73,7 @@ for (const { what, args, state, event, isRequested, written, complaints, status 
   });
 }
 
-it('thaw cancel still prints "cancelled" if the run is killed while shutting down', async (context) => {
+it('thaw cancel reports success even if the run is killed while shutting down', async (context) => {
   const folder = await temporaryFolder(context);
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   let ending: Promise<void> | undefined;

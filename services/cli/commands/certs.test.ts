@@ -57,7 +57,7 @@ it('thaw certs replaces existing certificates only with --renew, and never repla
   assert.ok(new X509Certificate(cert).verify(new X509Certificate(ca).publicKey), 'the same authority has signed it');
 });
 
-it('thaw certs rejects an incomplete CA instead of creating a second CA', async (context) => {
+it("thaw certs fails if the CA certificate exists but the CA's private key is missing", async (context) => {
   const cwd = await temporaryFolder(context);
   await certs(cwd, '.');
   await rm(certificateFiles(cwd, 'ca').key);

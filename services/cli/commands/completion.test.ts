@@ -44,7 +44,7 @@ it("fish completion lists each command's subcommands and options, without hidden
   assert.doesNotMatch(script, /workspace/);
 });
 
-it('zsh completion is the bash script, preceded by bashcompinit', async () => {
+it('zsh completion reuses the bash completion script through bashcompinit', async () => {
   const [bash, zsh] = [await scriptFor('bash'), await scriptFor('zsh')];
   assert.ok(zsh.endsWith(`&& bashcompinit\n${bash}`), zsh);
 });

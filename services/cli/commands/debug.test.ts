@@ -97,7 +97,7 @@ it('thaw debug bundle includes the current status of a running job', async (cont
   assert.deepEqual((await readdir(world.cwd)).sort(), ['it.zip', 'out']);
 });
 
-it('thaw debug bundle names the archive after the job, truncated to 200 characters', async (context) => {
+it("thaw debug bundle truncates a very long job name in the archive's file name", async (context) => {
   const world = await aWorld(context);
   const mark = { uid: '01TEST', name: 'n'.repeat(253), jobDigest: 'sha256:0', pid: null, state: 'Failed' };
   await writeJobMarker(path.join(world.cwd, 'out'), mark);

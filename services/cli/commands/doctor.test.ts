@@ -82,7 +82,7 @@ it('thaw doctor gives advice for each missing component, and exits with 1', asyn
   assert.match(text, /\n2 components missing\.\n$/);
 });
 
-it('thaw doctor shows only a note if TensorFlow is disabled', async (context) => {
+it('thaw doctor reports deliberately disabled TensorFlow as a note rather than an error', async (context) => {
   scriptedModels(context);
   const env = { THAW_CACHE: path.join(folder, 'without'), PATH: folder, THAW_WITHOUT_TENSORFLOW: '1' };
   const { parts } = await examine(env, folder);

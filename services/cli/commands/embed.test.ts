@@ -25,7 +25,7 @@ async function vectorsIn(folder: string, name: string): Promise<Float32Array[]> 
   return set.vectorsAt(Array.from({ length: set.count }, (_, row) => row));
 }
 
-it('thaw embed on a trained classifier writes the inputs of the output layer as embeddings', async (context) => {
+it("thaw embed uses a trained classifier's penultimate-layer features as embeddings", async (context) => {
   const folder = await temporaryFolder(context);
   const { weights } = await writeTinyResult(folder);
   await writeFiles(folder, { 'broken.png': 'no picture' });

@@ -96,7 +96,7 @@ async function aCoordinator(context: TestContext, view: Partial<JobView> = {}): 
   return `127.0.0.1:${server.port}`;
 }
 
-it('the CLI shows all events of a run even if the coordinator exits before streaming them', async (context) => {
+it('the CLI still shows all events of a run if the event stream breaks and the coordinator exits', async (context) => {
   const { coordinator, shown, followed } = await follow(context, await hangingUpServer(context));
   coordinator.exit();
   assert.deepEqual(await followed, { jobEnd: succeeded, lost: null });
@@ -201,7 +201,7 @@ it('following a job reports the reason if the coordinator rejects a trainer', as
   assert.deepEqual(await followed, { jobEnd: null, lost: { child, ...reason } });
 });
 
-it('the coordinator is notified when a trainer process exits', async (context) => {
+it('the CLI notifies the coordinator when a local trainer process exits', async (context) => {
   const { child, exit } = aProcess('trainer-0');
   const told: string[] = [];
   const address = await aCoordinator(context, {
@@ -217,7 +217,7 @@ it('the coordinator is notified when a trainer process exits', async (context) =
   assert.equal(told[0], 'trainer-0 7 exited with code 0');
 });
 
-it('a run scales back to its initial trainer count when the next training stage has no autoscaling', async (context) => {
+it('a run returns to its initial trainer count after an autoscaled training stage ends', async (context) => {
   const isRequested: number[] = [];
   const address = await aCoordinator(context, {
     status: () => ({

@@ -71,7 +71,7 @@ test('thaw init chooses the last-blocks fine-tuning preset for a classifier only
   assert.equal(parse(await read('few.yaml')).train, undefined);
 });
 
-test('thaw init on a GPU chooses the lp-ft fine-tuning preset for images, and last-blocks for texts', async (context) => {
+test('thaw init on a GPU chooses linear probing then fine-tuning for images, and partial tuning for texts', async (context) => {
   const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });
   const { guessed } = await initJob(world, 'many.csv', { gpus: 1 });
   assert.deepEqual(parse(await read('many.yaml')).train, { schedule: { preset: 'last-blocks' } });
@@ -92,7 +92,7 @@ test('thaw init chooses full fine-tuning for NER only if the dataset is large en
 });
 
 for (const field of ['model.adapters.rank=4', 'train.schedule.stages=[{name: a, epochs: 1}]', 'defaults=2']) {
-  test(`thaw init chooses no fine-tuning strategy if the user passes --set ${field}`, async (context) => {
+  test(`thaw init adds no training schedule of its own if the user passes --set ${field}`, async (context) => {
     const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });
     await initJob(world, 'many.csv', { set: [field] });
     assert.equal(parse(await read('many.yaml')).train, undefined);

@@ -42,7 +42,7 @@ it('thaw run --resume restores the --set overrides of the original run', async (
   assert.deepEqual((await resumed(true)).job, parsed.job);
 });
 
-it('the trainer count is not treated as set by the user if the job file omits trainers.replicas', () => {
+it('the CLI does not mistake the default trainer count for an explicit setting in the job file', () => {
   const text = aTinyJob({ spec: { trainers: { replicas: undefined } } });
   assert.equal(hasExplicitReplicas(parseJobFile(text, 'job.yaml')), false);
 });

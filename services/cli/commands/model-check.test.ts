@@ -25,7 +25,7 @@ function worldWith(programs: string): CapturedWorld {
   return { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env: { PATH: path.join(folder, programs) } };
 }
 
-it('chat fine-tuning saves sample prompts for verifying the exported model', async () => {
+it('a chat fine-tuning run saves sample prompts, which are later used to verify the exported model', async () => {
   const { questions } = JSON.parse(await readFile(path.join(folder, 'out/questions.json'), 'utf8'));
   assert.ok(questions.length > 0);
   for (const { turns, text, tokens } of questions) {
@@ -49,7 +49,7 @@ it('thaw model check fails if neither transformers nor llama.cpp is installed', 
   assert.deepEqual(outcomes, ['transformers unchecked', 'llama.cpp unchecked']);
 });
 
-it('a run fails if an installed runtime such as llama.cpp cannot load the exported model', async () => {
+it('a run fails its final export verification if llama.cpp cannot load the exported model', async () => {
   const out = path.join(folder, 'out');
   const view = { starting: () => undefined } as unknown as RunView;
   const ended = async (world: CapturedWorld) => withExportChecks(world, out, await successOf(world, out), view);
@@ -81,7 +81,7 @@ it('thaw model check suggests thaw model export for a format that has not been e
   });
 });
 
-it('a run still succeeds if the prompt file for export verification is corrupt', async (context) => {
+it('a run skips export verification and still succeeds if the saved test prompts are corrupt', async (context) => {
   const out = path.join(folder, 'out');
   const questions = await readFile(path.join(out, 'questions.json'));
   context.after(() => writeFiles(out, { 'questions.json': questions }));

@@ -77,7 +77,7 @@ describe('thaw model inspect', () => {
     assert.deepEqual(names.map(marked), [true, false, false, true]);
   });
 
-  it('shows a built-in model without weights, including its preprocessing', async () => {
+  it('shows the parameter count, input size and preprocessing of a built-in model', async () => {
     const { parameters, preprocessing, input } = await inspected('builtin:mobilenetV2');
     assert.deepEqual([parameters, preprocessing, input], [2_257_984, pixelPresets.tf, { height: 224, width: 224 }]);
   });
@@ -137,7 +137,7 @@ describe('thaw model inspect', () => {
     }
   });
 
-  it('applies --size to a model with an unspecified input size', async () => {
+  it('computes layer shapes from --size if the model has no fixed input size', async () => {
     const { input, layers } = await inspected('open.json', '--size', '64');
     assert.deepEqual([input, layers.at(-1)?.outputShape], [{ height: 64, width: 64 }, [32, 32, 3]]);
   });

@@ -51,7 +51,7 @@ const anImage = (width: number) =>
     .png()
     .toBuffer();
 
-it('thaw nearest accepts the ID or path of an already embedded sample without loading the model', async (context) => {
+it('thaw nearest finds the neighbors of an already embedded sample without loading the model', async (context) => {
   const { cwd, nearest } = await aSet(context, 'picture', [
     { id: 'a' },
     { id: 'b', file: 'x/b.png' },
@@ -107,7 +107,7 @@ it('the HTML page of thaw nearest truncates each text to 2000 characters', async
   assert.match(world.stderrText(), /^warning: .*gone\.txt; .*\nwrote near\.html\n$/);
 });
 
-it('the HTML page of thaw nearest omits the last queries if it would show more than 2000 samples', async (context) => {
+it('thaw nearest limits the size of its HTML page, and says how many of the queries are shown', async (context) => {
   const entries = Array.from({ length: 1000 }, (_, i) => ({ id: `t${i}`, text: 'a' }));
   const { nearest, page } = await aSet(context, 'text', entries);
   const world = await nearest('t0', 't1', 't2', '--top', '999', '--json', '--page', 'near.html');

@@ -32,7 +32,7 @@ it('the first run folder of a recurring job is named after its start time', asyn
   );
 });
 
-it("the timestamp in a new run folder's name is incremented until the name is unique", async (context) => {
+it('a new run folder gets a later timestamp in its name if that name is already taken', async (context) => {
   const { world, link } = await withRuns(context, { 'films-300131-020000': null, 'films-300131-020001': null });
   assert.equal(await nextRunFolder(world, link, now), `${link}-300131-020002`);
   assert.equal(await newestRunFolder(link), `${link}-300131-020001`);

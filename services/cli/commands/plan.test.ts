@@ -159,7 +159,7 @@ it('thaw plan applies --trainers, --epochs and --set', async () => {
   assert.deepEqual([found.trainers, found.stages[0]?.epochsMax, found.data.shards], [3, 6, 4]);
 });
 
-it('thaw plan recommends CPU core and data shard counts only for a GPU job', async () => {
+it('thaw plan recommends CPU core and data shard counts for a GPU job, but not for a CPU job', async () => {
   const spec = { data: { shards: 4 }, trainers: { engine: 'tensorflow', replicas: 2, max: 2 } };
   assert.doesNotMatch(await plan(spec, '--json'), /gpuFeeding|gpuBatches/);
   const summary = JSON.parse(await plan(spec, '--gpus', '1', '--json')) as Required<PlanSummary>;

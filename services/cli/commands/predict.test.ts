@@ -151,7 +151,7 @@ describe('thaw predict rejects', () => {
   }
 });
 
-it('thaw predict requires a file if stdin is a terminal', async () => {
+it('thaw predict without input files fails instead of waiting for input from the terminal', async () => {
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   Object.assign(world.stdin, { isTTY: true });
   await assert.rejects(predictCommand(world).parseAsync(['job/out'], { from: 'user' }), {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { trackRefusals } from './refusals.ts';
 
-it('looking up why a trainer was rejected waits until the coordinator has reported the reason', async () => {
+it('the CLI learns why a trainer was rejected even if the coordinator reports the reason late', async () => {
   const line = (kind: string, trainer: string, sequence = 1) =>
     JSON.stringify({ sequence, kind, trainer, code: 'EngineClassMismatch', message: `${kind} ${trainer}` });
   const refusals = trackRefusals();

@@ -13,7 +13,7 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { type KubectlResponses, workspaceResponses } from '../testing/fake-kubectl.ts';
 import { downloadFolder, resultsCommand } from './results.ts';
 
-test('thaw results adds "-cluster" to the download folder\'s name to avoid overwriting a local run', async (context) => {
+test('thaw results downloads to a folder ending in "-cluster" if a local run occupies the default folder', async (context) => {
   const folder = await temporaryFolder(context);
   const [free, own, copied] = ['free', 'own', 'copied'].map((name) => path.join(folder, name)) as [
     string,
@@ -67,7 +67,7 @@ async function aCluster(
   return { cwd, root, results, claims };
 }
 
-test('thaw results shows "stopped" for a job that has ended although its output is still marked as running', async (context) => {
+test('thaw results lists a job as "stopped" if the job ended without recording its outcome', async (context) => {
   const items = [aFineTuneJob(), { ...aFineTuneJob({ conditions: complete }), metadata: { name: 'over' } }];
   const jobs = { 'get finetunejobs': [{ items }, new ThawError('SetupMissing', 'no such kind')] };
   const { results, claims } = await aCluster(context, { a: 'Succeeded', over: 'Running', digits: 'Running' }, jobs);
@@ -85,12 +85,12 @@ test('thaw results shows "stopped" for a job that has ended although its output 
   assert.deepEqual(claims(), ['thaw', 'mine']);
 });
 
-test('thaw results reports an empty workspace', async (context) => {
+test('thaw results prints "no job outputs" if the cluster has none', async (context) => {
   const { results } = await aCluster(context, {}, { 'get finetunejobs': { items: [] } });
   assert.match(await results(), /no job outputs/);
 });
 
-test("thaw results downloads from the job's PVC, and replaces a local run only with --overwrite", async (context) => {
+test("thaw results does not replace a local run's output with a download unless --overwrite is given", async (context) => {
   const job = aFineTuneJob({ conditions: complete, spec: { workspace: { pvc: 'mine' } } as never });
   const { cwd, results, claims } = await aCluster(context, { digits: 'Succeeded' }, { 'get finetunejobs': job });
   const own = path.join(cwd, 'out/digits');
@@ -127,7 +127,7 @@ test('thaw results downloads the best trial of a sweep, once the sweep has finis
   assert.match(await results('rates'), /^rates-3 succeeded/);
 });
 
-test('thaw results downloads checkpoint blobs only with --blobs', async (context) => {
+test('thaw results leaves checkpoints out of the download unless --blobs is given', async (context) => {
   const { cwd, root, results } = await aCluster(context, { digits: 'Failed' });
   await writeFiles(resultFiles(path.join(root, 'jobs/team/digits')).blobs, { state: 'trained' });
   const state = path.join(resultFiles(path.join(cwd, 'out/digits')).blobs, 'state');

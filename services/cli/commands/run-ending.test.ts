@@ -143,7 +143,7 @@ for (const [what, followed, expected] of [
   ],
   ['CoordinatorLost if no process reported an error', {}, ['CoordinatorLost', 'the coordinator does not respond', []]],
 ] as const) {
-  test(`a failure is reported with ${what}`, async () => {
+  test(`the error report of a failed run shows ${what}`, async () => {
     const ending = await ended(followed);
     assert.ok(ending.kind === 'failed');
     assert.deepEqual([ending.code, ending.message, ending.logLines], expected);
@@ -213,7 +213,7 @@ for (const [what, name, more, jobFile, isRequested, betterCommand] of [
   });
 }
 
-test('a failure message points only to the log and event files that exist', async (context) => {
+test('a failure message does not refer the user to log or event files that were never written', async (context) => {
   for (const [file, kept] of [
     ['events.jsonl', /: events in events\.jsonl\. .*`\.\/thaw run --resume \.`/],
     ['logs/a.jsonl', /: logs in logs\. .*start again\.$/],

@@ -73,7 +73,7 @@ test('thaw runs lists runs newest first, with the settings in which they differ'
   assert.match(world.stderrText(), /^warning: \S*torn: \S/);
 });
 
-test('thaw runs reports a folder without runs, and rejects a missing folder', async (context) => {
+test('thaw runs prints "no runs found" for a folder without runs, and fails for a missing folder', async (context) => {
   const { folder, world, run } = await worldWith(context, {});
   await writeFiles(folder, { 'out/notes.txt': '' });
   await run();

@@ -27,7 +27,7 @@ const forms: readonly (readonly [what: string, saved: string | Buffer, refused?:
 ];
 
 for (const [what, saved, refused] of forms) {
-  test(`a job file ${what}`, async (context) => {
+  test(`a YAML job file ${what}`, async (context) => {
     const folder = await folderWith(context, { 'job.yaml': saved });
     const read = async () => parseJobFile(await readJobText(path.join(folder, 'job.yaml')), 'job.yaml').job;
     if (refused) await assert.rejects(read, { code: 'JobInvalid', message: refused });

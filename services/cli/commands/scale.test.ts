@@ -11,7 +11,7 @@ for (const [state, to, said] of [
   ['Training', '9', 'has 2 trainers; at most 8 can be used now'],
   ['Suspended', '3', 'will resume with 3 trainers'],
 ] as const) {
-  it(`thaw scale reports the effect of requesting ${to} trainers (8 usable) in state ${state}`, async (context) => {
+  it(`thaw scale says what will happen if a ${state} run with 2 trainers is scaled to ${to}`, async (context) => {
     const cwd = await temporaryFolder(context);
     const { isRequested } = await serveRun(context, cwd, { status: { state } });
     const world = capturedWorld({ cwd, cacheDirectory: cwd });

@@ -41,13 +41,13 @@ const expected: [string, Partial<JsonSchema>][] = [
 ];
 
 for (const [path, keywords] of expected) {
-  test(`the schema of ${path} has the expected constraints`, () => {
+  test(`the job's JSON Schema specifies the allowed values of ${path}`, () => {
     const field = Object.fromEntries(fieldsOf(schema))[path];
     assert.deepEqual({ ...field, ...keywords }, field);
   });
 }
 
-test('a schema field with a default is not required', () => {
+test("the job's JSON Schema does not mark fields that have defaults as required", () => {
   const { trainers } = schema.properties?.spec?.properties ?? {};
   assert.equal(trainers?.required, undefined);
   assert.ok(!schema.properties?.spec?.required?.includes('trainers'));

@@ -39,7 +39,7 @@ const seesSquares: ModelScript = {
   }),
 };
 
-it('thaw serve applies --body-megabytes and --allow-origin to prediction requests', async (context) => {
+it('thaw serve enforces the configured request size limit and allows the configured CORS origin', async (context) => {
   const models = scriptedModels(context, seesSquares);
   await symlink('out', path.join(folder, 'link'));
   const origin = 'https://shop.example';
@@ -138,7 +138,7 @@ const cluster = {
   'get configmap thaw-operator': { metadata: {}, data: { image: 'thaw:7', trainerImage: 'thaw-trainer:7' } },
 };
 
-it("thaw serve --kube adds an option such as --engine to the pod's command only if the user passed it", async (context) => {
+it("thaw serve --kube copies the user's server options into the generated manifest, and adds no defaults", async (context) => {
   fakeCluster(context, cluster);
   const commandOf = async (...args: string[]): Promise<string[]> => {
     const world = aWorld();

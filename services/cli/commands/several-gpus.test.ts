@@ -72,7 +72,7 @@ test('a generated multi-GPU job file stays valid when its optional settings are 
   );
 });
 
-test('a generated multi-GPU job file omits shards and microBatch if no batch settings are recommended', () => {
+test('thaw init leaves the batch settings of a multi-GPU job unset if it has no recommendation', () => {
   const guessed = { task: 'imageClassification', model: 'hf:timm/resnet50.a1_in1k', found: '9 images' } as never;
   const several = { replicas: 4, batch: null, seconds: 600, singleSeconds: 2000 };
   const { trainers, data, train } = parseJobFile(jobText(guessed, { dataPath: 'photos', gpus: 1, several }), 'a.yaml')

@@ -71,7 +71,7 @@ for (const { state, event, said } of [
   { state: 'Cancelled', event: { kind: 'jobCancelled', reason: 'SIGINT' }, said: /^digits cancelled: SIGINT\n/ },
   { state: 'Failed', event: { kind: 'epochTrained' }, said: /^digits failed\noutput/ },
 ]) {
-  it(`thaw status reads a finished run from its folder: ${state} after ${event.kind}`, async (context) => {
+  it(`thaw status shows a finished run as ${state} when its event log ends with ${event.kind}`, async (context) => {
     const { run, world, status } = await aRun(context);
     await run.close();
     await run.end(state, event);
@@ -147,7 +147,7 @@ it('thaw status --watch wraps a long reason instead of truncating it', async (co
   ]);
 });
 
-it('thaw status --watch prints no progress line before the outcome of a cancelled run', async (context) => {
+it('thaw status --watch immediately prints the outcome of a run that is already cancelled', async (context) => {
   const { run, world, status } = await aRun(context, { status: { state: 'Cancelled' } });
   const watched = status('--watch');
   await run.end('Cancelled', { kind: 'jobCancelled', reason: 'enough' });

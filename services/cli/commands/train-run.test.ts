@@ -69,7 +69,7 @@ it('thaw run creates a timestamped output folder for each new run of a recurring
   assert.equal(started.length, before);
 });
 
-it('thaw run reports that training has not started if SIGTERM arrives during startup', async (context) => {
+it('thaw run stops with a "not started" message if it receives SIGTERM before training begins', async (context) => {
   const { world, run } = await aMachine(
     context,
     {},
@@ -86,7 +86,7 @@ for (const [what, trainers, args, first, scaled] of [
   ['keeps the trainer count from --trainers', { replicas: undefined }, ['--trainers', '2'], 2, []],
   ['autoscales despite --trainers if the job enables autoscale', { autoscale: {} }, ['--trainers', '2'], 2, [3]],
 ] as const) {
-  it(`thaw run ${what}`, async (context) => {
+  it(`a local thaw run ${what}`, async (context) => {
     const isRequested: number[] = [];
     let updates = 0;
     const services = quietServices({
@@ -130,7 +130,7 @@ it('thaw run forwards --trainers, --set, --overwrite and --listen to the coordin
   assert.deepEqual([started[1]?.env.THAW_THREADS_AHEAD, stopped], ['3', ['trainer-0', 'coordinator']]);
 });
 
-it('thaw run --resume --finish passes both flags to the coordinator', async (context) => {
+it('thaw run --resume --finish tells the coordinator to end a stopped run without further training', async (context) => {
   const { cwd, run } = await aMachine(context);
   const given = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: cwd };
   await writeSavedJob(path.join(cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));

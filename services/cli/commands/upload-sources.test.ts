@@ -30,7 +30,7 @@ async function aJob(context: TestContext, spec: object = {}) {
   return { cwd, root, upload };
 }
 
-it('thaw upload fails for samples that exist only on the cluster, unless --delete is given', async (context) => {
+it("thaw upload fails if the cluster's copy of a dataset has extra samples, unless --delete is given", async (context) => {
   const { root, upload } = await aJob(context);
   await writeFiles(root, { 'images/cat/1.png': 'one', 'images/cat/8.png': '', 'images/dog/9.png': '' });
   const first = await upload('job.yaml', '--json');

@@ -95,7 +95,7 @@ it("thaw upload also sends the job's Hugging Face model to the cluster's cache",
   assert.deepEqual(woken?.args.slice(0, 2), ['delete', 'pods']);
 });
 
-it('thaw upload fails if the dataset folder on the cluster has images that the local folder lacks', async (context) => {
+it("thaw upload fails and suggests --delete if the cluster's copy of a dataset has stale images", async (context) => {
   const { world, folder, root } = await aCluster(context);
   await writeTinyJob(folder);
   const [some = ''] = await filesBelow(path.join(folder, 'images'));
@@ -198,7 +198,7 @@ it("thaw upload sends a locally generated example dataset to the cluster's cache
   assert.deepEqual((await filesBelow(there)).sort(), ['licences.csv', 'mit.txt']);
 });
 
-it('thaw upload of a sweep only warns if the Hugging Face model cannot be downloaded', async (context) => {
+it("thaw upload succeeds with a warning if a sweep's Hugging Face model cannot be downloaded", async (context) => {
   const cwd = await temporaryFolder(context);
   const hub = await smallHub({});
   hub.refusal = 404;

@@ -22,7 +22,7 @@ test('thaw workspace serve accepts upload requests over stdin and responds on st
   assert.equal(await isUploading(path.join(root, 'cache'), 'data'), true);
 });
 
-test('the workspace pod exits two minutes after the last heartbeat', async (context) => {
+test('the workspace pod exits by itself two minutes after the CLI stops sending heartbeats', async (context) => {
   const pauses = withoutPauses(context);
   const waited = (): number => pauses.reduce((sum, pause) => sum + pause, 0);
   const wait = () => workspaceCommand(aWorld()).parseAsync(['wait'], { from: 'user' });

@@ -27,17 +27,17 @@ it('models to compare can be given as paths relative to the working directory or
   ]);
 });
 
-it("a compared video model uses the job's number of frames, but not the job's other input settings", () => {
+it("model comparison passes the job's frame count, but not its image size, to each candidate video model", () => {
   const job = 'task: videoClassification\nmodel: {source: own, cut: c, input: {preset: unit, size: 64, frames: 4}}';
   assert.deepEqual(candidates(job, ['hf:a/b'])[0]?.set, ['model={source: hf:a/b, input: {frames: 4}}']);
 });
 
-it('--set overrides apply to every compared model, but cannot replace the model source', () => {
+it('model comparison applies --set to each candidate, except for an override of the model itself', () => {
   const [found] = candidates(images, ['hf:a/b'], ['model=hf:c/d', 'model.input.size=96']);
   assert.deepEqual(found?.set, ['model={source: hf:a/b}', 'model.input.size=96']);
 });
 
-it("the path of a compared model is rewritten relative to the job file's folder, unless it is absolute", () => {
+it("model comparison converts a candidate's relative path to be relative to the job file", () => {
   assert.deepEqual(
     candidates(images, ['/nets/c', 'jobs']).map(({ source }) => source),
     ['file:/nets/c', 'file:.'],

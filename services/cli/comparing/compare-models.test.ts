@@ -58,7 +58,7 @@ it('model comparison recommends the model with the highest cross-validated accur
   assert.equal(told.match(/^warning: 1 image cannot be read \(0\.png: torn\); .*skipped/gm)?.length, 1);
 });
 
-it('model comparison fails if unreadable samples leave a fold empty', async (context) => {
+it('model comparison fails if too few samples are readable to fill every cross-validation fold', async (context) => {
   networks(context, 25);
   await assert.rejects(compare('model'), {
     code: 'DataInvalid',

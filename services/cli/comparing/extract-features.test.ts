@@ -57,7 +57,7 @@ for (const [samples, processesMax, parts] of [
   [280, 4, [128, 152]],
   [280, 1, [280]],
 ] as const) {
-  it(`feature extraction with a process limit of ${processesMax} divides ${samples} samples into parts of size ${parts.join(' and ')}`, async (context) => {
+  it(`feature extraction with at most ${processesMax} process(es) splits ${samples} samples into workloads of ${parts.join(' and ')}`, async (context) => {
     const sizes: number[] = [];
     scriptedModels(context, {
       computeFeatures({ subject: { refs } }, tell) {

@@ -33,7 +33,7 @@ function changed(samples: readonly FeatureSample[], change: (row: number[]) => n
 }
 
 for (const width of [20, 300]) {
-  it(`a linear probe scores over 95% on ${width} informative features, and at chance level on pure noise`, async () => {
+  it(`a linear probe on ${width}-dimensional features learns separable classes, but scores at chance on noise`, async () => {
     assert.ok((await meanOf(samplesOf({ width, signal: 2 }))) > 0.95);
     assert.ok(Math.abs((await meanOf(samplesOf({ width, signal: 0 }))) - 0.5) < 0.12);
   });
@@ -87,7 +87,7 @@ it('balanced accuracy counts a recall of zero for a class that occurs only in th
   assert.equal(figures[0], 2 / 3);
 });
 
-it("if a job's metric is the loss, model comparison uses accuracy for classifiers and MAE for regression", () => {
+it("model comparison ranks by accuracy or MAE if the job's configured metric is the loss", () => {
   for (const [task, metric, compared] of [
     ['imageClassification', 'balancedAccuracy', 'balancedAccuracy'],
     ['textClassification', 'macroF1', 'macroF1'],

@@ -16,7 +16,7 @@ it('an error while loading a compared model starts with the name of that model',
   }
 });
 
-it('model comparison rethrows an unexpected TypeError unchanged', () =>
+it('model comparison does not disguise a programming error as a problem with the model', () =>
   assert.rejects(
     withModelInErrors('hf:a/b', () => Promise.reject(new TypeError('x is undefined'))),
     { name: 'TypeError', message: 'x is undefined' },

@@ -42,7 +42,7 @@ const cases: readonly [string, MeasuredModel, isLikeBest: boolean, recommended: 
   ],
 ];
 for (const [name, other, isLikeBest, recommended] of cases) {
-  it(`compared with the best model, a model that is ${name}`, () => {
+  it(`in a model ranking against the best model, a candidate that is ${name}`, () => {
     const { networks, ...found } = ranked([other, best], 'accuracy');
     assert.deepEqual(
       [networks[0]?.source, networks[1]?.isLikeBest, found.recommended],

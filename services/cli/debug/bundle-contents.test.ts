@@ -65,7 +65,7 @@ it('a debug bundle limits the number of log files and keeps only the end of a lo
   assert.match(why.get('logs') ?? '', / 1 .* 100 files$/);
 });
 
-it('the debug bundle of a starting run has its status and trainer events, with secrets redacted', async (context) => {
+it("a debug bundle made during a run's startup includes the status and events, with secrets redacted", async (context) => {
   const line = (kind: string): string => `{"kind":"${kind}"}\n`;
   const kept = ['jobStarted', 'trainerJoined', 'generationStarted', 'trainersScaled', 'trainingResumed'].map(line);
   const mark = { uid: '01A', name: 'digits', jobDigest: 'sha256:0', pid: process.pid, state: 'Running' };

@@ -35,7 +35,7 @@ describe('secret redaction', () => {
     assert.deepEqual(secretValues({ MY_API_KEY: 'one', PATH: '/bin', THAW_TOKEN: 'two' }), ['one', 'two']);
   });
 
-  it('removes a known secret only if it has at least eight characters', () => {
+  it('does not search for very short secret values, which could match ordinary text', () => {
     const byValue = withoutSecrets(['1234567', 'abcdefgh', 'abcdefgh-and-more']);
     assert.equal(byValue('1234567 abcdefgh abcdefgh-and-more'), '1234567 [removed] [removed]');
   });
@@ -56,7 +56,7 @@ describe('secret redaction', () => {
     assert.deepEqual([parsed.token, parsed.kept], ['[removed]', 'a: b']);
   });
 
-  it('leaves other text unchanged', () => {
+  it('leaves text without secrets unchanged', () => {
     const plain = 'seed: 7\nsource: file:data/tokens.csv\nmaxTokens: 512\nhttps://host.example/a@b?x=1\n';
     assert.equal(redact(plain), plain);
   });

@@ -30,7 +30,7 @@ test('a failed doctor check shows the first non-empty line of the error as its r
   assert.equal(reasonOf('gone'), 'gone');
 });
 
-test('component checks report the installed version and the required version', async () => {
+test('thaw doctor shows the installed or required versions of Node, sharp and nats-server', async () => {
   assert.equal(checkNodeVersion('22.12.0').found, '22.12.0 (needed: 20.19 or newer)');
   assert.match(checkNodeVersion('18.20.0').found, /18\.20\.0.*20\.19/);
   assert.equal((await checkSharp()).found, `${sharp.versions.sharp}, libvips ${sharp.versions.vips}`);

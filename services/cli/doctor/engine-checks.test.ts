@@ -16,7 +16,7 @@ for (const [said, cpuFeatures, found] of [
   ['oneDNN custom operations are on.\n', 'avx2', '2.19, oneDNN on, CPU features: avx2'],
   ['loaded\n', '', '2.19, oneDNN off, CPU features: unknown'],
 ] as const) {
-  it(`the TensorFlow check reports "${found}"`, async (context) => {
+  it(`thaw doctor describes the TensorFlow build as "${found}"`, async (context) => {
     const models = scriptedModels(context, {
       async describe() {
         models.at(-1)?.stderr.write(said);
@@ -29,7 +29,7 @@ for (const [said, cpuFeatures, found] of [
   });
 }
 
-it('an engine that fails to load is reported as missing, with the reason', async (context) => {
+it('thaw doctor fails the check of an engine that cannot be loaded, and shows the load error', async (context) => {
   scriptedModels(context, { describe: ({ engine }) => Promise.reject(new Error(`no ${engine}`)) });
   const [tensorflow, wasm] = await checkImageEngines(env, true);
   const missing = { state: 'missing', advice: imageAdvice };
@@ -37,7 +37,7 @@ it('an engine that fails to load is reported as missing, with the reason', async
   assert.deepEqual(wasm, { part: 'wasm engine', found: 'does not load: no wasm', ...missing });
 });
 
-it('thaw doctor checks an installed TensorFlow engine even with THAW_WITHOUT_TENSORFLOW=1', {
+it('thaw doctor finds an installed TensorFlow even if THAW_WITHOUT_TENSORFLOW turns off its download', {
   skip: engineUnavailableReason(env) ?? false,
 }, async (context) => {
   scriptedModels(context);
@@ -46,7 +46,7 @@ it('thaw doctor checks an installed TensorFlow engine even with THAW_WITHOUT_TEN
   assert.equal((await checkEngines(without))[0]?.state, 'ok');
 });
 
-it("the engine checks report the wasm engine's version and TensorFlow's device", async (context) => {
+it("thaw doctor shows the wasm engine's version and whether TensorFlow sees a GPU", async (context) => {
   const engineClass = { version: '4.22', cpuFeatures: 'simd', device: 'GPU' } as never;
   scriptedModels(context, { describe: () => ({ description: { engineClass, withoutGpu: null } }) });
   const [, wasm, gpu] = await checkImageEngines(env, true);

@@ -45,7 +45,7 @@ for (const [what, gpus, device, withoutGpu, state, found] of [
   ],
   ['an unsupported Maxwell GPU', [{ ...h100, capability: '5.2' }], 'CPU', null, 'note', /5\.2 is not supported/],
 ] as const) {
-  it(`the GPU check describes a machine with ${what}`, async (context) => {
+  it(`thaw doctor reports the GPU status of a machine with ${what}`, async (context) => {
     const PATH = await scriptGpus(await temporaryFolder(context), gpus);
     const check = checkGpu({ device, withoutGpu, gpus: listGpus({ PATH }) });
     assert.equal(check.state, state);
@@ -53,7 +53,7 @@ for (const [what, gpus, device, withoutGpu, state, found] of [
   });
 }
 
-it('the GPU check suggests setting "gpus: 1" if a supported GPU is present but not yet set up', () => {
+it('thaw doctor suggests "gpus: 1" in the job file if the machine has a supported but unused GPU', () => {
   for (const [gpu, device, withoutGpu, downloads] of [
     [h100, 'CPU', null, true],
     [h100, 'CPU', missing, false],

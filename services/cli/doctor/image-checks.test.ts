@@ -28,7 +28,7 @@ for (const [program, engine, parts, missing] of [
   ['trainer', 'tensorflow', ['TensorFlow engine', 'wasm engine', 'GPU', ...ofAll], ['ffmpeg']],
   ['trainer', 'wasm', ['wasm engine', ...ofAll], ['ffmpeg']],
 ] as const) {
-  it(`thaw doctor lists the missing components of a ${program} container image with the ${engine} engine`, async (context) => {
+  it(`thaw doctor in a ${program} image (${engine} engine) checks the components that this image needs`, async (context) => {
     const checks = await check(context, { programs: [program], trainerEngines: [engine] });
     assert.deepEqual(
       checks.map(({ part }) => part),
@@ -41,7 +41,7 @@ for (const [program, engine, parts, missing] of [
   });
 }
 
-it('the container image check advises a new image if an installed component does not run', async (context) => {
+it('thaw doctor in a container advises rebuilding the image if a bundled program does not run', async (context) => {
   const checks = await check(context, { programs: ['coordinator'], trainerEngines: [] }, 'no program');
   const { found = '', advice } = checks.find(({ part }) => part === 'nats-server') ?? {};
   assert.deepEqual([found.endsWith('does not run'), advice], [true, imageAdvice]);

@@ -42,7 +42,7 @@ describe('the cgroup CPU limit', () => {
   }
 });
 
-describe('the Node version check', () => {
+describe("thaw doctor's version check", () => {
   for (const [version, state] of [
     ['18.20.4', 'missing'],
     ['20.18.3', 'missing'],
@@ -50,11 +50,11 @@ describe('the Node version check', () => {
     ['22.12.0', 'ok'],
     ['24.0.0', 'ok'],
   ] as const) {
-    it(`gives version ${version} the state "${state}"`, () => assert.equal(checkNodeVersion(version).state, state));
+    it(`reports Node ${version} as "${state}"`, () => assert.equal(checkNodeVersion(version).state, state));
   }
 });
 
-describe('the memory check', () => {
+describe("thaw doctor's memory check", () => {
   for (const [limit, state, found] of [
     [0, 'ok', '8.0 GB, 3.0 GB free, no limit'],
     [2 ** 63, 'ok', '8.0 GB, 3.0 GB free, no limit'],
@@ -62,7 +62,7 @@ describe('the memory check', () => {
     [2e9, 'ok', '2.0 GB, 2.0 GB free, cgroup limit (the machine has 8.0 GB)'],
     [1.9e9, 'note', '1.9 GB, 1.9 GB free, cgroup limit (the machine has 8.0 GB)'],
   ] as const) {
-    it(`gives a limit of ${limit} bytes the state "${state}"`, ({ mock }) => {
+    it(`has the result "${state}" for a cgroup memory limit of ${limit} bytes`, ({ mock }) => {
       mock.method(process, 'constrainedMemory', () => limit);
       mock.method(os, 'totalmem', () => 8e9);
       mock.method(os, 'freemem', () => 3e9);
@@ -72,12 +72,12 @@ describe('the memory check', () => {
   }
 });
 
-describe('the CPU check', () => {
+describe("thaw doctor's CPU check", () => {
   for (const [allowed, found] of [
     [undefined, 'CPU cores: 8, no limit (Xeon)'],
     [1.5, 'CPU cores: 8, cgroup limit 1.5 (Xeon)'],
   ] as const) {
-    it(`reports "${found}"`, (context) => {
+    it(`shows the core count and cgroup limit as "${found}"`, (context) => {
       mockMachine(context, { processors: 8, allowed });
       context.mock.method(os, 'cpus', () => [{ model: ' Xeon ' }]);
       assert.equal(checkCpu().found, found);
@@ -85,14 +85,14 @@ describe('the CPU check', () => {
   }
 });
 
-describe('the folder check', () => {
+describe("thaw doctor's folder check", () => {
   for (const [check, freeBytes, free, advice] of [
     [checkCacheFolder, 2e9, '2.0 GB', undefined],
     [checkCacheFolder, 1.9e9, '1.9 GB', 'free some space: 2.0 GB is enough'],
     [checkWorkingFolder, 1e9, '1.0 GB', undefined],
     [checkWorkingFolder, 0.9e9, '900.0 MB', 'free some space: 1.0 GB is enough'],
   ] as const) {
-    it(`gives this advice for ${free} of free disk space: ${advice ?? 'no advice'}`, async (context) => {
+    it(`responds to ${free} of free disk space with: ${advice ?? 'no advice'}`, async (context) => {
       mockMachine(context, { freeBytes });
       const { part: _, ...found } = await check(os.tmpdir());
       const verdict = advice ? { state: 'note', advice } : { state: 'ok' };
@@ -100,7 +100,7 @@ describe('the folder check', () => {
     });
   }
 
-  it('reports a folder as missing if it does not exist and its parent is not writable', async (context) => {
+  it('fails for a cache folder that cannot be created because its parent is read-only', async (context) => {
     const readOnly = await temporaryFolder(context);
     mockMachine(context, { readOnly });
     const { state, found } = await checkCacheFolder(`${readOnly}/a/b`);

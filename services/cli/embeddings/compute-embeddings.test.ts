@@ -63,14 +63,14 @@ for (const [what, count, options, processes, partSize] of [
   ['one process per full chunk of 512 texts', 1535, { processesMax: 8, task: 'textClassification' }, 2, 512],
   ['no more processes than fit in memory', 256, { outputs: [1, 0.6 * outputsFillingMemory, 1] }, 1, 32],
 ] as const) {
-  it(`computing embeddings starts ${what}`, async (context) => {
+  it(`thaw embed parallelizes its work with ${what}`, async (context) => {
     const models = scriptedModels(context, { embed: () => ({ embedded: [] }) });
     const sizes = await partsOf(count, options);
     assert.deepEqual([models.length, sizes[0], sizes.reduce((sum, size) => sum + size)], [processes, partSize, count]);
   });
 }
 
-it('computing embeddings without batching uses no cache folder', async (context) => {
+it('thaw embed bypasses the on-disk cache when it runs without batching', async (context) => {
   const caches: unknown[] = [];
   scriptedModels(context, {
     openVectors({ model }) {

@@ -21,7 +21,7 @@ async function aFolder(context: TestContext) {
 
 const preset = 'model.input.preset=unit';
 
-it('image and video embeddings are mean-pooled from the layer that the model.cut option names', async (context) => {
+it('thaw embed mean-pools image and video features from a configurable backbone layer', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyModel(path.join(folder, 'net'));
   const mean = 'head/global_average_pooling';
@@ -44,7 +44,7 @@ it('image and video embeddings are mean-pooled from the layer that the model.cut
   assert.equal(digests.size, cases.length);
 });
 
-it('the embedder treats inputs as video clips if the model is a video model', async (context) => {
+it('thaw embed recognizes a VideoMAE model as a video model without being told the input type', async (context) => {
   const { folder, world, open } = await aFolder(context);
   await writeClipModel(path.join(folder, 'clips'), 'VideoMAE');
   assert.equal((await open('clips')).task, 'videoClassification');
@@ -52,7 +52,7 @@ it('the embedder treats inputs as video clips if the model is a video model', as
   assert.match(world.stderrText(), /^warning: .* random weights/m);
 });
 
-it('video embeddings use uniform frame sampling unless the model.input.sampling option is "dense"', async (context) => {
+it('thaw embed samples video frames uniformly by default, and densely on request', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeClipModel(path.join(folder, 'clips'), 'X-CLIP');
   const digests = new Set<string>();
@@ -101,7 +101,7 @@ it('the error for an invalid embedding setting names the setting, such as "--set
   }
 });
 
-it("an embedding model's fingerprint changes with the token limit, tokenizer or pooling mode", async (context) => {
+it('the checksum that identifies an embedding model covers its token limit, tokenizer and pooling mode', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeTinyEncoder(folder, 'bert');
   const digests = [(await open('bert')).digest, (await open('bert', ['model.input.tokens=20'])).digest];
@@ -116,7 +116,7 @@ it("an embedding model's fingerprint changes with the token limit, tokenizer or 
   assert.equal(new Set(digests).size, 4);
 });
 
-it("the embedder rejects --set for a model that comes from a training run's output folder", async (context) => {
+it('thaw embed does not let --set change the settings of a model that Thaw trained', async (context) => {
   const { folder, open } = await aFolder(context);
   await writeFiles(folder, { [resultFiles('copied').report]: '', [resultFiles('begun').jobMark]: '' });
   for (const model of ['copied', 'begun']) {

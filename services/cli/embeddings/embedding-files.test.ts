@@ -154,7 +154,7 @@ it('writing .npy embeddings refuses to overwrite unrelated .ids.jsonl or .about.
   await requireOutputPath(folder, 'c.parquet');
 });
 
-it('a Parquet file without Thaw metadata, or with a wrong embedding dimension, is rejected', async (context) => {
+it('reading Parquet embeddings fails if the metadata is missing or a vector has the wrong dimension', async (context) => {
   const folder = await temporaryFolder(context);
   parquetWriteFile({ filename: path.join(folder, 'other.parquet'), columnData: [{ name: 'id', data: ['a'] }] });
   await assert.rejects(read(folder, 'other.parquet'), /other\.parquet: .*no metadata/);

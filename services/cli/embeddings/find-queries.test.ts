@@ -67,7 +67,7 @@ it('a nearest-neighbor query that is already in the embeddings file is not embed
   assert.equal(world.stderrText(), '');
 });
 
-it('a query is rejected if the model differs from the model that produced the stored embeddings', async (context) => {
+it('thaw nearest refuses to embed a query with a different model than the stored embeddings used', async (context) => {
   const { cwd, find } = await aSet(context, [{ id: 'a', text: 'One.' }]);
   await writeTinyEncoder(cwd, 'bert');
   await assert.rejects(find(['word'], { model: 'bert' }), {
@@ -89,7 +89,7 @@ for (const [samples, name] of [
   ['picture', 'photos/old/cta.png'],
   ['clip', 'jumping'],
 ] as const) {
-  it(`${name} is reported as an invalid query for ${samples} embeddings`, async (context) => {
+  it(`thaw nearest on ${samples} embeddings reports that the query ${name} is not an existing file`, async (context) => {
     const { cwd, world, find } = await aSet(context, [{ id: 'a' }]);
     await writeFiles(cwd, { 'photos/dog.png': '', 'photos/old/cat.png': '' });
     assert.deepEqual(await find([name], { samples }), []);
@@ -97,7 +97,7 @@ for (const [samples, name] of [
   });
 }
 
-it('looking up queries by ID returns the right embeddings across several Parquet row groups', async (context) => {
+it('thaw nearest finds stored embeddings by sample ID across several Parquet row groups', async (context) => {
   const { find } = await aSet(context, [{ id: 'a', text: 'a'.repeat(2 ** 19) }, { id: 'b' }, { id: 'c' }], 'a.parquet');
   assert.deepEqual(await find(['c', 'a', 'b']), [
     ['c', 2],
@@ -106,7 +106,7 @@ it('looking up queries by ID returns the right embeddings across several Parquet
   ]);
 });
 
-it('a nearest-neighbor query from a tar archive reuses the stored embedding of the same image', async (context) => {
+it('thaw nearest reuses stored embeddings for query images that are inside tar archives', async (context) => {
   const entries = [1, 0].map((part) => ({ id: `of ${part}`, file: `part-${part}.tar`, offset: 512, bytes: 1 }));
   const { cwd, find } = await aSet(context, [...entries, { id: 'later', file: 'part-0.tar', offset: 1536, bytes: 1 }]);
   await writeFiles(cwd, { 'part-0.tar': tarFile({ 'a.png': 'a' }), 'part-1.tar': tarFile({ 'b.png': 'b' }) });

@@ -30,7 +30,7 @@ it("embedding IDs for an example dataset are relative to the dataset's folder", 
   });
 });
 
-it('Ctrl-C aborts the embedding work with exit status 130', async () => {
+it('Ctrl-C stops thaw embed with exit status 130', async () => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   const endings: AbortSignal[] = [];
   const isThrough = await withScratch(world, ({ ending }) => {
@@ -57,7 +57,7 @@ it('the temporary folder for texts extracted from a JSONL file is removed after 
   assert.ok(!existsSync(folder));
 });
 
-it('the metadata of an embedding omits the file path if the sample ID is already that path', async (context) => {
+it("thaw embed does not store a sample's file path separately if the path is the sample's ID", async (context) => {
   const cwd = await folderWith(context, { 'photos/a.png': '' });
   await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'GIF89a' }), async (work) => {
     const { files } = await listSamples(work, ['photos/a.png', '-'], { of: imageModality });

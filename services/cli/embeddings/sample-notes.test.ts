@@ -8,7 +8,7 @@ for (const [names, said] of [
   ['ab', /^a has 44 tokens .* 24; 1 more text was /],
   ['abc', /^a has 44 tokens .* 24; 2 more texts were /],
 ] as const) {
-  it(`thaw embed warns about ${names.length} truncated text(s) and names the first`, () => {
+  it(`thaw embed prints a single warning for ${names.length} truncated text(s), naming the first text`, () => {
     const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
     const notes = sampleNotes(world);
     const cut = { kind: 'embedded', vector: new Float32Array(), isKept: false, cut: { tokens: 44, read: 24 } } as const;

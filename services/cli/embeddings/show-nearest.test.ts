@@ -8,7 +8,7 @@ import { withScratch } from './named-samples.ts';
 import { showNearest } from './show-nearest.ts';
 import { writeEmbeddings } from './testing/stored-embeddings.ts';
 
-it('thaw nearest prints a text only once if the text also serves as its ID', async (context) => {
+it('thaw nearest does not print a text twice when the text and its ID are identical', async (context) => {
   const cwd = await temporaryFolder(context);
   const whole = '🦊'.repeat(2000);
   await writeEmbeddings(path.join(cwd, 'a.npy'), [

@@ -62,7 +62,7 @@ async function answerByFiles({ args, child }: Spawned, changes: readonly Partial
 const check = (count: number, ...formats: ('safetensors' | 'onnx' | 'gguf')[]) =>
   checkExports(aWorld(), out, { formats, questions: count, engine: 'cpu', report: () => undefined });
 
-it('the export check sends the same prompts to transformers and transformers.js', async (context) => {
+it('the export check verifies safetensors with transformers and ONNX with transformers.js', async (context) => {
   await writeFiles('/', { [files.writerOnnx]: '' });
   const read = thawSaysYes(context);
   const prompt: Promise<Record<string, unknown>>[] = [];
@@ -170,7 +170,7 @@ it('the GGUF export check queries llama.cpp token by token until EOS', async (co
   assert.ok(started[0]?.args.join(' ').includes(`--model ${files.gguf} --ctx-size 37 `));
 });
 
-it('the GGUF export check retries a failed llama.cpp request with a grammar that constrains the output', async (context) => {
+it('the GGUF export check falls back to grammar-constrained decoding if a llama.cpp request fails', async (context) => {
   await writeFile(files.gguf, '');
   const read = thawSaysYes(context);
   llamaServer(context, ({ prompt, grammar }) =>
@@ -229,7 +229,7 @@ it('thaw model check fails with ExportDiffers if the exported tokenizer gives di
   assert.deepEqual(await withExportChecks(aWorld(), folder, ending, {} as RunView), ending);
 });
 
-it("the export check recomputes Thaw's reference output for the tokens that each exported model generated", async (context) => {
+it("the export check scores each exported model's generated tokens with the original model", async (context) => {
   await writeFiles('/', { [files.writerOnnx]: '' });
   const [read, left] = [thawSaysYes(context), watchScratch(context)];
   const started = scriptedPrograms(context, (spawned) =>
@@ -243,7 +243,7 @@ it("the export check recomputes Thaw's reference output for the tokens that each
   assert.deepEqual([started[0]?.env?.HF_HUB_OFFLINE, left()], ['1', []]);
 });
 
-it('llama.cpp runs with its own chat template, greedy decoding and a float32 KV cache', async (context) => {
+it('the export check runs llama.cpp with chat templates, greedy decoding and a float32 KV cache', async (context) => {
   const sent: Sent[] = [];
   const started = llamaServer(context, (one) => {
     sent.push(one);

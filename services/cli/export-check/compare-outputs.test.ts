@@ -103,7 +103,7 @@ for (const [what, answer, isEnded, expected] of [
   ['does not stop at that token', [1, 3], false, { place: 3, found: null, expected: null }],
   ['stops earlier', [1, 2], true, { place: 2, found: null, expected: 2 }],
 ] as const) {
-  it(`with a non-special EOS token, the export check finds ${expected ? 'a' : 'no'} fault in a runtime that ${what}`, () => {
+  it(`the export check finds ${expected ? 'a' : 'no'} fault if EOS is an ordinary token and generation ${what}`, () => {
     const likeliest = answer.map((token) => two(token, 8));
     const { difference } = compareOutput(likeliest, said({ answer, likeliest, isEnded }), { ...reading, ends: [3] });
     assertDifference(what, difference, expected && { fault: 'ends', ...expected });

@@ -26,7 +26,7 @@ test('the trainer image adds the NVIDIA driver folders to PATH and LD_LIBRARY_PA
   );
 });
 
-test('no container image requests GPUs by default, even on a CUDA base image', () => {
+test('container images override the NVIDIA_VISIBLE_DEVICES=all setting of a CUDA base image', () => {
   for (const image of [thawImage, trainerImage]) {
     assert.equal(environmentOf(image, { NVIDIA_VISIBLE_DEVICES: 'all' }).NVIDIA_VISIBLE_DEVICES, 'void');
   }

@@ -49,7 +49,7 @@ test('file modes and timestamps are normalized for reproducible container images
   }
 });
 
-test('the Containerfile verifies the base image in a separate build stage', () => {
+test('the Containerfile checks the compatibility of the base image in a separate build stage', () => {
   const lines = partsContainerfile(['video', 'packages']).split('\n');
   assert.deepEqual(lines.slice(2, 4), ['COPY video/ /thaw/', 'COPY packages/ /thaw/']);
   const [, , last] = lines.flatMap((text, i) => (text.startsWith('FROM') ? [i] : []));
@@ -82,7 +82,7 @@ test('image builder detection skips docker if its daemon is not running', async 
   await assert.rejects(findBuilder('podman', env), /podman is not on PATH; expected docker/);
 });
 
-test('pushing an image with docker returns the image digest of the target registry', async (context) => {
+test('a docker push returns the digest that the image has in the destination registry', async (context) => {
   const digests = 'echo other/thaw@sha256:1; echo host:5000/thaw@sha256:2';
   const docker = `case "$*" in *RepoDigests*) ${digests};; *" gone") exit 1;; "image inspect"*) echo " sha256:7 ";; esac`;
   const { env, calls } = await programs(context, { docker });
@@ -110,7 +110,7 @@ test("a failed pull of a base image is reported with the last line of the build 
   });
 });
 
-test('podman builds with a zero timestamp, and disables TLS verification only for loopback registries', async (context) => {
+test('images are built reproducibly with podman, and pushed with TLS verification except to localhost', async (context) => {
   const { env, calls } = await programs(context, { podman: '[ "$1" != push ] || echo sha256:3 > "$3"' });
   const builder = await findBuilder('podman', env);
   await builder.build('/context', { base: 'node:22', tag: 'thaw:dev' });

@@ -10,12 +10,12 @@ test('every compiled program ships in at least one container image', () => {
   assert.deepEqual(foreign, []);
 });
 
-test('a container image has commands such as thaw-coordinator, but no command for a worker thread script', () => {
+test("container images expose Thaw's programs as commands, but not its internal worker scripts", () => {
   assert.equal(thawImage.commands.get('thaw-coordinator'), 'coordinator');
   assert.deepEqual(Object.fromEntries(trainerImage.commands), { thaw: 'cli', 'thaw-trainer': 'trainer' });
   assert.ok(!thawImage.commands.has('thaw-lookalikes'));
 });
 
-test('each container image contains its default command', () => {
+test('the default command (CMD) of each container image is a program installed in that image', () => {
   for (const { commands, command } of images) assert.ok(commands.has(command), command);
 });

@@ -31,7 +31,7 @@ const chosen: readonly (readonly [Case, gpu: string | undefined, stderr: RegExp]
   [{ env: { THAW_TENSORFLOW_GPU: '0' } }, undefined, silent],
 ];
 for (const [given, gpu, expected] of chosen) {
-  it(`inference runs on ${gpu ?? 'the CPU'} given the setup ${JSON.stringify(given)}`, async (context) => {
+  it(`inference selects ${gpu ?? 'the CPU'} on a GPU machine with the settings ${JSON.stringify(given)}`, async (context) => {
     const { gpus, env, stderr } = await choose(context, given);
     assert.deepEqual([gpus, env.CUDA_VISIBLE_DEVICES], [gpu ? 1 : 0, gpu]);
     assert.match(stderr, expected);
@@ -47,7 +47,7 @@ const refused: readonly (readonly [Case, RegExp])[] = [
   [{ build: 'none' }, /not available/],
 ];
 for (const [given, message] of refused) {
-  it(`--gpus 1 fails with EngineUnavailable given the setup ${JSON.stringify(given)}`, (context) =>
+  it(`inference rejects --gpus 1 if the settings ${JSON.stringify(given)} leave no usable GPU`, (context) =>
     assert.rejects(choose(context, { ...given, gpus: 1 }), { code: 'EngineUnavailable', message }));
 }
 

@@ -74,18 +74,18 @@ it('the evaluation summary shows a dash for undefined metrics, such as AUC with 
   assert.match(text, /\nno +100\.0 % +66\.7 % +0\.800 +3\nyes +– +– +– +0\n/);
 });
 
-describe('the confusion summary', () => {
-  it('uses short labels as column headers', () => {
+describe('the printed confusion matrix', () => {
+  it('uses the class names as column headers if they are short', () => {
     const digits = aConfusion(2, (truth, guess) => (truth === guess ? 10 : truth), String);
     assert.deepEqual(confusionText(digits).slice(1), ['truth  0  1', '0     10  .', '1      1 10']);
   });
 
-  it('uses letters as column headers for long labels', () => {
+  it('uses letters as column headers if the class names are long', () => {
     const lines = confusionText(aConfusion(2, (truth, guess) => 2 * truth + guess));
     assert.deepEqual(lines.slice(1), ['truth       a b', 'a = class 0 . 1', 'b = class 1 2 3']);
   });
 
-  it('fits 80 columns for ten classes with any names', () => {
+  it('fits ten classes into 80 columns, however long their names are', () => {
     const name = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 40 });
     fc.assert(
       fc.property(fc.array(name, { minLength: 10, maxLength: 10 }), fc.nat(9999), (names, count) => {
@@ -102,7 +102,7 @@ describe('the confusion summary', () => {
     );
   });
 
-  it('lists the most confused pairs for 13 or more classes', () => {
+  it('is replaced by the most confused class pairs if there are many classes', () => {
     const many = aConfusion(13, (truth, guess) => (truth === guess ? 90 : truth === 3 && guess === 5 ? 10 : 0));
     assert.deepEqual(confusionText(many).slice(1), ['class 3  class 5      10   10.0 %']);
     const [, first, ...more] = confusionText(aConfusion(13, (truth, guess) => truth + 1 + guess));
@@ -110,7 +110,7 @@ describe('the confusion summary', () => {
     assert.equal(more.at(-1), 'and 146 other pairs');
   });
 
-  it('reports "no misclassifications" for a diagonal matrix of many classes', () => {
+  it('is replaced by "no misclassifications" if there are many classes and no errors', () => {
     assert.deepEqual(confusionText(aConfusion(20, (a, b) => (a === b ? 4 : 0))), ['no misclassifications']);
   });
 });
@@ -145,7 +145,7 @@ it('per-class metrics stay aligned with their headings for long class names', ()
   assert.ok(evaluationText(evaluationOf(evaluated, result, { ids: [], badSamples: [] })).includes(table.join('\n')));
 });
 
-it('adjacent undecodable parts of a video are reported as one time range', () => {
+it('thaw evaluate reports adjacent undecodable parts of a video as one time range', () => {
   const windows = [3, 0, 1, 1].map((number) => ({ id: 'a', start: number * 1.28, end: (number + 1) * 1.28 }));
   const sample = withBadWindows({ id: 'a', reason: 'torn' }, [...windows, { id: 'b', start: 2, end: 4 }]);
   assert.deepEqual(sample.undecoded, [

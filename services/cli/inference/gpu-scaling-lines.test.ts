@@ -10,7 +10,7 @@ import { gpuScalingLines } from './gpu-scaling-lines.ts';
 
 const golden = goldenFile(import.meta.url);
 
-test('the GPU scaling estimates and advice fit 80 columns', async (context) => {
+test('thaw plan prints its multi-GPU time estimates and advice within 80 columns', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder, { images: { perClass: 12 } });
   const hardware = { topology: defaultTopology, machine: { cores: 8, gpus: 1 } };

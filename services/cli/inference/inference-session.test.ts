@@ -37,13 +37,13 @@ for (const [task, count, isSoon] of [
   ['imageClassification', 5, false],
   ['actionDetection', 1, false],
 ] as const) {
-  test(`${task} inference on ${count} input(s) runs ${isSoon ? 'unbatched' : 'exactly as in training'}`, async (context) => {
+  test(`${task} inference on ${count} input(s) is computed ${isSoon ? 'unbatched' : 'exactly as in training'}`, async (context) => {
     const { haste, world } = await ask(context, task, count);
     assert.deepEqual([haste, world.status()], [[isSoon, isSoon, isSoon], 0]);
   });
 }
 
-test('no model is loaded if no input file is readable', async (context) => {
+test('inference reports the errors without loading the model if no input file is readable', async (context) => {
   const { haste, world } = await ask(context, 'imageClassification', 0, [{ name: 'a.png', reason: 'does not exist' }]);
   assert.deepEqual(
     [haste, world.stderrText(), world.status()],

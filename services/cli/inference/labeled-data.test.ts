@@ -75,7 +75,7 @@ it('sorting evaluation samples by ID keeps each text paired with its ID', async 
   assert.deepEqual(texts.slice(0, 2).map(String), ['text of 10', 'text of 2']);
 });
 
-it('sorting evaluation clips by ID keeps each time range paired with its clip', async () => {
+it('video clips in evaluation data keep their own time ranges and labels when they are sorted', async () => {
   for (const name of ['a.mp4', 'b.mp4']) await writeFile(path.join(folder, name), '');
   const rows = ['path,label,start,end', 'b.mp4,dog,3,4', 'b.mp4,cat,0,1', 'a.mp4,dog,5,7'];
   await writeFile(path.join(folder, 'clips.csv'), rows.join('\n'));
@@ -176,7 +176,7 @@ it("evaluation data with keypoint names that differ from the model's is rejected
   );
 });
 
-it('question answering data loads for a model without classes', async () => {
+it('question answering data loads for evaluation although the task has no class labels', async () => {
   const line = { question: 'Who?', context: 'Ada came.', answers: { text: ['Ada'], answer_start: [0] } };
   await writeFile(path.join(folder, 'asked.jsonl'), JSON.stringify(line));
   const { ids, regions } = await readLabeledData('asked.jsonl', { ...options([]), task: 'questionAnswering' });
@@ -192,7 +192,7 @@ it('an evaluation CSV file of images loads even if its column names differ from 
   assert.deepEqual(found, { ids, files: ids.map((id) => path.join(folder, id)), labels: [0, 1] });
 });
 
-it("bounding box classes are mapped to the model's indices for object detection", async () => {
+it("evaluation matches bounding box classes to the model's classes by name, in any order", async () => {
   await writeShapes(folder, 1);
   const labelsFor = async (...classes: string[]) => {
     const { regions = [] } = await readLabeledData('shapes', { ...options(classes), task: 'objectDetection' });

@@ -95,7 +95,7 @@ it('a sample in a tar archive is named by the archive path followed by the membe
   }
 });
 
-it('the tar archives in an input folder are read only if the folder has no image files', async () => {
+it('inference ignores tar archives in an input folder that also contains image files', async () => {
   const tar = tarFile({ '1.png': 'one' });
   await writeFiles(folder, { 'packed/0.tar': tar, 'packed/notes.md': '', 'mixed/0.tar': tar, 'mixed/2.png': '' });
   const { files } = await listFiles(['packed', 'mixed'], { cwd: folder, cacheDirectory: folder }, imageModality);
@@ -143,7 +143,7 @@ it('the error for a sentence given as a file name suggests piping the text to th
   }
 });
 
-it('a plain text file is listed as one sample', async () => {
+it('inference treats a whole .txt file as a single sample', async () => {
   const { files } = await listFiles(['a/notes.txt'], { cwd: folder, cacheDirectory: folder }, textModality);
   assert.deepEqual(files, [{ name: 'a/notes.txt', file: path.join(folder, 'a/notes.txt') }]);
 });

@@ -56,7 +56,7 @@ test('predicted masks and annotated images are written at the original image siz
   );
 });
 
-test('detection postprocessing receives the original image size and the confidence threshold', async (context) => {
+test('object detection uses the original image size and the --score threshold to decode boxes', async (context) => {
   const file = path.join(await temporaryFolder(context), 'a.png');
   await sharp({ create: { width: 8, height: 2, channels: 3, background: 'black' } }).toFile(file);
   const preprocessing = { ...pixelPresets.unit, width: 4, height: 4, resize: 'squash' };
@@ -66,7 +66,7 @@ test('detection postprocessing receives the original image size and the confiden
   assert.deepEqual([size?.width, size?.height, placement?.map.xx, placement?.map.yy, scoreMin], [8, 2, 0.5, 2, 0.25]);
 });
 
-test('the error for an inapplicable --draw, --masks or --score lists the supported tasks', async () => {
+test('if a model does not support --draw, --masks or --score, the error names the tasks that do', async () => {
   for (const [option, tasks] of Object.entries({
     draw: 'semanticSegmentation, objectDetection, instanceSegmentation, keypointDetection, or actionDetection',
     masks: 'semanticSegmentation or instanceSegmentation',
@@ -92,13 +92,13 @@ async function written(context: TestContext, options: object, names: readonly st
   return (await readdir(cwd, { recursive: true })).sort();
 }
 
-test('drawings and masks are written only with --draw and --masks', async (context) => {
+test('thaw predict writes annotated images only with --draw, and mask files only with --masks', async (context) => {
   assert.deepEqual(await written(context, {}, ['a.jpg']), []);
   assert.deepEqual(await written(context, { draw: 'drawn' }, ['a.jpg']), ['drawn', 'drawn/a.png']);
   assert.deepEqual(await written(context, { masks: 'masks' }, ['a.jpg']), ['masks', 'masks/a.png']);
 });
 
-test('action detection postprocessing receives the video duration and the confidence threshold', async (context) => {
+test("action detection uses the video's duration and the --score threshold to decode segments", async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 2 });
   const graph = { layers: [{ path: 'out', outputShape: [8, 3] }], output: 'out' };
   const result = { task: 'actionDetection', graph, preprocessing: { windows: 4, frames: 2, framesPerSecond: 4 } };

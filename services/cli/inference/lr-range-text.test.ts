@@ -105,7 +105,7 @@ test('a short LR range test shows every step in both the table and the chart', (
   );
 });
 
-test('the table of a long LR range test shows twelve evenly spaced steps', () => {
+test('thaw lr-find summarizes a long test in a table of evenly spaced steps', () => {
   const rows = rangeTestText(found([...Array(20).keys()]))
     .split('\n\n')[1]
     ?.split('\n')

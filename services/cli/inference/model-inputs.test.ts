@@ -64,7 +64,7 @@ test('question answering returns character offsets into the original text, even 
   }
 });
 
-test('a question with an empty context is reported as unreadable, even if it is the only input', async (t) => {
+test('thaw predict reports a blank --context as unusable input for question answering', async (t) => {
   const { samples, unreadable } = await ask(t, {}, { question: 'Who?', context: ' ' });
   assert.deepEqual(samples, []);
   assert.match(unreadable.map(({ name, reason }) => `${name} ${reason}`).join('\n'), /^--context .*without a context$/);
@@ -78,7 +78,7 @@ test('a file of questions is recognized by its extension, ignoring case', async 
   );
 });
 
-test('a sample that is split across two inference batches gets one concatenated output', async () => {
+test("the outputs for a sample's several sequences are concatenated, even across inference batches", async () => {
   const samples = [['1'], ['2', '3'], ['torn', '4'], ['5']].map((rows) => ({ name: '', file: '', rows }));
   const predict: Inference['predict'] = async (rows, _isSoon, onProgress) => {
     if (rows[0] === '1') onProgress?.({ kind: 'progress', phase: 'features', done: 1, total: 9 });
@@ -96,7 +96,7 @@ test('a sample that is split across two inference batches gets one concatenated 
   assert.deepEqual(told, ['1 of 9', '2 of 6', '4 of 6']);
 });
 
-test('a text sample is passed to the inference process as a file path with an optional byte range', async () => {
+test('text samples reach the inference process as references to a file or to a part of a file', async () => {
   const piece = { offset: 4, bytes: 3 };
   const files = [
     { name: 'a', file: '/a' },
@@ -109,7 +109,7 @@ test('a text sample is passed to the inference process as a file path with an op
   );
 });
 
-test('question answering splits a long context into several token sequences', async (t) => {
+test("question answering splits a context that exceeds the model's input length into several windows", async (t) => {
   const { samples } = await ask(t, { 'a.txt': 'so far, '.repeat(8), 'b.txt': 'Ada came.' }, { question: 'Who?' });
   assert.deepEqual(
     samples.map(({ name, rows }) => [name, rows.length > 1]),

@@ -33,7 +33,7 @@ test('the model summary lists the backbone blocks, then the layers that fine-tun
   assert.match(modelText(whole, wide), /\n\nno layers follow b2: /);
 });
 
-test('the model summary\'s layer list marks with "|" each layer at which the backbone can be truncated', () => {
+test('thaw model inspect --layers marks the layers at which the backbone can be truncated', () => {
   const lines = modelText(summary, { columns: 80, layers: true }).split('\n');
   assert.ok(lines.includes('|  backbone/b1  Conv2D  14 x 14 x 8     999,000'));
   assert.ok(lines.includes('   backbone/b2  Conv2D  14 x 14 x 8       1,000'));
@@ -66,7 +66,7 @@ test('model summary fields wrap with a hanging indent, without splitting long wo
   );
 });
 
-test('the model summary names all layers of a pretrained head that has only four layers', () => {
+test('the model summary lists every layer of a short pretrained head without abbreviating', () => {
   assert.match(modelText({ ...summary, layers: summary.layers.slice(0, -1) }, wide), /\n {2}t1, t2, t3, t4\n/);
 });
 

@@ -320,7 +320,7 @@ it('loading a multi-label model requires a decision threshold for every label', 
   });
 });
 
-it('a model whose older report lacks task and loss loads as an image classifier with cross-entropy', async () => {
+it('a model from an older Thaw version that recorded no task loads as an image classifier', async () => {
   const out = await mkdtemp(path.join(folder, 'early-'));
   await cp(result.out, out, { recursive: true });
   const said = { columns: { path: 'photo', label: ['a', 'b'] }, labelForm: 'csv', testViews: { clips: 2, crops: 3 } };

@@ -46,7 +46,7 @@ test('a video prediction lists the time ranges that could not be decoded', async
   assert.equal(undecodedWarnings('a.mp4'), '');
 });
 
-test('an image prediction carries the size of the original image', async () => {
+test("the prediction for an image includes the image's size before resizing", async () => {
   const seen = { size: { width: 8, height: 2 } };
   const regions = { seen: async () => seen } as never;
   const [found] = (await ask({ task: 'imageClassification' }, predicted, { regions })).answers;

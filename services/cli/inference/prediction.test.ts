@@ -41,7 +41,7 @@ describe('the prediction table', () => {
     assert.match(lines[2] ?? '', /^b\.png +bird +0\.91 +bird +0\.52$/);
   });
 
-  it('suggests a lower threshold if no file has a detection', () => {
+  it('suggests a lower confidence threshold if no object was detected in any image', () => {
     const [none, one] = [{ name: 'a.png', shown: [] }, { name: 'b.png', shown: [['bird', '0.91']] as const }]; // biome-ignore format: a table
     const weak = { ...none, bestScore: 0.399 };
     assert.match(lowConfidenceHint([none, weak], 0.4), / 0\.4 .*--score 0\.39\n$/);
@@ -55,7 +55,7 @@ describe('the prediction table', () => {
     assert.match(table, /\na\.png +cat .* dog .* emu /);
   });
 
-  it('shows at most as many labels as the model has', () => {
+  it('shows all labels if more top labels are requested than the model has', () => {
     const [, row] = predictionTable([aPrediction('a.png')], { headings, top: 10, columns: 80 }).split('\n');
     assert.match(row ?? '', /^a\.png +cat +90\.0 % +dog +7\.0 % +emu +3\.0 %$/);
   });
@@ -86,7 +86,7 @@ describe('the prediction table', () => {
     );
   });
 
-  it('truncates long labels to leave at least 20 columns for long file names', () => {
+  it('truncates long labels so that file names stay readable', () => {
     const widths = (name: number, label: number) => {
       const found = [{ name: 'n'.repeat(name), shown: [['l'.repeat(label), '1']] as const }];
       const [, row = ''] = predictionTable(found, { headings, top: 1, columns: 60 }).split('\n');

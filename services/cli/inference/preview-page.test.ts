@@ -98,7 +98,7 @@ for (const [task, regions, quote, words] of [
   });
 }
 
-test('the data preview shows each image once if the data.views option is 1', async () => {
+test('the data preview shows each image once if the job uses a single view per sample', async () => {
   const data = { ...job.data, views: 1, augment: [{ kind: 'flip', horizontal: true, vertical: false }] };
   const page = await preview({ data }, aSet(['a.png']));
   assert.deepEqual(cardsOf(page, 'train'), ['0 cat']);

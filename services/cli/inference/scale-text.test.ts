@@ -26,7 +26,7 @@ const measured = {
   ],
 };
 
-test('the estimated feature extraction time is inversely proportional to the number of trainers', () => {
+test('thaw plan estimates that doubling the trainers halves the feature extraction time', () => {
   const { stages } = scaleSummary(plan as never, measured, 8);
   // 100 samples in two views and 20 of the validation set, at half a second each.
   assert.deepEqual(

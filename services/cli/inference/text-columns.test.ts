@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { elideEnd, elideStart, table, widest } from './text-columns.ts';
 
-test('a table cell is truncated to a display width with an ellipsis at the end or the start', () => {
+test('text that is too wide for a table cell is truncated with an ellipsis', () => {
   for (const [text, width, atEnd, atStart] of [
     ['picture.png', 11, 'picture.png', 'picture.png'],
     ['picture.png', 10, 'picture.p…', '…cture.png'],
@@ -16,7 +16,7 @@ test('a table cell is truncated to a display width with an ellipsis at the end o
   assert.deepEqual([widest([]), widest(['a', '漢字', 'abc'])], [0, 4]);
 });
 
-test('a table that is too wide shortens its widest text column first, but never below 12 characters', () => {
+test('a table that is too wide shrinks its widest text column first, down to a minimum width', () => {
   const rows = [
     ['block', 'cut', 'size'],
     ['the-first-block', 'after-the-first-block', '1.5 MB'],

@@ -134,7 +134,7 @@ next        thaw results digits -n team
 ];
 
 for (const { what, command, args, script, said, isRequested } of cases) {
-  it(`job control with --kube reports ${what}`, async (context) => {
+  it(`the CLI's status and control commands with --kube report ${what}`, async (context) => {
     const answer = await ask(context, command, args, script);
     assert.equal(answer.said, said);
     assert.equal(answer.status, 0);
@@ -210,7 +210,7 @@ function runOf(job: FineTuneJob, answers: KubectlResponses = {}) {
   return clusterRun(capturedWorld({ cwd: '/', cacheDirectory: '/' }), { name: 'digits', resource, kubectl }, job);
 }
 
-it('a cluster job without trainers.max can be scaled from trainers.min up to 4096 trainers', async () => {
+it("a cluster job without a maximum trainer count can be scaled up to Thaw's global limit", async () => {
   const job = aFineTuneJob({ spec: { trainers: { ...training.spec.trainers, min: 2, max: undefined } as never } });
   const run = runOf(job, { scale: '' });
   for (const to of [2, 64]) assert.deepEqual(await run.scale(to), { from: 2, isSuspended: false });
@@ -221,7 +221,7 @@ it('a cluster job without trainers.max can be scaled from trainers.min up to 409
     });
 });
 
-it('job control rejects resuming a running cluster job, and any state change of a finished job', async () => {
+it('the CLI refuses to resume a running cluster job, or to cancel, suspend or resume a finished one', async () => {
   await assert.rejects(runOf(training).resume(), { code: 'JobInvalid', message: 'digits is not suspended' });
   await assert.rejects(runOf(complete).cancel(''), { code: 'NotRunning' });
   await assert.rejects(runOf(cancelled).resume(), { code: 'NotRunning' });
@@ -246,7 +246,7 @@ it('the status of a recurring job points to the live dashboard only while the ne
   );
 });
 
-it('the status of a suspended or never-started cluster job has no live page link or download hint', async () => {
+it('thaw status suggests neither the dashboard nor a download for a suspended or unstarted cluster job', async () => {
   const { startTime: _startTime, ...unbegun } = cancelled.status as NonNullable<FineTuneJob['status']>;
   const waiting = aFineTuneJob({ spec: { repeat: {} as never }, status: { repeat: { isUnderWay: false } } });
   for (const job of [suspended, waiting, { ...cancelled, status: unbegun }]) {

@@ -29,7 +29,7 @@ const told: readonly Told[] = [
 ];
 
 for (const { what, runs, chosen } of told) {
-  it(`a job file resolves to ${what}`, async (context) => {
+  it(`a command that is given a job file instead of a run folder acts on ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     for (const run of runs) {
       const out = path.join(folder, run.replaceAll(/\W+$/g, ''));

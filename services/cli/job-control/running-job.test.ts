@@ -100,7 +100,7 @@ const refusals: readonly Refused[] = [
 ];
 
 for (const { what, job: given, there, code, message } of refusals) {
-  it(`job control rejects ${what}`, async (context) => {
+  it(`thaw scale rejects ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     await there?.(folder);
     await assert.rejects(scale(folder, given, '2'), { code, message });
@@ -150,7 +150,7 @@ const served: readonly Served[] = [
 ];
 
 for (const { what, options, change, code, message } of served) {
-  it(`job control reports an error if ${what}`, async (context) => {
+  it(`thaw scale reports an error if ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     const run = await serveRun(context, folder, options);
     await change?.(run);
@@ -158,7 +158,7 @@ for (const { what, options, change, code, message } of served) {
   });
 }
 
-it('job control finds a run by its folder, or by a job file that sets the output folder', async (context) => {
+it('thaw scale finds a run by its output folder or by its job file', async (context) => {
   const folder = await temporaryFolder(context);
   const run = await serveRun(context, folder);
   await writeFile(path.join(folder, 'job.yaml'), aTinyJob({ spec: { output: { uri: 'file:out' } } }));
@@ -176,7 +176,7 @@ it('thaw scale rejects an invalid trainer count', async (context) => {
   }
 });
 
-it('job control maps gRPC failures to distinct errors for denied access, no coordinator and timeout', async () => {
+it('the CLI gives distinct errors if the coordinator denies access, is unreachable or times out', async () => {
   for (const [failure, code, message] of [
     [status.UNIMPLEMENTED, 'NotSupported', 'why'],
     [status.UNAUTHENTICATED, 'AccessDenied', 'why'],
@@ -191,7 +191,7 @@ it('job control maps gRPC failures to distinct errors for denied access, no coor
   }
 });
 
-it('a run has no live page URL if its coordinator serves no page', async (context) => {
+it('the CLI can connect to a run whose coordinator serves no dashboard', async (context) => {
   const cwd = await temporaryFolder(context);
   const { out } = await serveRun(context, cwd);
   const { page: _page, ...where } = (await readRunAddress(out)) as RunAddress;

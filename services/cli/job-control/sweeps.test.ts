@@ -197,7 +197,7 @@ describe('cancelling a sweep on a cluster', () => {
     assert.match(await run(world, cancelCommand, 'rates', '--kube'), /^rates: cancelled; .*no best trial\n$/);
   });
 
-  it('suggests upgrading the operator if the sweep becomes suspended instead of cancelled', async (context) => {
+  it('fails with advice to upgrade if an outdated operator merely suspends the sweep', async (context) => {
     const { world } = await aFakeCluster(context, ending(aClusterSweep('Suspended')));
     await assert.rejects(run(world, cancelCommand, 'rates', '--kube'), {
       code: 'NotSupported',
@@ -214,7 +214,7 @@ it('a sweep is shown as pending until the operator has set its status', async (c
 });
 
 describe('a sweep file', () => {
-  it('is accepted by thaw status even if the file lacks required fields', async (context) => {
+  it('does not have to be complete for thaw status to find its sweep', async (context) => {
     const { world, out } = await aLocalSweep(context, process.pid);
     const text =
       'kind: FineTuneSweep\nspec:\n  job: {task: imageClassification}\n  parameters: {train.seed: {values: [1]}}\n';
@@ -222,7 +222,7 @@ describe('a sweep file', () => {
     assert.match(await run(world, statusCommand, 'rates.yaml'), /^rates training\n/);
   });
 
-  it("lets thaw status find the sweep's output folder even if that folder has a suffix, as in out/rates-b", async (context) => {
+  it("leads thaw status to the sweep's output folder, even if a suffix was added to the folder name", async (context) => {
     const { world, out } = await aLocalSweep(context, process.pid);
     await rename(out, `${out}-b`);
     assert.match(await run(world, statusCommand, 'rates.yaml'), /output +out\/rates-b\n$/);
@@ -250,7 +250,7 @@ it('thaw logs --trainer selects one trainer or trial of a sweep, and rejects an 
   assert.match(await run(world, logsCommand, 'out/rates', '--trainer', '1'), / of 2\n.*\n.* of 1\n$/);
 });
 
-it("thaw results resolves a cluster sweep's name or file to its best trial", async (context) => {
+it('thaw results looks up the best trial when given the name or file of a cluster sweep', async (context) => {
   const trial = { 'get finetunejobs.thaw.dev rates-2': aFineTuneJob({ status: { state: 'Training' } }) };
   const { world, folder } = await aFakeCluster(context, { ...trial, ...cluster(aClusterSweep('Failed')) });
   await writeFiles(folder, { 'rates.yaml': file });
@@ -294,7 +294,7 @@ it('watching a local sweep shows the resume command when the sweep is cancelled'
   assert.equal(last?.lines.at(-1)?.at(-1)?.text, '`thaw run --resume out/rates` resumes');
 });
 
-it('a sweep file resolves to the sweep, even if a cluster job has the same name', async (context) => {
+it('a command that is given a sweep file targets the sweep, not a cluster job with the same name', async (context) => {
   const { world } = await aLocalSweep(context, null);
   fakeCluster(context, { 'get finetunejobs': aFineTuneJob(), [`get ${resource} rates`]: aClusterSweep('Running') });
   await assert.rejects(run(world, scaleCommand, 'rates.yaml', '2', '--kube'), { message: /^rates is a sweep/ });
@@ -314,7 +314,7 @@ it('cancelling a cluster sweep fails if the sweep stays suspended instead of end
   await assert.rejects(seen(running, ''), { code: 'NotRunning', message: 'the FineTuneSweep rates was deleted' });
 });
 
-it('cancelling a sweep that has just failed reports the failure', async (context) => {
+it('thaw cancel reports a sweep as failed if the sweep fails before the cancellation takes effect', async (context) => {
   const { out, world } = await aLocalSweep(context, process.pid);
   const found = await findRun(world, 'out/rates');
   context.mock.method(process, 'kill', (_pid: number, signal: unknown) => {

@@ -28,7 +28,7 @@ test('an interruptible operation returns its result, or null after Ctrl-C', asyn
   assert.deepEqual([given, listeners()], [1, before]);
 });
 
-test('an operation interrupted by Ctrl-C yields null and exit status 130, even if it returns a value', async () => {
+test('Ctrl-C during an operation discards its return value and sets exit status 130', async () => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   const work = async (): Promise<string> => {
     process.emit('SIGINT', 'SIGINT');

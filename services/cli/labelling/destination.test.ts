@@ -16,7 +16,7 @@ test('for CSV labels, "--to todo" resolves to todo.csv, and "--to todo/" to todo
   assert.equal(destinationPath('todo/', folderWriter), 'todo/');
 });
 
-test('thaw label --to accepts an existing empty folder for the folders format, but not for CSV', async (context) => {
+test('thaw label --to accepts an existing empty folder when writing class folders, but not when writing CSV', async (context) => {
   const place = path.join(await temporaryFolder(context), 'todo');
   await mkdir(place);
   await requireNew(place, 'todo', folderWriter);

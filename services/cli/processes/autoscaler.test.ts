@@ -26,7 +26,7 @@ it('the autoscaler sends one request each time the recommended trainer count cha
   assert.deepEqual(isRequested, [4, 1, 4, 1], 'the next stage has the usual number, whatever is advised');
 });
 
-it('the autoscaler returns to the default trainer count when a stage without autoscaling starts', () => {
+it('the trainer count returns to its default when training reaches a stage that is not autoscaled', () => {
   const isRequested: number[] = [];
   const follow = createAutoscaler((replicas) => isRequested.push(replicas), {
     isAutoscaled: (stage) => stage < 1,
@@ -42,7 +42,7 @@ it('the autoscaler returns to the default trainer count when a stage without aut
   assert.deepEqual(isRequested, [2, 1], 'what the user asks for stays');
 });
 
-it('the autoscaler overrides manual scaling with its recommended trainer count', () => {
+it('while autoscaling is on, a manually changed trainer count is reset to the recommended count', () => {
   const askedFor = (isAutoscaled: boolean): number[] => {
     const isRequested: number[] = [];
     const follow = createAutoscaler((replicas) => isRequested.push(replicas), {

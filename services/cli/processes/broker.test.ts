@@ -95,7 +95,7 @@ for (const [host, threads] of [
   ['127.0.0.1', '3'],
   ['0.0.0.0', undefined],
 ] as const) {
-  it(`a message broker listening on ${host} may use ${threads ?? 'all'} of nine CPU cores`, async (context) => {
+  it(`a message broker listening on ${host} is allowed ${threads ?? 'all'} CPU cores on a nine-core machine`, async (context) => {
     mockMachine(context, { processors: 9 });
     const { start, started } = await played(context, { host });
     await start();

@@ -57,7 +57,7 @@ test('a child process with exit code 137 is reported as killed by SIGKILL', () =
 
 const shell = (script: string) => startChild({ name: 'child', command: '/bin/sh', args: ['-c', script], env: {} });
 
-test('a child process that ignores SIGTERM is killed, and not reported as out of memory', async () => {
+test('force-killing a child process that ignores SIGTERM is not mistaken for an out-of-memory kill', async () => {
   const child = shell("trap '' TERM; echo ready; read -r _");
   await new Promise((resolve) => child.onLine(resolve));
   await child.stop(1);

@@ -93,7 +93,7 @@ test('a restarted broker keeps its port and passwords', async (context) => {
   assert.ok(config.includes(`${fakeBrokerPort}`) && config.includes(trainer), config);
 });
 
-test("a trainer's first start reuses a process spawned in advance, and a restart spawns a new process", async (context) => {
+test("the launcher spawns a trainer process in advance and uses it for the trainer's first start only", async (context) => {
   const { start, started, newest, children, out } = await aLauncher(context, { engine: 'tensorflow', threads: 3 });
   const run = await start();
   const copied = context.mock.method(children[1] as Child, 'copyStderr');
@@ -165,7 +165,7 @@ test('the TLS certificates are passed to the trainers and to a restarted coordin
   assertVariables(newest('trainer-0'), { THAW_CERTS: certificates });
 });
 
-test('a prestarted trainer process that exited before it was needed is replaced by a new process', async (context) => {
+test('the launcher spawns a new trainer process if the one it spawned in advance has already exited', async (context) => {
   const { start, newest, children } = await aLauncher(context);
   const run = await start();
   newest('trainer-0').end(1);
@@ -173,7 +173,7 @@ test('a prestarted trainer process that exited before it was needed is replaced 
   assert.equal(run.startTrainer('trainer-0').exit, null);
 });
 
-test('a job fails if the restarted coordinator reports a startup error', async (context) => {
+test('a job fails if its coordinator is restarted and cannot start up again', async (context) => {
   const { start } = await aLauncher(context, {}, async (coordinator) =>
     coordinator.env.THAW_JOB_FILE
       ? getReady(coordinator)
@@ -199,7 +199,7 @@ const failures: readonly (readonly [string, (coordinator: FakeRunProcess) => voi
 ];
 
 for (const [what, fail, error] of failures) {
-  test(`no broker starts if the coordinator ${what}`, async (context) => {
+  test(`a run fails without starting the message broker if the coordinator ${what}`, async (context) => {
     const { start, newest } = await aLauncher(context, {}, async (coordinator) => fail(coordinator));
     await assert.rejects(start(), error);
     assert.equal(newest('nats-server'), undefined);
@@ -220,7 +220,7 @@ test('a failed ffmpeg download is reported as a SetupMissing error', async (cont
   assert.match(said.join('\n'), /^downloading ffmpeg \(68 MB\).*$/);
 });
 
-test('a restarted coordinator keeps the --finish flag of the run', async (context) => {
+test('a command-line option of the run (--finish) is passed again to a restarted coordinator', async (context) => {
   const { start, newest } = await aLauncher(context, { finish: true, env: { MALLOC_ARENA_MAX: '4' } });
   await (await (await start()).startCoordinator()).ready;
   assert.deepEqual(overridesOf(newest('coordinator')), { fresh: 5, finish: true, takeOver: true });
@@ -228,7 +228,7 @@ test('a restarted coordinator keeps the --finish flag of the run', async (contex
   assertVariables(newest('trainer-0'), withLargePages({}));
 });
 
-test('two trainers each get half of the memory budget for cached features', async (context) => {
+test('the memory budget for cached features is split evenly among the local trainers', async (context) => {
   mockMachine(context, { processors: 2, memoryBytes: 1e9 });
   const { start, newest } = await aLauncher(context, { trainers: 2 });
   await start();

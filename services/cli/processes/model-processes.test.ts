@@ -38,7 +38,7 @@ for (const [processors, gibibytes, processes] of [
   });
 }
 
-it('only the first inference process of a large TensorFlow model uses all CPU cores', (context) => {
+it('for a large TensorFlow model, one inference process uses all CPU cores and the others use one each', (context) => {
   mockMachine(context, { processors: 6 });
   const [large, smaller] = [aModel(1e6, 1000), aModel(1e6, 999)];
   assert.equal(threadsOf(0, 'tensorflow', large), 6);

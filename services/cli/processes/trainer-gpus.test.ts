@@ -49,7 +49,7 @@ it('a GPU that the user has disabled through the environment is not available', 
   }
 });
 
-it('only GPUs of the same type as the first GPU are listed as available, each once', async (context) => {
+it('on a machine with mixed GPU models, only GPUs of the same model as the first are available to trainers', async (context) => {
   const PATH = await scriptGpus(await temporaryFolder(context), [h100, h100, { ...h100, name: 'NVIDIA H200' }]);
   assert.equal(availableGpus({ PATH }).length, 2);
   assert.equal(availableGpus({ PATH, CUDA_VISIBLE_DEVICES: 'GPU-0,GPU-0' }).length, 1);

@@ -182,7 +182,7 @@ it('a trainer that exits cleanly just before the job ends is not restarted', asy
 
 const outOfMemory = "echo 'error [OutOfMemory] 3 GiB are missing' >&2; exit 1";
 
-it('a trainer that ran out of memory is not restarted until the requested trainer count changes', async (context) => {
+it('a trainer that runs out of memory during training stays down until the job is scaled', async (context) => {
   const run = keeping(context, 1, (name, before) => (name === 'trainer-1' && before === 0 ? outOfMemory : stays));
   run.says('Training', 2, begun);
   await until(() => run.warnings.length === 1);
@@ -194,7 +194,7 @@ it('a trainer that ran out of memory is not restarted until the requested traine
   assert.deepEqual(run.lost, []);
 });
 
-it('a trainer that ran out of memory is restarted while the job is waiting for trainers to join', async (context) => {
+it('a trainer that ran out of memory is restarted if the job is blocked waiting for more trainers', async (context) => {
   const run = keeping(context, 2, (name, before) => (name === 'trainer-1' && before === 0 ? outOfMemory : stays));
   run.says('Training', 2, begun);
   await until(() => run.warnings.length === 1);
@@ -283,7 +283,7 @@ for (const state of ['Exporting', 'Succeeded', 'Failed', 'Cancelled']) {
   });
 }
 
-it('the restart backoff is not reset for a trainer that has connected but never became ready', async (context) => {
+it("a trainer's restart delay keeps growing if the trainer crashes again before it is ready to train", async (context) => {
   const run = keeping(context, 1);
   await run.kill('trainer-0');
   run.says('Training', 1, begun, joined(run.children[1]?.pid ?? 0));
@@ -292,7 +292,7 @@ it('the restart backoff is not reset for a trainer that has connected but never 
   assert.deepEqual(run.waits(), [1000]);
 });
 
-it('a replayed "trainerRefused" event does not prevent a killed trainer from being restarted', async (context) => {
+it('an old "trainer rejected" event that is delivered twice does not block that trainer\'s restart', async (context) => {
   const run = keeping(context, 1);
   const refused = { kind: 'trainerRefused', trainer: 'trainer-1', code: 'EngineClassMismatch', message: 'other bits' };
   run.says('Training', 1, refused);
@@ -302,7 +302,7 @@ it('a replayed "trainerRefused" event does not prevent a killed trainer from bei
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
 });
 
-it('scaling down from two crashed trainers to one restarts only trainer-0', async (context) => {
+it('scaling down while trainers are waiting to restart brings back only as many as are still needed', async (context) => {
   const run = keeping(context, 2);
   for (const name of ['trainer-0', 'trainer-0', 'trainer-1', 'trainer-1']) await run.kill(name);
   run.says('Training', 1, begun);

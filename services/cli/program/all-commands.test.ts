@@ -24,7 +24,7 @@ test('the help of every command matches the golden file', () => {
   compare(allCommands(world), 'thaw');
 });
 
-test('the help lists every command in a group, except the internal workspace command', () => {
+test('the help lists all public commands under group headings', () => {
   const help = program.helpInformation();
   const names = program.commands.map((command) => command.name());
   assert.deepEqual(

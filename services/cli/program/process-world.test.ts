@@ -24,7 +24,7 @@ test("the CLI's program name defaults to thaw", () => {
   assert.equal(processWorld(own, {}).world.command, 'thaw');
 });
 
-test('the first non-zero exit status that a command sets is final', () => {
+test("a command's non-zero exit status cannot be overwritten by a later status", () => {
   const { world, status } = processWorld(fakeProcess(started).own, {});
   const statuses = [0, 2, 1, 0].map((wanted) => {
     world.exitWith(wanted);
@@ -48,7 +48,7 @@ test('a detached run notifies its waiting parent process that it has started, th
   }
 });
 
-test('a deleted working directory ends the command with an error', async () => {
+test('the CLI exits with an error if its working directory has been deleted', async () => {
   const { own, happened } = fakeProcess({ ...started, cwd: () => assert.fail('ENOENT') });
   processWorld(own, {});
   const [printed, ...after] = await happened();

@@ -50,7 +50,7 @@ test('the comparison page plots a hyperparameter with few values on a sorted cat
   assert.equal(order('block10', 'block9', 'all'), '3,2,1');
 });
 
-test('a hyperparameter with over eight numeric values is plotted on a linear or logarithmic axis', () => {
+test('a hyperparameter with over eight numeric values is plotted on a continuous axis, not a categorical one', () => {
   const placeOfSecond = (values: readonly number[]): number => {
     const [first = 0, second = 0, ...others] = dotsOf(values).map(({ x }) => x);
     return Math.round((100 * (second - first)) / ((others.at(-1) ?? 0) - first));
@@ -102,7 +102,7 @@ test('the cross-validation page shows the pooled macroF1 metric under its displa
   assert.match(textOf(html), /pooled folds macro-F1 0\.60+ ± 0\.050+ 0\.650+ Out-of-fold/);
 });
 
-test("hyperparameter plots show the metric from a sweep's first pruning round, if there was one", () => {
+test('hyperparameter plots of a sweep that stops trials early use the metrics from before any was stopped', () => {
   const early = page([{ ...run(1, 0.9), early: 0.25 }, run(2, 0.5)]);
   assert.match(early, /<title>run 1: rate 1, 25\.0 %<.*first comparison/s);
   assert.match(page([run(1, 0.9), run(2, 0.5)]), /<title>run 1: rate 1, 90\.0 %<.*best epoch/s);

@@ -19,7 +19,7 @@ test("a hyperparameter's importance is the fraction of the metric's variance tha
   assert.deepEqual(shares([]), []);
 });
 
-test("hyperparameter importance uses each trial's metric at the first pruning round", () => {
+test('hyperparameter importance compares trials by their metrics from before any trial was stopped early', () => {
   const runs = [run({ a: 1 }, 9, 1), run({ a: 2 }, 9, 2), run({ a: 1 }, null), run({ a: 2 }, 2)];
   assert.deepEqual(shares(runs), [['a', 1]]);
 });
@@ -37,7 +37,7 @@ test('hyperparameter importance does not bin numeric values if there are at most
   assert.deepEqual(shares(alternating(16)), [['rate', 0]]);
 });
 
-test('hyperparameter importance never bins string values', () => {
+test('hyperparameter importance treats each string value as its own category, however many there are', () => {
   const runs = [...'abcdefghij'].map((source, i) => run({ source }, i % 2));
   assert.deepEqual(shares(runs), [['source', 1]]);
 });

@@ -163,7 +163,7 @@ test('the run comparison shows the correct job name and settings for each run af
   );
 });
 
-test('reading a run fails for a folder without a run', async (context) => {
+test('loading a run from an empty folder fails with an error that names the folder', async (context) => {
   const folder = await temporaryFolder(context);
   await assert.rejects(readRun(folder), { message: new RegExp(`^${folder} .*no run`) });
 });

@@ -80,7 +80,7 @@ test('the model server exports request and sample counts as Prometheus metrics',
   }
 });
 
-test('the first inference worker uses all CPU cores for a large model, and one core for a small model', () => {
+test('one inference worker gets all CPU cores if the model is large, and otherwise each gets one core', () => {
   const [large, small] = [224, 96].map((side) => ({ graph: timmGraph('resnet18')({ height: side, width: side }) }));
   assert.ok(large && small);
   assert.deepEqual(

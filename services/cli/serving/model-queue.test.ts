@@ -36,7 +36,7 @@ test('the inference queue closes without waiting for workers that are still load
   await assert.rejects(queue.submit('asked'), { code: 'Cancelled' });
 });
 
-test('the inference queue prefers the first worker when all workers are idle', async () => {
+test('the inference queue sends a request to worker 0 whenever all workers are idle', async () => {
   const opened: Inference[] = [];
   let release = (): void => undefined;
   const queue = await openModelQueue<string, number>(
@@ -113,7 +113,7 @@ test('the inference queue keeps serving with one worker if another worker runs o
   assert.deepEqual([await reply, await lost, queue.unhealthy()], ['answer', ['no room'], null]);
 });
 
-test('an inference worker is considered dead after an out-of-memory or engine error, not after a bad sample', () => {
+test('an out-of-memory or engine error marks an inference worker as dead, but invalid input does not', () => {
   const codes = ['OutOfMemory', 'EngineUnavailable', 'DataInvalid'] as const;
   assert.deepEqual(
     codes.map((code) => isWorkerLost(new ThawError(code, ''))),

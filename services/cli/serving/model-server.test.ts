@@ -162,7 +162,7 @@ test('the model server sends CORS headers only to allowed origins, including for
   assert.deepEqual([status, allowed], [403, null]);
 });
 
-test('the CORS wildcard allows every origin, and only a well-formed preflight gets a 204', async (t) => {
+test('the model server accepts a CORS preflight request from any origin if "*" is an allowed origin', async (t) => {
   const open = await start('imageClassification', lengths, ['*']);
   t.after(() => open.close());
   const options = async (headers: Record<string, string>) => {

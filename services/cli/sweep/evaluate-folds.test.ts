@@ -7,7 +7,7 @@ import { evaluateFolds } from './evaluate-folds.ts';
 import { writeTrained } from './testing/fake-trials.ts';
 import { aSweepFile, aTrial, rateField, storeSweep } from './testing/stored-sweep.ts';
 
-test('cross-validation predictions are not pooled if a fold failed or the hyperparameters vary', async (context) => {
+test('cross-validation reports pooled metrics only if all folds succeeded with the same hyperparameters', async (context) => {
   const named = { text: aTinyJob({ spec: { data: { split: undefined } } }), fileName: 'job.yaml' };
   const { out, record } = await storeSweep(await temporaryFolder(context), { named });
   for (const number of [1, 2]) await writeTrained(sweepFiles(out).trial(number), 3 * number);

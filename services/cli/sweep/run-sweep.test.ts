@@ -132,7 +132,7 @@ test('a sweep fails if too many trials fail, and succeeds on resume by retrying 
   assert.equal((await stored(out)).trials[0]?.failure, undefined);
 });
 
-test("a sweep fails with the best trial's number if the test evaluation of that trial fails", async (context) => {
+test('a sweep fails if evaluating its best trial on the test set fails, and the error names that trial', async (context) => {
   const { folder, numbers, resume } = await aMachine(context, () => 'fails');
   const trials = [aTrial(1, 0, { state: 'failed', standings: [] }), aTrial(2, 0.9)];
   const { out } = await storeSweep(folder, { text: aSweepFile({ failuresMax: 1 }), trials });
@@ -181,27 +181,23 @@ test("a resumed sweep reuses a finished trial's test result, even if the project
   assert.equal(parse(await readFile(sweepFiles(out).bestJob, 'utf8')).spec.model.source, `file:${folder}/model`);
 });
 
-test(
-  'two sweep trials run concurrently after their common first training stage has finished',
-  waitsForOthers,
-  async (context) => {
-    let begin = (): void => undefined;
-    const hasBegun = new Promise<void>((resolve) => {
-      begin = resolve;
-    });
-    const { folder, numbers, resume } = await aMachine(context, async ({ number }) => {
-      if (number === 2) begin();
-      await hasBegun;
-      return number;
-    });
-    await storeSweep(folder, { text: aSweepFile({ atOnce: 2 }) });
-    assert.equal((await resume()).status, 0);
-    assert.deepEqual(numbers(), [1, 2, 2]);
-  },
-);
+test('a sweep with a concurrency of two runs two trials at the same time', waitsForOthers, async (context) => {
+  let begin = (): void => undefined;
+  const hasBegun = new Promise<void>((resolve) => {
+    begin = resolve;
+  });
+  const { folder, numbers, resume } = await aMachine(context, async ({ number }) => {
+    if (number === 2) begin();
+    await hasBegun;
+    return number;
+  });
+  await storeSweep(folder, { text: aSweepFile({ atOnce: 2 }) });
+  assert.equal((await resume()).status, 0);
+  assert.deepEqual(numbers(), [1, 2, 2]);
+});
 
 test(
-  "a sweep's only running trial is scaled up to the recommended number of trainers",
+  'a trial that runs alone in a sweep is autoscaled to the recommended number of trainers',
   waitsForOthers,
   async (context) => {
     let scale = (_replicas: number): void => undefined;
@@ -246,7 +242,7 @@ test('a sweep.json file with a newer format version is rejected', async (context
   await assert.rejects(readSweepRecord(out), { code: 'VersionUnknown', message: /version 2; .* version 1$/ });
 });
 
-test("a multi-line comment is written to a trial's job file as a single line", async (context) => {
+test("the header comment of a trial's generated job file stays on one line, even if its text has newlines", async (context) => {
   const file = path.join(await temporaryFolder(context), 'job.yaml');
   await writeTrialJob(file, 'The best of a\nfile', { kind: 'FineTuneJob' });
   assert.equal(await readFile(file, 'utf8'), '# The best of a file\nkind: FineTuneJob\n');

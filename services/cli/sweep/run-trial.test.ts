@@ -9,7 +9,7 @@ const head = { kind: 'stageReused', stage: 0, epochs: 2, lastEpoch: 1, bestEpoch
 const progress = (...events: readonly object[]) =>
   trialProgress([{ kind: 'jobStarted', stages: ['head', 'all'] }, head, ...events] as unknown as JobEvent[], shape);
 
-test("a trial's epoch count excludes the training stages that all trials have in common", () => {
+test("a trial's progress is counted in epochs since the end of the stages it shares with other trials", () => {
   assert.deepEqual(progress(), { standing: null, isTrained: false });
   const { standing } = progress({ kind: 'epochEvaluated', stage: 1, epoch: 2, ...figures(0.5) });
   assert.deepEqual(standing, { epochs: 1, value: 0.5, loss: 1 });
@@ -23,7 +23,7 @@ test('a resumed trial counts each epoch once, including the epochs before the re
   assert.deepEqual(whole, { standing: { epochs: 3, value: 0.8, loss: 1 }, isTrained: true });
 });
 
-test('a trial counts as fully trained if its last stage is loaded from the cache', () => {
+test('a trial that reuses a cached result for its last training stage is marked as finished training', () => {
   const last = { kind: 'stageReused', stage: 1, epochs: 3, lastEpoch: 4, bestEpoch: 3, ...figures(0.8) };
   assert.deepEqual(progress(last), { standing: { epochs: 3, value: 0.8, loss: 1 }, isTrained: true });
 });

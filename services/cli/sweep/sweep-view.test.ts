@@ -168,7 +168,7 @@ test('a sweep that ranks by loss lists the five trials with the lowest loss', ()
   assert.deepEqual(out.match(/(?<=^ {2})\d(?= {2}loss)/gm), ['2', '5', '4', '6', '1']);
 });
 
-test('if a fold fails, the summary covers the remaining folds without pooled metrics', () => {
+test('the cross-validation summary still reports the successful folds if one fold fails', () => {
   const tested = [0.25, 0.75].map((loss, i) => trial(i + 1, { state: 'trained', test: { loss } }));
   const trials = [...tested, trial(3, { state: 'failed' })];
   const ending = { kind: 'succeeded', trial: tested[0], report, record: { ...record, trials } };

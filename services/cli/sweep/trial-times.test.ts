@@ -17,7 +17,7 @@ async function reckoning(context: TestContext) {
     );
 }
 
-test("two trainers halve a trial's estimated time for feature extraction and testing", async (context) => {
+test("doubling the trainer count halves a trial's estimated time for feature extraction and testing", async (context) => {
   const timesOf = await reckoning(context);
   const [one, two] = [await timesOf({}), await timesOf({ trainers: { replicas: 2 } })];
   const [head, block] = one?.stages ?? [];
@@ -55,7 +55,7 @@ test('the time estimate for cross-validation assumes that folds reuse the featur
   );
 });
 
-test('a machine with capacity for seven trainers runs three trials at once if each needs two trainers', () => {
+test("a sweep runs as many trials at once as fit on the machine's CPU cores", () => {
   // The machine has room for seven and a half trainers.
   const needs = { trainers: 2, processors: usableCpuCores() / 7.5, memoryBytes: 1 };
   assert.deepEqual([trialConcurrency({ needs, order: [] }), trialConcurrency({ needs, order: [] }, 1)], [3, 7]);

@@ -76,7 +76,7 @@ it("the summary compares a language model's perplexity and completions before an
   assert.match(text, /^prompt +All rights\npretrained +the the\nfine-tuned +reserved\.$/m);
 });
 
-it('the run summary shows how many samples a partial near-duplicate check covered', () => {
+it('the run summary says how many samples were checked for near-duplicates if not all of them were', () => {
   const samples = { train: 122, validation: 16, test: 16 };
   const textOf = (compared: Readonly<Record<'train' | 'validation' | 'test', number>>, test: number): string => {
     const nearDuplicates = { compared, found: { validation: 0, test }, listed: [] };
@@ -143,7 +143,7 @@ for (const [what, changes, lineCount] of [
   });
 }
 
-it('the run summary shows a suggested next command, export check results and rolled-back stages', () => {
+it('the run summary suggests a follow-up command, and notes unverified exports and reverted stages', () => {
   const stages = report.stages.map((stage, i) => (i === 1 ? { ...stage, rolledBack: {} } : stage));
   const checks = [{ format: 'gguf', program: 'llama.cpp', outcome: 'unchecked', reason: 'it is missing' }] as const;
   const text = textLines({

@@ -19,7 +19,7 @@ function atStep(step: number, loss: number, state = 'Training') {
   return { update: overTheWire({ status, events: [] }) };
 }
 
-describe("the view state built from a run's events", () => {
+describe("the CLI's progress display, given a run's events,", () => {
   const end = folded(run.updates);
 
   it('records the starting epoch and the best epoch of each training stage', () => {
@@ -33,14 +33,14 @@ describe("the view state built from a run's events", () => {
     );
   });
 
-  it('numbers the epochs within each stage', () => {
+  it('numbers epochs from 1 within each training stage', () => {
     assert.deepEqual(
       [0, 3, 4, 5, 6, 7].map((epoch) => epochInStage(end, epoch)),
       [1, 4, 1, 2, 1, 2],
     );
   });
 
-  it('includes the number of bad samples', () => assert.equal(end.badSamples, 1));
+  it('counts the samples that were reported as bad', () => assert.equal(end.badSamples, 1));
 
   it('ignores events that are replayed after a reconnect', () => {
     const all = run.updates.flatMap(({ update }) => update.events);
@@ -69,8 +69,8 @@ describe("the view state built from a run's events", () => {
   });
 });
 
-describe('the recent losses in the view state', () => {
-  it('keep one value per training step and skip zero and non-finite values', () => {
+describe("the loss history in the CLI's progress display", () => {
+  it('keeps one value per training step and skips zero and non-finite values', () => {
     const updates = [
       atStep(1, 3),
       atStep(1, 3),
@@ -84,7 +84,7 @@ describe('the recent losses in the view state', () => {
     assert.deepEqual(folded(updates).losses, [3, 2, 1]);
   });
 
-  it('are limited to a maximum count, dropping the oldest', () => {
+  it('drops the oldest values once it reaches its maximum length', () => {
     const updates = Array.from({ length: lossesMax + 5 }, (_, i) => atStep(i + 1, i + 1));
     const { losses } = folded(updates);
     assert.deepEqual([losses.length, losses[0], losses.at(-1)], [lossesMax, 6, lossesMax + 5]);

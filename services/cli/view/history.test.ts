@@ -110,7 +110,7 @@ it('the event history reports lost trainers, scaling and paused training', () =>
   }
 });
 
-it('the event history reports the order of unfreezing and rolled-back stages', () => {
+it('the event history shows the ranking of backbone blocks to unfreeze, and why each stage ended', () => {
   const seen = (index: number, name: string, firstEpoch: number) => ({ index, name, firstEpoch, best: null });
   const view = {
     ...initialViewState({ monotonic: 0, wall: run.began }),

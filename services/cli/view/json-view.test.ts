@@ -82,7 +82,7 @@ it("the first JSON event has the live dashboard's URL, unless the URL needs port
   assert.deepEqual(pagesOf({ url: 'http://a/', command: 'kubectl port-forward' }), [undefined, undefined]);
 });
 
-it('the JSON view includes the results of export checks in its final line', () => {
+it("the last line of a run's JSON output says whether each exported model was verified", () => {
   const { view, stdout, stderr } = aView();
   const checks = [{ format: 'gguf', program: 'llama.cpp', outcome: 'unchecked', reason: 'it is missing' }] as const;
   view.stopping('stopping');

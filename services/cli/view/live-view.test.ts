@@ -146,7 +146,7 @@ it('the live view removes its process and terminal listeners when it ends', () =
   assert.deepEqual(counts(), before);
 });
 
-it('the live view shows the startup status and page URL, refreshing every 100 ms until it ends', (context) => {
+it('the live view shows the dashboard URL and a status message while a run is starting', (context) => {
   context.mock.timers.enable({ apis: ['setInterval'] });
   const { stream, screen, writes } = fakeTerminal({ columns: 80, rows: 24 });
   const clock = { monotonic: () => 0, wall: () => run.began };

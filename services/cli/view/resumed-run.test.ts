@@ -49,7 +49,7 @@ it('a resumed run shows the stage, epoch and step from which it continues', () =
   assert.match(text, /resumed in stage 2 of 3 "block", epoch 2, after step 57, 3 trainers; about 12 steps repeated$/);
 });
 
-it('a run resumed without a usable checkpoint reports that its cached features are reused', () => {
+it('a run that has to resume from the beginning tells the user that cached features are still reused', () => {
   const anew = { ...resumed, stages: [], stage: 0, epoch: 0, epochInStage: 0, step: 0, stepsRedone: 0 };
   assert.match(
     told({ ...anew, damaged: ['the snapshot after step 9 cannot be used'] }).text,

@@ -33,7 +33,7 @@ it('the event history shows which job trained a reused stage, when, and for how 
   );
 });
 
-it('displayed epoch numbers restart at 1 after a training stage that was loaded from the cache', () => {
+it("epochs of a stage loaded from the cache do not count toward the next stage's displayed epoch numbers", () => {
   const play = new JobDriver(plan, kept.slice(0, 1)).gather(2).runToEnd(script);
   const { state, text } = shown(play);
   assert.deepEqual(
@@ -47,7 +47,7 @@ it('displayed epoch numbers restart at 1 after a training stage that was loaded 
   assert.match(text, /test of epoch 2: /);
 });
 
-it('the progress panel shows no running stage while the run waits for trainers to join', () => {
+it('the progress panel shows how many trainers are ready while the run waits for the rest to join', () => {
   const play = new JobDriver(plan, kept);
   play.dispatch({ kind: 'started' });
   const gathering = new JobDriver(aPlan({ stages: plan.stages, replicas: 3 }), kept).gather(2);
@@ -61,7 +61,7 @@ it('the progress panel shows no running stage while the run waits for trainers t
   );
 });
 
-it("the remaining time is estimated from this run's training, excluding reused stages", () => {
+it('the remaining-time estimate ignores training stages that were loaded from the cache', () => {
   const play = new JobDriver(plan, kept.slice(0, 1)).gather(2);
   assert.equal(jobProgress(play.state, [], play.now).remainingSeconds, 0);
   play.now += 60_000;

@@ -99,7 +99,7 @@ test('the status of a run omits metrics and remaining time that have not been me
   assert.equal(oneLineStatus({ ...facts, state: 'Pending', trainersWanted: 0 }), 'digits pending, 1/0 trainers');
 });
 
-test('the status of a pending run does not repeat the reason for waiting', () => {
+test('the status of a pending run states the reason for waiting exactly once', () => {
   const waiting = {
     name: 'a',
     running: true,
@@ -112,7 +112,7 @@ test('the status of a pending run does not repeat the reason for waiting', () =>
   assert.deepEqual(linesOf(waiting, { doing: 'waiting: no room' }), ['a waiting: no room']);
 });
 
-test("the status output colors a run's state only after the run has succeeded or failed", () => {
+test('the status output colors the states "succeeded" and "failed", but not "training"', () => {
   const styleOf = (running: boolean, state: string) => statusLines({ name: 'a', running, state }, {})[0]?.[1]?.style;
   assert.deepEqual(
     [styleOf(true, 'Training'), styleOf(false, 'Succeeded'), styleOf(false, 'Failed')],
@@ -120,7 +120,7 @@ test("the status output colors a run's state only after the run has succeeded or
   );
 });
 
-test('the status output shows a warning, wrapped to 80 columns, only while the run is active', () => {
+test("the status output shows a run's warning while the run is active, and hides it afterwards", () => {
   const warning = 'slow '.repeat(20).trim();
   const shown = (running: boolean) =>
     linesOf({ ...training, running, warning }, {}).filter((text) => /slow/.test(text));

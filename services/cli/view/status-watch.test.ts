@@ -50,7 +50,7 @@ for (const [what, columns, text, expected] of [
   ],
   ['truncates a value if its column is too narrow for wrapping', 24, 'one two four', ['trainers    one two fo…']],
 ] as const) {
-  test(`the status watch ${what}`, () => {
+  test(`on a terminal, the live status display ${what}`, () => {
     const { stream, screen } = fakeTerminal({ columns, rows: 24 });
     const watch = createStatusWatch(stream, {});
     watch.update({ line: 'x', lines: [[span('trainers'.padEnd(12)), span(text)], [span('end')]], facts: {} } as never);

@@ -20,7 +20,7 @@ it('a new certificate is valid for client and server auth, with its start backda
   assert.ok(made.checkPrivateKey(createPrivateKey(key)));
 });
 
-it('a certificate is accepted by any CA created from the same seed, and by no other CA', async () => {
+it('a CA recreated from the same random seed still verifies certificates issued by the original CA', async () => {
   const { cert } = await makeCertificate(await authorityOf(255), { role: 'broker', job: null }, validity);
   const made = new X509Certificate(cert);
   for (const [fill, isAccepted] of [
@@ -32,7 +32,7 @@ it('a certificate is accepted by any CA created from the same seed, and by no ot
   }
 });
 
-it('a CA without a seed is self-signed and gets a random key', async () => {
+it('a newly generated certificate authority is self-signed and has a random key by default', async () => {
   const [one, other] = [await makeAuthority(validity), await makeAuthority(validity)];
   const made = new X509Certificate(one.cert);
   assert.ok(made.ca && made.verify(made.publicKey) && made.checkPrivateKey(createPrivateKey(one.key)));

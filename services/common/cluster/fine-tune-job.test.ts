@@ -19,7 +19,7 @@ function aJob(metadata: Partial<FineTuneJob['metadata']>, pvc?: string): FineTun
   } as FineTuneJob;
 }
 
-test('a Kubernetes status condition is found by its type, even if its status is False', () => {
+test("looking up a job's Kubernetes status condition by type returns it whether or not it is True", () => {
   const conditions = [
     { type: 'Running', status: 'False' },
     { type: 'Failed', status: 'True' },
@@ -53,7 +53,7 @@ test('a job\'s output is stored on the configured PVC, which defaults to "thaw"'
   assert.equal(resultUri(aJob({}, 'disk')), 'pvc://disk/jobs/team/flowers');
 });
 
-test('a job with spec.repeat counts as recurring, unless it has the thaw.dev/run-of label', () => {
+test('a job with spec.repeat is recurring, but the individual runs created from it are not', () => {
   const spec = { repeat: {} } as FineTuneJob['spec'];
   const jobs = [aJob({}), { ...aJob({}), spec }, { ...aJob({ labels: { 'thaw.dev/run-of': 'flowers' } }), spec }];
   assert.deepEqual(jobs.map(isRepeating), [false, true, false]);

@@ -23,7 +23,7 @@ test('the local model and data paths of a job are collected and normalized for u
   assert.deepEqual(fileSources(aJob({})), []);
 });
 
-test("the train and validation folders, not data.source, are a job's datasets if the split is explicit", () => {
+test('if a job names separate train and validation folders, each folder is treated as its own dataset', () => {
   const folders = { train: 'file:a', validation: 'file:b', test: 's3://bucket/c' };
   const sources = uncheckedFileSources(aJob({ data: { source: 'file:all', split: { folders } } }));
   assert.deepEqual(
@@ -33,7 +33,7 @@ test("the train and validation folders, not data.source, are a job's datasets if
   assert.equal(uncheckedFileSources(aJob({ data: { source: 'file:all', split: {} } }))[0]?.kind, 'data');
 });
 
-test("a path outside the job file's folder is rejected, with a symlink as the remedy", () => {
+test("a cluster job with data outside the job file's folder is rejected, and the error suggests a symlink", () => {
   const data = (location: string) => aJob({ data: { source: `file:${location}`, split: {} } });
   for (const location of ['../photos', '/mnt/photos', 'a/../../photos', '..']) {
     assert.throws(() => fileSources(data(location)), { code: 'JobInvalid', message: /spec\.data\.source: .*`ln -s / });
@@ -44,7 +44,7 @@ test("a path outside the job file's folder is rejected, with a symlink as the re
   assert.throws(() => fileSources(data('..')), /`ln -s \.\. data`.* file:data$/);
 });
 
-test('a data path under jobs/ or cache/ is treated as already stored on the cluster', () => {
+test("data paths in the cluster's own jobs/ and cache/ folders are recognized as already on the cluster", () => {
   const isThere = (location: string) => isInClusterFolder({ field: [], kind: 'data', location });
   assert.deepEqual(['jobs/team/a/model', 'cache/x', 'jobs2/a', 'data/jobs'].map(isThere), [true, true, false, false]);
 });

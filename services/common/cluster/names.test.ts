@@ -9,7 +9,7 @@ test("Kubernetes object names consist of the job name, five characters of the jo
   assert.equal(roleName(job, 'broker'), 'flowers-1a2b3-broker');
 });
 
-test('output folders are separated by namespace', () => {
+test("a cluster job's output folder is jobs/NAMESPACE/NAME", () => {
   assert.equal(resultFolder('team', 'flowers'), 'jobs/team/flowers');
 });
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { restrictedContainer, restrictedPod, workspaceAffinity, workspaceLabel } from './restricted-pod.ts';
 
-it("a pod's affinity gives the highest weight to nodes that already use the pod's PVC", () => {
+it('a pod prefers to be scheduled on a node where its PVC is already in use', () => {
   const terms = workspaceAffinity('results').podAffinity.preferredDuringSchedulingIgnoredDuringExecution;
   assert.deepEqual(
     terms.map(({ weight, podAffinityTerm }) => [weight, podAffinityTerm.labelSelector.matchLabels]),

@@ -10,7 +10,7 @@ for (const [what, env, reach] of [
   ['each namespace in THAW_ONLY_NAMESPACE, without duplicates', [{ name, value: 'b, a,,b' }], ['b', 'a']],
   ['its own namespace if Kubernetes supplies the value of THAW_ONLY_NAMESPACE', [{ name }], ['team']],
 ] as const) {
-  test(`an operator serves ${what}`, () => {
+  test(`the operator watches ${what}`, () => {
     const spec = { template: { spec: { containers: [{}, { env }] } } };
     assert.deepEqual(watchedNamespacesOf({ metadata: { namespace: 'team' }, spec }), reach);
   });

@@ -13,7 +13,7 @@ test('a bad-sample limit of n % allows n of 100 samples, rounded down', () => {
   assert.deepEqual([allowed(0.01, 199), allowed(0.01, 99_999_999)], [1, 999_999]);
 });
 
-test('the default bad-sample limit is up to five samples in a small split, and 5 % in a large split', () => {
+test('by default, 5 % of a split may be bad samples, and a higher share if the split is small', () => {
   const sizes = [3, 4, 8, 20, 64, 119, 120, 240_000];
   assert.deepEqual(
     sizes.map((samples) => badSamplesAllowed(byDefault, samples)),
@@ -21,7 +21,7 @@ test('the default bad-sample limit is up to five samples in a small split, and 5
   );
 });
 
-test('the default bad-sample limit is displayed as "2" for 8 samples and as "5 %" for 1000 samples', () => {
+test('the default bad-sample limit is shown as a count for a small split and a percentage for a large one', () => {
   assert.deepEqual(
     [allowedText(byDefault, 8), allowedText(byDefault, 1000), allowedText({ maxBadSamples: 0.001 }, 8)],
     ['2', '5 %', '0.1 %'],

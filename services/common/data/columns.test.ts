@@ -20,7 +20,7 @@ test('string columns with different entries are unequal, even if the concatenate
   assert.equal(equals(['b/1.png', ...texts.slice(1)]), false);
 });
 
-test('selecting entries from a column of hashes can truncate each hash to a prefix', () => {
+test('a packed array of hashes can return selected entries, shortened to a given length', () => {
   const digests = new DigestColumn(Buffer.from('00112233445566778899aabb', 'hex'), 8);
   assert.deepEqual([...digests], ['00112233', '44556677', '8899aabb']);
   assert.deepEqual([...digests.pick(Uint32Array.of(2, 0), 4)], ['8899', '0011']);

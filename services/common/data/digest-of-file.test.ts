@@ -18,7 +18,7 @@ test('a small file is hashed in full each time, without writing to the digest ca
   assert.deepEqual(await readdir(cacheDirectory), ['file']);
 });
 
-test('a large file with a cached digest is not read', async (context) => {
+test('hashing a large file returns its cached digest without reading the file again', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const file = path.join(cacheDirectory, 'file');
   await writeFile(file, '');

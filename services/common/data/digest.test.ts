@@ -14,7 +14,7 @@ test('a JSON digest ignores key order, but depends on array order and value type
   assert.notEqual(digestOfJson({ a: 1 }), digestOfJson({ a: '1' }));
 });
 
-test('canonical JSON parses to the same value', () => {
+test('serializing a value as canonical JSON and parsing it back gives the original value', () => {
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       assert.deepEqual(JSON.parse(canonicalJson(value)), JSON.parse(JSON.stringify(value)));

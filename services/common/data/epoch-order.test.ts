@@ -34,7 +34,7 @@ test('the sample order depends on the seed, epoch and shard', () => {
   assert.equal(epochOrder(base).join(), orders[0]);
 });
 
-test('successive epochs cycle through the augmented copies of a sample', () => {
+test('each epoch uses the next augmented variant of a sample, wrapping around after the last', () => {
   assert.deepEqual(
     [0, 1, 2, 3, 4].map((epoch) => viewOf(epoch, 3)),
     [0, 1, 2, 0, 1],

@@ -34,7 +34,7 @@ test('an evaluation set is divided into at most 64 chunks of whole batches', () 
   assert.deepEqual(sizes(130), [...Array(63).fill(2), 4]);
 });
 
-test('a GPU job divides the evaluation set into chunks of about 128 samples', () => {
+test('a job that trains on GPUs evaluates in chunks of about 128 samples', () => {
   const count = (samples: number, shards: number, gpus = 1) =>
     evaluationPartCount(samples, 8, { trainers: { gpus }, data: { shards } });
   assert.deepEqual(

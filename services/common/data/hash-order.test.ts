@@ -12,7 +12,7 @@ test('strings are sorted stably by their hex SHA-256 hashes', () => {
   assert.deepEqual([...hashOrder(texts.length, (place) => texts[place] as string)], slowly);
 });
 
-test('digests with the same prefix are compared in full', () => {
+test('sorting hashes orders them correctly even if their leading bytes are equal', () => {
   const digests = ['00000001ff', '00000001aa', '0000000000', '00000001aa', '00000001ab'];
   assert.deepEqual([...digestOrder(Buffer.from(digests.join(''), 'hex'), 5)], [2, 1, 3, 4, 0]);
   assert.deepEqual([...digestOrder(Buffer.alloc(0), 5)], []);

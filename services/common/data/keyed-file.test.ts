@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { KeyedFile } from './keyed-file.ts';
 
-test('a key-value file shared by two writers returns the latest value of each key', async (context) => {
+test('an on-disk key-value cache shared by two writers returns the latest value of each key', async (context) => {
   const file = path.join(await temporaryFolder(context), 'new', 'entries');
   const [one, other] = [new KeyedFile(file), new KeyedFile(file)];
   one.set('a', 1);
@@ -15,7 +15,7 @@ test('a key-value file shared by two writers returns the latest value of each ke
   assert.deepEqual([reopened.get('a'), reopened.get('b'), reopened.get('c')], [2, ['Löwe 猫\n\u2028'], undefined]);
 });
 
-test('a key-value file ignores a truncated last line, even after a new entry is appended', async (context) => {
+test('an on-disk key-value cache ignores an entry that was only partly written', async (context) => {
   const file = path.join(await temporaryFolder(context), 'entries');
   const line = 'b 12.5';
   for (let length = 1; length <= line.length; length++) {
@@ -26,7 +26,7 @@ test('a key-value file ignores a truncated last line, even after a new entry is 
   }
 });
 
-test('a key-value file falls back to memory if it cannot be written', async (context) => {
+test('an on-disk key-value cache holds new entries in memory if its file cannot be written', async (context) => {
   const entries = new KeyedFile(await temporaryFolder(context));
   entries.set('a', 1);
   assert.equal(entries.get('a'), 1);

@@ -52,7 +52,7 @@ test("a dataset manifest preserves each sample's annotations when written and re
   assert.deepEqual([...read.sets.validation.ids], ids);
 });
 
-test('a manifest of another version is refused', () => {
+test('a dataset manifest with an unsupported format version is rejected', () => {
   const first = Buffer.from(JSON.stringify({ version: 1, classes: [], sets: {}, digest: '' }));
   assert.throws(() => readManifest(first), {
     code: 'VersionUnknown',
@@ -71,14 +71,14 @@ test('a dataset manifest preserves file fingerprints, time ranges and byte offse
   assert.deepEqual([train.contents, asArrays(behind)], [undefined, asArrays(manifest.sets.test)]);
 });
 
-test('two clips of one video are identified as one file, and two members of an archive as two files', () => {
+test('clips cut from one video share a file ID, but files inside one archive each have their own', () => {
   const { offsets, ...ofOneFile } = { ...stretched, paths: ['a.mp4', 'a.mp4'], stamps: ['00', '00'] };
   const different = (of: typeof identityOf, columns: SampleColumns) => new Set([of(columns, 0), of(columns, 1)]).size;
   assert.deepEqual([different(identityOf, ofOneFile), different(fileIdentityOf, ofOneFile)], [2, 1]);
   assert.equal(different(fileIdentityOf, { ...ofOneFile, offsets }), 2);
 });
 
-test('a sample without a content hash is identified by its file fingerprint and name', () => {
+test('a sample whose content was not hashed gets an ID derived from its name and file metadata', () => {
   assert.deepEqual([identityOf({ ...listed, contents }, 1), identityOf(listed, 1)], [contents[1], undefined]);
   assert.equal(identityOf(stretched, 1), digestOf(`${contents[1]} bé`).slice('sha256:'.length, -32));
   assert.deepEqual([fileNameOf(listed, 0), fileNameOf(stretched, 0)], ['x/a.png', 'x/a.png:512']);
@@ -93,13 +93,13 @@ test("a clip's time range is stored in milliseconds and read back unchanged, eve
   );
 });
 
-test('a dataset manifest does not duplicate sample paths that equal the sample IDs', () => {
+test('a dataset manifest stores sample paths and IDs only once if they are identical', () => {
   const { retention: _retention, ...sets } = readManifest(writeManifest(manifest)).sets;
   assert.equal(sets.validation.paths, sets.validation.ids);
   assert.throws(() => columnsOf({ sets }, 'retention'), /no split "retention"/);
 });
 
-test('a file without a content hash gets a new ID when its fingerprint changes', () => {
+test('a file whose content was not hashed gets a new ID when its metadata changes', () => {
   const { offsets: _offsets, timeRanges, ...looked } = { ...stretched, stamps: ['00', '00'] };
   assert.equal(fileIdentityOf({ ...listed, contents, timeRanges }, 1), contents[1]);
   assert.equal(fileIdentityOf(looked, 1), identityOf(looked, 1));

@@ -62,7 +62,7 @@ test('a file must be smaller than 2 GiB to be read into memory', () => {
   assert.throws(() => requireOpenable(2 ** 31), /2 GiB/);
 });
 
-test('read concurrency is higher when all samples are small', () => {
+test('more sample files are read in parallel if all are at most 8 MiB than if any is larger', () => {
   const limits = { atOnce: 2, smallAtOnce: 9 };
   const mebibyte = 2 ** 20;
   assert.equal(readConcurrency(limits, [8 * mebibyte, 1]), 9);
@@ -97,7 +97,7 @@ test('reading a sample leaves no file descriptor open', async () => {
   assert.deepEqual(await filesOpenIn(file), []);
 });
 
-test('a file of 2 GiB is rejected, whether or not the manifest lists its size', async () => {
+test('reading a 2 GiB sample file into memory fails, whether or not its size is known in advance', async () => {
   const huge = path.join(folder, 'huge');
   await writeFile(huge, '');
   await truncate(huge, 2 ** 31);
@@ -128,7 +128,7 @@ test("a file's change fingerprint contains the inode, size, mtime and ctime", as
   await assert.rejects(sampleStamp({ ...piece, bytes: 6 }), /found 5 bytes; expected the 6/);
 });
 
-test("a chunked read of a sample inside an archive takes an offset relative to the sample's start", async () => {
+test('a sample inside an archive can be read in chunks, starting partway through the sample', async () => {
   const pieces: string[] = [];
   const sample = { file, bytes: 6, content: undefined, offset: 4 };
   for await (const piece of readSamplePieces(sample, { offset: 1, pieceBytes: 3 })) pieces.push(String(piece));

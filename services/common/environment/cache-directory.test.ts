@@ -19,7 +19,7 @@ const cases: [string, NodeJS.ProcessEnv, string][] = [
 ];
 
 for (const [what, env, expected] of cases) {
-  test(`the cache folder is ${what}, both at run time and in setup`, () => {
+  test(`the CLI and the setup script both resolve the cache folder to ${what}`, () => {
     assert.equal(cacheDirectory(env), expected);
     assert.equal(setUpCacheDirectory(env), expected);
   });

@@ -48,7 +48,7 @@ test('binding a server retries for five seconds if the port is busy, and fails a
   assert.deepEqual([first.listenerCount('error'), second.listenerCount('listening')], [0, listeners]);
 });
 
-test('a listening HTTP server is unreferenced, so that it does not prevent the process from exiting', async (t) => {
+test('a listening HTTP server does not prevent the process from exiting', async (t) => {
   const server = createServer();
   t.after(() => server.close());
   const unref = t.mock.method(server, 'unref');

@@ -25,7 +25,7 @@ for (const { listen, isSafe } of cases) {
   });
 }
 
-it('the error for listening without TLS names the address', () => {
+it('a server that refuses to listen on a public address without TLS names the address in its error', () => {
   const open = { listen: '0.0.0.0:7000', hasCertificates: false, isPlaintextAllowed: false };
   assert.throws(() => requireSafeListening(open), { message: / 0\.0\.0\.0:7000 / });
 });

@@ -4,7 +4,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { engineDirectory } from '../../setup/locations.mjs';
 import { isTensorflowAvailable, tensorflowLibrary, trainersHaveTensorflow } from './tensorflow-library.ts';
 
-test('TensorFlow is reported as unavailable only if it is not installed and downloading it is disabled', async (context) => {
+test('TensorFlow counts as available if it is either installed or allowed to be downloaded', async (context) => {
   const { env } = process;
   context.after(() => {
     process.env = env;

@@ -20,17 +20,17 @@ it('only transient errors are retryable', () => {
   ]);
 });
 
-it('BlobNotFound, CoordinatorLost and TermSuperseded are the only error codes that mean a disconnect', () => {
+it('exactly three error codes indicate that a trainer has lost contact with the coordinator', () => {
   assert.deepEqual(disconnectedCodes.toSorted(), ['BlobNotFound', 'CoordinatorLost', 'TermSuperseded']);
 });
 
-it('the SettingInvalid and SetupMissing errors each suggest their own remedy', () => {
+it('the errors for an invalid setting and for a missing component each suggest their own fix', () => {
   assert.equal(errorCodeOf('SettingInvalid'), 'SettingInvalid');
   assert.match(errorCatalogue.SettingInvalid.remedy, /setting.*port/);
   assert.match(errorCatalogue.SetupMissing.remedy, /thaw doctor/);
 });
 
-it('the help text of the NothingLeft error mentions the retention.maxDrop and --finish options', () => {
+it('the error for having no trained weights to export names the options that can cause it', () => {
   const { summary, remedy } = errorCatalogue.NothingLeft;
   for (const text of [summary, remedy]) assert.match(text, /retention\.maxDrop.*--finish/);
 });

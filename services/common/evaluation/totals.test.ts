@@ -60,7 +60,7 @@ it('summing evaluation losses throws an error if the total exceeds the safe inte
   assert.throws(() => addTotals([half, half]), /9007199254740992 of loss .*integer/);
 });
 
-it('evaluation losses are rounded to multiples of 2^-24 before they are summed', () => {
+it('evaluation losses are summed in fixed point, so that the sum has no floating-point error', () => {
   const tally = newTally();
   for (const units of [0.75, 0.75, 2.25]) tally.add('loss', units * 2 ** -24);
   tally.count('hits', 10, 3);

@@ -42,7 +42,7 @@ test('reserving feature cache space evicts only as many files as needed, least r
   assert.deepEqual(await packs(), [0, 0, 2]);
 });
 
-test('opening the feature cache with a size limit of zero does not delete existing files', async (context) => {
+test('a feature cache opened with no space budget for new files leaves the existing files alone', async (context) => {
   const { folder, open } = await aFolder(context, 1e6);
   await folder.write(a, aPack(a, 1));
   assert.deepEqual([await open(0).reserve([], 1), (await folder.list(a)).length], [0, 1]);
@@ -85,7 +85,7 @@ for (const [what, budget, [used, free, needed], expected] of [
   ['small jobs may fill a quarter of a workspace volume', workspaceBudget, [0, 100, 1], 25],
   ['a quarter of a workspace volume stays free', workspaceBudget, [0, 100, 180], 75],
 ] as const) {
-  test(`feature cache budget: ${what}`, () => {
+  test(`for the feature cache on disk, ${what}`, () => {
     const gibibyte = 2 ** 30;
     assert.equal(
       budget({ usedBytes: used * gibibyte, freeBytes: free * gibibyte, neededBytes: needed * gibibyte }),

@@ -29,7 +29,7 @@ test('cached features are unchanged after encoding and decoding', () => {
   assert.deepEqual([isPackName(name), bytesOfPack(name)], [true, bytes.length]);
 });
 
-test('a flipped bit in a feature cache file is detected, unless it is in the recorded compute time', () => {
+test('a flipped bit anywhere in a feature cache file, except in its timing metadata, is detected', () => {
   const undetected = [...bytes.keys()].filter((at) =>
     decode(bytes.with(at, (bytes[at] as number) ^ 1))?.rows.every(Boolean),
   );
@@ -40,11 +40,11 @@ test('a feature cache file written for another cache key is rejected', () => {
   assert.equal(decode(bytes, { ...level, key: 'b'.repeat(64) }), null);
 });
 
-test('the name of a feature cache file does not depend on the recorded compute time', () => {
+test('the same features get the same cache file name, however long they took to compute', () => {
   assert.equal(encodePack(level, { origin, rowSeconds: 9 }, rows).name, name);
 });
 
-test('temporary files and files from release 0.3.0 are not recognized as feature cache files', () => {
+test('the feature cache does not mistake temporary files or files in an older format for its own', () => {
   const names = ['123-0123456789abcdef.pack', `${'a'.repeat(64)}.pack`, `${name}.1f.part`, `../${name}`];
   assert.deepEqual(names.filter(isPackName), []);
 });

@@ -8,7 +8,7 @@ test("the next scheduled time is strictly after the given time, in the schedule'
   assert.deepEqual([nextTime(nightly, first - 1000), nextTime(nightly, first)], [first, Date.UTC(2030, 1, 1, 1)]);
 });
 
-test('a schedule is a cron expression or macro, not a single date', () => {
+test('the schedule of a recurring job must be a cron expression or a macro such as @weekly', () => {
   const wrongFields = (schedule: string, timeZone = 'UTC') =>
     cronProblems({ schedule, timeZone }).map(({ path }) => path.join('.'));
   assert.deepEqual(wrongFields('@weekly'), []);

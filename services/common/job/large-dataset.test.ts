@@ -33,7 +33,7 @@ for (const [samples, shards, head, block] of [
   [200_000, 32, [32, 4e-4, undefined], [8, 2e-5, 64]],
   [2_000_000, 64, [32, 5.7e-4, undefined], [8, 2e-5, 64]],
 ] as const) {
-  test(`a dataset of ${samples} samples defaults to ${shards} shards, with a micro-batch, LR and local steps to suit`, () => {
+  test(`a dataset of ${samples} samples defaults to ${shards} shards, with training defaults scaled to its size`, () => {
     const { data, stages } = resolved(samples, [lastBlocks]);
     assert.equal(data.shards, shards);
     assert.deepEqual(
@@ -60,12 +60,12 @@ for (const setting of [
   'model.head=[{flatten: {}}]',
   'task=languageModeling',
 ]) {
-  test(`large-dataset defaults are not applied to a job that sets ${setting}`, () => {
+  test(`default hyperparameters are not scaled up for a large dataset if the job sets ${setting}`, () => {
     assert.deepEqual(resolved(200_000, [setting]), resolved(200_000, [setting, 'defaults=3']));
   });
 }
 
-test('the default learning rate for adapters is not raised for a large dataset', () => {
+test('a job with adapters gets more shards by default on a large dataset, but not a higher learning rate', () => {
   for (const [task, localSteps] of [
     ['videoClassification', 64],
     ['languageModeling', undefined],
@@ -75,12 +75,12 @@ test('the default learning rate for adapters is not raised for a large dataset',
   }
 });
 
-test('a default adapter learning rate of 0.001 is lowered for datasets of 20,000 or more samples', () => {
+test('adapters that default to a learning rate of 0.001 get a lower rate on large datasets', () => {
   const rateOf = (samples: number) => resolved(samples, [adapters], {}, 1e-3).stages[0]?.learningRate;
   assert.deepEqual([19_999, 20_000, 320_000].map(rateOf), [1e-3, 6e-4, 3e-4]);
 });
 
-test('setting train.localSteps does not change the default shard count of a large dataset', () => {
+test('a large dataset gets the same default shard count whatever the number of local steps between syncs', () => {
   const roundsOf = (...set: string[]) => {
     const { data, stages } = resolved(200_000, [lastBlocks, ...set]);
     return [data.shards, stages[1]?.localSteps, stages[1]?.normalizesRounds];

@@ -58,7 +58,7 @@ for (const [changes, message] of cases) {
   });
 }
 
-test('all unsupported values are reported together', () => {
+test('a job file with several unsupported values gets one error that lists them all', () => {
   const text = aTinyJob(spec({ output: { uri: 's3://new' }, retention: { source: 's3://old' } }));
   assert.throws(() => parseJobFile(text, 'job.yaml'), /output s3:\/\/new[^\n]*\n.*source s3:\/\/old is not supported/);
 });

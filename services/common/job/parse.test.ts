@@ -39,7 +39,7 @@ function refusal(text: string): ThawError {
   throw new Error('the file was accepted');
 }
 
-test('the base job files used by the parser tests are valid', () => {
+test('the example job files that the other parser tests modify are valid when unmodified', () => {
   assert.equal(parseJobFile(job, 'job.yaml').job.metadata.name, 'digits');
   assert.equal(parseJobFile(aTinyJob(), 'job.yaml').job.spec.data.shards, 8);
 });
@@ -220,7 +220,7 @@ test('exponentially expanding YAML aliases are rejected before they exhaust memo
   assert.ok(process.memoryUsage().rss - before < 256 * 1024 * 1024);
 });
 
-test('excessive nesting and oversized files are rejected', () => {
+test('a job file that is too large or too deeply nested is rejected', () => {
   assert.equal(refusal('['.repeat(100_000)).code, 'JobInvalid');
   assert.match(refusal(`# ${'x'.repeat(2 ** 20)}`).message, /found 1048578 characters; expected .* at most 1048576/);
 });

@@ -23,7 +23,7 @@ test('every preset expands to the stages in the golden file', async () => {
   assert.equal(text, await readFile(golden, 'utf8'));
 });
 
-test('the last-blocks preset starts with the same stage as the default schedule', () => {
+test('the "last-blocks" preset runs the default training stage, then unfreezes the last one and two blocks', () => {
   const [usual] = resolvedTinyJob({ spec: { train: { schedule: undefined } } }).stages;
   const [first, ...others] = stagesOf('last-blocks');
   assert.deepEqual(first, usual);
@@ -71,7 +71,7 @@ test('the auto preset trains the head, then unfreezes one block per stage in ord
   }
 });
 
-test("schedule.epochs sets the length of a preset's stages", () => {
+test('schedule.epochs sets the number of epochs in each stage of a preset', () => {
   for (const preset of presets) {
     // The first stage of fastai always has one epoch.
     const stages = stagesOf(preset, 7).slice(preset === 'fastai' ? 1 : 0);
@@ -79,7 +79,7 @@ test("schedule.epochs sets the length of a preset's stages", () => {
   }
 });
 
-test('every preset trains the head in every stage', () => {
+test('for a model with a head, every preset trains the head in every stage', () => {
   for (const preset of presets) {
     for (const { select } of stagesOf(preset)) assert.ok(select.some((glob) => globPattern(glob).test('head/output')));
   }
@@ -99,7 +99,7 @@ test('with adapters configured, presets train the adapters instead of backbone b
   }
 });
 
-test('presets for a language model train backbone blocks instead of a head', () => {
+test('for a language model, which has no separate head, every preset trains backbone blocks', () => {
   const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: false };
   for (const preset of presets) {
     const stages = presetStages(preset, options);
@@ -116,7 +116,7 @@ test('presets for a language model train backbone blocks instead of a head', () 
     assert.deepEqual(presetStages(preset, options)[0]?.trainable, ['last(1)']);
 });
 
-test('an unfreezing stage stops early when the classification loss barely improves', () => {
+test('when training a classifier, stages that unfreeze backbone blocks use a min delta for early stopping', () => {
   const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: true };
   const least = (learnsClasses: boolean) =>
     presetStages('last-blocks', { ...options, learnsClasses }).map(({ advanceOn }) => advanceOn?.minDelta ?? 0);
@@ -139,7 +139,7 @@ test('a preset never has more unfreezing stages than the backbone has blocks', (
   }
 });
 
-test('a preset\'s adapter stage is named "adapters"', () => {
+test('a preset names the stage that trains LoRA adapters "adapters"', () => {
   const options = { epochs: undefined, learningRate: 1, blocks: 6, hasHead: true, hasAdapters: true };
   const namesOf = (preset: Preset) => presetStages(preset, options).map(({ name }) => name);
   assert.deepEqual([namesOf('linear-probe'), namesOf('lp-ft')], [['adapters'], ['head', 'adapters']]);
@@ -154,7 +154,7 @@ test('the last-blocks and ulmfit presets lower the learning rate for language mo
   assert.deepEqual(lastOf('ulmfit'), [3, 1, undefined]);
 });
 
-test("a task's own early-stopping rule replaces the default rule in every preset stage", () => {
+test('presets use task-specific early-stopping settings in every stage if the task defines them', () => {
   const plateau = { metric: 'accuracy', patience: 9 } as const;
   for (const preset of ['linear-probe', 'last-blocks', 'lp-ft', 'full', 'auto'] as const) {
     const stages = presetStages(preset, { epochs: undefined, learningRate: 1, blocks: 3, hasHead: true, plateau });

@@ -16,7 +16,7 @@ test('the output layer has one softmax unit per class', () => {
   assert.deepEqual(head.at(-1), { kind: 'dense', units: 4, activation: 'softmax', useBias: true });
 });
 
-test('unset fields get their defaults', () => {
+test('a job that omits its head, split, trainers and output settings gets defaults for them', () => {
   const job = resolvedTinyJob({
     spec: {
       model: { head: undefined },
@@ -100,7 +100,7 @@ test('early stopping minimizes a monitored loss and maximizes a monitored F1 sco
   assert.equal(watching({ metric: 'accuracy' }, { metric: 'loss' }).output.metric, 'loss');
 });
 
-test("--trainers overrides the replica count and limits without changing the job's hash", () => {
+test("--trainers overrides the job's trainer count, widening its min and max if needed", () => {
   const changes = { spec: { trainers: { replicas: 3, min: 2, max: 4 } } };
   const trainersWith = (trainers: number) => resolvedTinyJob(changes, { overrides: { trainers } }).trainers;
   for (const [wanted, replicas, min, max] of [
@@ -116,7 +116,7 @@ test("--trainers overrides the replica count and limits without changing the job
     assert.equal(jobDigest(resolvedTinyJob(changes, { overrides: { trainers } }), digests), base);
 });
 
-test('if trainers.max is unset, autoscaling is capped at the shard count, but --trainers can exceed it', () => {
+test('autoscaling is limited by default to one trainer per shard, unless --trainers asks for more', () => {
   const limitsOf = (max: number | undefined, trainers: number) => {
     const job = resolvedTinyJob({ spec: { trainers: { max } } }, { overrides: { trainers } });
     assert.equal(jobDigest(job, digests), jobDigest(resolvedTinyJob(), digests));
@@ -143,7 +143,7 @@ for (const [hasTensorflow, trainers, expected] of [
 }
 
 for (const engine of ['tensorflow', 'wasm', 'cpu'] as const) {
-  test(`an explicit engine ${engine} is never replaced`, () => {
+  test(`a job that sets its engine to ${engine} keeps it, whether or not TensorFlow is available`, () => {
     for (const hasTensorflow of [true, false]) {
       const job = resolvedTinyJob({ spec: { trainers: { engine } } }, { facts: { hasTensorflow } });
       assert.equal(job.trainers.engine, engine);
@@ -181,7 +181,7 @@ test('the model.dropout option either keeps the pretrained dropout rates or over
   });
 });
 
-test('multi-crop testing requires resize: crop', () => {
+test("multi-crop testing is rejected unless the model's input is resized by cropping", () => {
   const viewsOf = (crops: number, resize: string) =>
     resolvedTinyJob({ spec: { data: { testViews: { crops } }, model: { input: { resize } } } }).data.testViews;
   assert.deepEqual([viewsOf(3, 'crop'), viewsOf(1, 'squash')], [{ clips: 1, crops: 3 }, undefined]);
@@ -191,7 +191,7 @@ test('multi-crop testing requires resize: crop', () => {
   });
 });
 
-test('a job with adapters gets task-specific defaults for its micro-batch size and trainable layers', () => {
+test('with adapters, the default micro-batch size and trainable layers depend on the task', () => {
   for (const [task, microBatch, select] of [
     ['textClassification', 16, ['adapters', 'head/**']],
     ['tokenClassification', 4, ['adapters', 'head/**']],
@@ -238,7 +238,7 @@ test("all settings of a training stage are preserved when the job's defaults are
   ]);
 });
 
-test("the default optimizer is Adam, at the model's learning rate or 0.001", () => {
+test('the default optimizer is Adam, with a learning rate of 0.001 unless the model recommends another', () => {
   for (const [usualRate, expected] of [
     [undefined, 1e-3],
     [1e-4, 1e-4],
@@ -248,7 +248,7 @@ test("the default optimizer is Adam, at the model's learning rate or 0.001", () 
   }
 });
 
-test('a chat job defaults to ten epochs if its dataset size is not yet known', () => {
+test("a chat job's default epoch count is ten until its dataset has been counted", () => {
   const { spec } = parseJobFile('task: chat\nmodel: hf:a/b\ndata: c\n', 'job.yaml').job;
   assert.deepEqual(resolveStages(spec, { blocks: 6 })[0]?.length, { kind: 'epochs', epochs: 10 });
 });
@@ -274,7 +274,7 @@ test('LoRA adapters default to rank 8, with alpha twice the rank', () => {
   assert.deepEqual(adaptersOf({ rank: 3, layers: ['last(1)'] }), { rank: 3, alpha: 6, layers: ['last(1)'] });
 });
 
-test('cache settings are resolved with sizes in bytes', () => {
+test('cache sizes in a job, such as "2Mi" and "3Gi", are converted to bytes', () => {
   const cacheOf = (cache: object) => resolvedTinyJob({ spec: { trainers: { cache } } }).trainers.cache;
   assert.deepEqual(cacheOf({ memory: '2Mi', disk: '3Gi' }), { memoryBytes: 2 * 2 ** 20, diskBytes: 3 * 2 ** 30 });
   const others = { shared: 'file:features', alsoFor: [['last(1)']] };
@@ -313,7 +313,7 @@ test('a resumed run keeps its previous micro-batch size, unless the job file spe
   );
 });
 
-test("the output.formats and model.cut options override the model's defaults", () => {
+test("a job can override the model's default export formats and the layer at which its backbone is cut", () => {
   const chosen = (spec: Fields) => {
     const { output, model } = resolvedTinyJob({ spec }, { facts: { formats: ['safetensors'], defaultCut: 'last' } });
     return [output.formats, model.cut];

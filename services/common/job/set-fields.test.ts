@@ -12,7 +12,7 @@ test('a --set override creates missing parent objects', () => {
   assert.equal(job.spec.train.seed, 1);
 });
 
-test('--set train.seed=2 replaces train with an object if train was null, an array or a string', () => {
+test('--set on a nested field replaces a parent value that is not an object, such as null or a string', () => {
   for (const train of [null, [5], 'text']) {
     assert.deepEqual(set({ spec: { train } }, ' train.seed = 2'), { spec: { train: { seed: 2 } } });
   }
@@ -25,7 +25,7 @@ test('override values are parsed as YAML, and may contain an equals sign', () =>
   assert.throws(() => setField('a=[1'), /a=\[1: .*YAML/);
 });
 
-test('an override can set an existing list item, but cannot add an item', () => {
+test('--set can change an existing array item, but cannot append one', () => {
   const job = { spec: { a: [{ b: 1 }, { b: 2 }] } };
   assert.deepEqual(set(job, 'a[1].b=5'), { spec: { a: [{ b: 1 }, { b: 5 }] } });
   assert.throws(() => set(job, 'a[2].b=5'), /found a list of 2; expected one with an item \[2\]/);

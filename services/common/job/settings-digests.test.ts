@@ -131,13 +131,13 @@ for (const { what, value, factsOf, left } of cases) {
     const fields = leavesOf(value);
     for (const path of fields) {
       const isOutside = left.some((field) => path === field || path.startsWith(`${field}.`));
-      it(`${isOutside ? 'exclude' : 'include'} ${path}`, () => {
+      it(`${isOutside ? 'exclude' : 'include'} the field ${path}`, () => {
         const after = factsOf(flipped(value, path.split('.')));
         assert.equal(after === before, isOutside);
       });
     }
 
-    it('have no unknown field name on their exclusion list', () => {
+    it('exclude only fields that exist', () => {
       const unknown = left.filter((field) => !fields.some((path) => path === field || path.startsWith(`${field}.`)));
       assert.deepEqual(unknown, []);
     });
@@ -153,11 +153,11 @@ it("a job's settings hash ignores the paths of explicit train, validation and te
   assert.notEqual(jobSettingsDigest(explicit('file:a'), ''), jobSettingsDigest(job, ''));
 });
 
-it("a training stage's hash changes with the metric used to select the best epoch", () => {
+it("a training stage's cache key changes with the metric used to select the best epoch", () => {
   assert.notEqual(stageSettingsDigest(stage, 'accuracy'), stageSettingsDigest(stage, 'loss'));
 });
 
-describe("the cache keys of a stage's epochs", () => {
+describe('the cache keys for reusing already trained epochs', () => {
   /** Nothing in this stage depends on how many epochs it has. */
   const steady: ResolvedStage = { ...stage, curve: 'constant', emaDecay: null };
   const before = epochSettingsDigest(steady, 'accuracy');

@@ -31,12 +31,12 @@ function refusal(text: string, set: readonly string[] = []): string {
   throw new Error('the file was accepted');
 }
 
-test('a short-form job expands to the long form, and is named after its file', () => {
+test('a job file without apiVersion, kind, metadata and spec expands to a full job named after the file', () => {
   assert.deepEqual(parseJobFile(short, 'jobs/pets.yaml').given, whole);
   assert.deepEqual(parseJobFile(`metadata: {name: pets}\n${short}`, 'other.yml').given, whole);
 });
 
-test('expanding a short-form job leaves malformed values unchanged', () => {
+test("expanding a job file's shorthand passes malformed values through for validation to report", () => {
   const top = { apiVersion: 'thaw.dev/v1alpha1', kind: 'FineTuneJob', metadata: { name: 'pets' } };
   for (const given of [
     { hello: 1 },
@@ -53,7 +53,7 @@ test('expanding a short-form job leaves malformed values unchanged', () => {
   for (const given of [null, 'text', [1]]) assert.equal(completedJob(given, 'pets.yaml').value, given);
 });
 
-test('the field path spec.task maps to the top-level key "task" in a job file without a spec section', () => {
+test('a job field is located in the job file whether or not the file nests its settings under "spec"', () => {
   const [bare, long] = [completedJob({ task: 'chat' }, 'a'), completedJob({ spec: { task: 'chat' } }, 'a')];
   assert.deepEqual(bare.pathInFile(['spec', 'task']), ['task']);
   assert.deepEqual(bare.pathInFile(['metadata', 'name']), ['metadata', 'name']);
@@ -84,7 +84,7 @@ test('an error in a short-form job file reports the line and column in the file 
   assert.match(refusal('hello: 1\n'), /found the unknown key "hello"/);
 });
 
-test('--set overrides a field of the file', () => {
+test('--set overrides a field of the job file', () => {
   const text = `${short}train: {schedule: {stages: [{name: head, trainable: [head/**], epochs: 2}]}}\n`;
   const { spec } = parseJobFile(text, 'pets.yaml', [
     'train.seed=4',

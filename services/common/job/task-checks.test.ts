@@ -89,7 +89,7 @@ test('a job is rejected if its head layers or label columns do not fit its task'
   assert.deepEqual(found('regression', { data: separated }), ['data.columns.separator: found separator']);
 });
 
-test('text tasks reject mixup and CutMix, except mixup of features for text classification', () => {
+test('text tasks reject mixup and CutMix of pixels, but text classification accepts mixup of features', () => {
   const ofMixing = (task: string, train: Fields) => problemsOf(task, { train }).filter((one) => /mix/.test(one));
   for (const kind of ['mixup', 'cutmix']) {
     assert.match(

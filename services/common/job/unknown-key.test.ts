@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hintFor, intendedKey } from './unknown-key.ts';
 
-test("an unknown-key error suggests the right key for a typo, another tool's name or a misplaced key", () => {
+test('an unknown-key error suggests the right key for a typo, a synonym such as batch_size or a misplaced key', () => {
   assert.equal(hintFor('sede', ['spec', 'train']), 'did you mean "seed"?');
   assert.equal(hintFor('batch_size', ['spec', 'train']), 'did you mean "microBatch"?');
   assert.equal(hintFor('batch_size', ['spec']), 'expected "microBatch" in train');

@@ -8,7 +8,7 @@ test('YAML keys are read as strings, exactly as written', () => {
   assert.deepEqual(read('01: a\n1: b\nnull: c\ntrue: d\n').value, { '01': 'a', '1': 'b', null: 'c', true: 'd' });
 });
 
-test('a field path maps to its line and column, or to those of its nearest existing parent', () => {
+test('a YAML field is located by line and column, and a missing field by its nearest existing parent', () => {
   const { locate: place } = read('spec:\n  list:\n    - a: 1\n    - a: 2\n');
   assert.equal(place(['spec', 'list', 1, 'a'], false), 'job.yaml:4:10');
   assert.equal(place(['spec', 'list', 1, 'a'], true), 'job.yaml:4:7');
@@ -44,7 +44,7 @@ test('syntax errors are explained, with their location', () => {
   for (const [text, message] of cases) assert.throws(() => read(text), { code: 'JobInvalid', message }, text);
 });
 
-test('aliases resolve to their anchor, up to a limit of 1000', () => {
+test('YAML aliases are resolved, but a file with more than 1000 aliases is rejected', () => {
   assert.deepEqual(read('a: &x [1]\nb: *x\n').value, { a: [1], b: [1] });
   const many = (count: number) => `a: &x 1\nb: [${Array(count).fill('*x').join(', ')}]\n`;
   assert.throws(() => read(many(1001)), /more than 1000 aliases/);

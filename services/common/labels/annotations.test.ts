@@ -67,7 +67,7 @@ test('unpacking a truncated run-length mask fails instead of filling the missing
   assert.throws(() => unpackAnnotations(torn), /cover 2 .* 3 pixels/);
 });
 
-test('merging two classes of an encoded mask gives the same bytes as encoding the merged mask', () => {
+test('classes can be merged directly in a run-length encoded segmentation mask', () => {
   const packed = (...labels: number[]): Uint8Array => {
     const classes = Uint8Array.from(labels.flatMap((label) => Array<number>(100).fill(label)));
     const size = { width: 100, height: labels.length };

@@ -41,13 +41,13 @@ test('run-length encoding preserves every pixel of a mask', () => {
   fc.assert(fc.property(pixels, holds), seeded);
 });
 
-test('the intersection counts the pixels that both masks cover', () => {
+test('the intersection area of two instance masks is the number of pixels that both cover', () => {
   const holds = (one: boolean[], other: boolean[]): boolean =>
     maskIntersection(traced(one), traced(other)) === one.filter((is, at) => is && other[at]).length;
   fc.assert(fc.property(pixels, pixels, holds), seeded);
 });
 
-test('overlapping or adjacent mask runs are merged, and empty runs are dropped', () => {
+test('building a mask from pixel ranges merges ranges that overlap or touch, and drops empty ranges', () => {
   assert.deepEqual(
     maskFromRuns(
       [

@@ -84,7 +84,7 @@ test('a convolution has the same output with and without gradient recording', ()
   }
 });
 
-test('a 3D convolution kernel is collapsed to 2D only if it is constant over time', () => {
+test('a 3D convolution kernel with the same weights for every frame is simplified to a 2D kernel', () => {
   const kernel = (shape: number[], ...values: number[]) => ({ shape, data: Float32Array.from(values) });
   assert.deepEqual(collapseTimeAxis(kernel([3, 1, 1, 1, 2], 1, 2, 1, 2, 1, 2)), kernel([1, 1, 1, 2], 1, 2));
   for (const other of [kernel([3, 1, 1, 1, 2], 1, 2, 1, 2, 1, 3), kernel([2, 1, 1, 2], 1, 2, 1, 2)]) {
@@ -195,7 +195,7 @@ for (const [what, kind, config, places, isTaped, convolutions] of [
   });
 }
 
-test('a grouped convolution computes several small groups at once, up to 64 input channels per call', () => {
+test('a grouped convolution gives the correct output when small groups are batched into one call', () => {
   for (const [groups, inputs, bundles] of [
     [8, 16, [64, 64]],
     [6, 16, [48, 48]],

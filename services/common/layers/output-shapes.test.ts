@@ -166,7 +166,7 @@ test('"same" padding gives ceil(size / stride) outputs, and puts any odd padding
   assert.equal(repeatsFrames(layerOf('Conv3D', {})), false);
 });
 
-test('RandomFlip and GaussianNoise are classified as training-only layers, but RandomCrop and Dropout are not', () => {
+test('Keras layers such as RandomFlip count as training-only augmentation, but RandomCrop and Dropout do not', () => {
   assert.deepEqual(['RandomFlip', 'GaussianNoise', 'RandomCrop', 'Dropout'].map(isOnlyInTraining), [
     true,
     true,
@@ -185,7 +185,7 @@ test('Keras augmentation and noise layers are classified as training-only', () =
   }
 });
 
-test('text and tensor-operation layers are exported to Keras without unrelated config options', () => {
+test("the exported Keras config of a text or tensor-operation layer contains only that layer's own options", () => {
   const own: Readonly<Record<string, Config>> = {
     Embedding: { input_dim: 9, output_dim: 4 },
     Positions: { input_dim: 9, offset: 2 },
@@ -220,7 +220,7 @@ test('position embedding and RoPE layers accept a sequence of exactly the maximu
   }
 });
 
-test('each layer trait, such as taking several inputs, is declared by exactly the expected layer types', () => {
+test('each layer type declares the right capabilities, such as accepting several inputs', () => {
   const kindsWith = (trait: keyof LayerKind) =>
     new Set(Object.keys(layerKinds).filter((kind) => layerKinds[kind]?.[trait]));
   const ofAxes = ['Take', 'Table', 'Arithmetic', 'Reduction', 'MatrixProduct'];

@@ -68,7 +68,7 @@ it('a scrape that hangs does not keep the server from closing', { timeout: 60_00
   await isCutOff;
 });
 
-it("the metrics server's /ready endpoint uses the health check if no readiness check is given", async () => {
+it("the metrics server's /ready endpoint returns 503 by default when the process is unhealthy", async () => {
   const server = await startMetricsServer({ registry: createRegistry(), listen, unhealthy: () => 'the job is over' });
   try {
     const response = await fetch(`http://${server.address}/ready`);

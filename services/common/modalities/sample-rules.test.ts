@@ -162,7 +162,7 @@ test('the first 20 classes have distinct colors', () => {
   assert.equal(new Set(Array.from({ length: 20 }, (_, label) => colorOf(label))).size, 20);
 });
 
-test('loading saved image settings ignores the interpolation and antialias fields', () => {
+test('saved image settings may contain interpolation and antialias fields, which are dropped on load', () => {
   assert.deepEqual(withoutResampling({ width: 3, interpolation: 'bicubic', antialias: true }), { width: 3 });
   assert.equal(withoutResampling(null), null);
   assert.equal(withoutResampling('width'), 'width');

@@ -33,7 +33,7 @@ test('test-time augmentation averages the predictions of all views', () => {
   assert.deepEqual(texts, ['15 views (5 clips x 3 crops)', '3 crops']);
 });
 
-test('test-time augmentation defaults to one view, and allows at most 32 clips times 3 crops', () => {
+test('test-time augmentation is off by default, and allows up to 32 clips and 3 crops', () => {
   assert.deepEqual([viewCount(), viewCount({ clips: 2, crops: 3 })], [1, 6]);
   assert.deepEqual(testViewsSchema.parse({}), { clips: 1, crops: 1 });
   const isTaken = (views: object): boolean => testViewsSchema.safeParse(views).success;
@@ -41,7 +41,7 @@ test('test-time augmentation defaults to one view, and allows at most 32 clips t
   assert.deepEqual([{ clips: 0 }, { clips: 33 }, { clips: 1.5 }, { crops: 0 }, { crops: 4 }].filter(isTaken), []);
 });
 
-test('test-time augmentation with two clips and one crop uses the start and the end of the video', () => {
+test('two test-time clips are taken from the start and the end of the video', () => {
   assert.deepEqual(framingsOf({ clips: 2, crops: 1 }), [{ moment: 0 }, { moment: 1 }]);
   assert.equal(testViewsText({ clips: 2, crops: 1 }), '2 clips');
 });

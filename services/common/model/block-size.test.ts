@@ -14,11 +14,11 @@ test('the inference batch size is smaller for long sequences', () => {
   assert.deepEqual(sizes, [32, 32, 16, 16, 8, 16, 8]);
 });
 
-test('image models, including vision transformers, have a fixed inference batch size', () => {
+test('the inference batch size of a vision transformer for images is 32', () => {
   assert.equal(blockSizeOf({ layers: [layer('Conv2D', [16, 16, 384]), layer('Reshape', [256, 384])] }), 32);
 });
 
-test('a video transformer with more patches per clip gets a smaller inference batch, but at least 2', () => {
+test("a video transformer's inference batch size shrinks as the patch count grows, to a minimum of 2", () => {
   const sizeFor = (path: string, patches: number): number => {
     const input = { ...layer('InputLayer', [8, 112, 112, 3]), path };
     return blockSizeOf({ layers: [input, layer('Attention', [patches, 1024])] });
@@ -30,7 +30,7 @@ test('a video transformer with more patches per clip gets a smaller inference ba
   assert.equal(sizeFor('backbone/picture', 196), 32, 'a network for pictures keeps its blocks where it sees clips');
 });
 
-test('the micro-batch size has an upper limit for video models, but not for text models', () => {
+test('the micro-batch size is capped for a video transformer, but not for a text transformer', () => {
   const clip = { ...layer('InputLayer', [8, 112, 112, 3]), path: 'backbone/clip' };
   assert.equal(microBatchMaxOf({ layers: [clip, layer('Attention', [196, 1024])] }), 8);
   assert.equal(

@@ -25,13 +25,13 @@ test('for dense prediction, a CNN backbone is cut at its last feature map with t
   }
 });
 
-test('the feature map for dense prediction never comes from a layer after the configured backbone end', () => {
+test('a dense prediction head reads its feature map from no later than the configured last backbone layer', () => {
   const graph = architectureOf('resnet50')?.build({ height: 224, width: 224 }) as Graph;
   const end = findFeatureMap(graph, { stride: 16, until: 'conv3_block4_out' });
   assert.equal(end?.cut, 'conv3_block4_out');
 });
 
-test("a transformer's patch tokens are reshaped to their grid", () => {
+test("a vision transformer's patch tokens are reshaped into a 2D feature map", () => {
   const facts = { family: dinov2, blocks: 1, heads: 2, width: 8, inner: 16, patch: 14, epsilon: 1e-6, labels: [] };
   const end = findFeatureMap(imageGraph(facts as never, { height: 42, width: 70 }), { stride: 16, until: 'features' });
   assert.ok(end?.isOfTokens);
@@ -54,7 +54,7 @@ test('a text model has no spatial feature map', () => {
   );
 });
 
-test("a layer with the wrong stride in height or width is not chosen as the backbone's feature map", () => {
+test("the backbone's feature map must have the requested stride in both height and width", () => {
   for (const [kind, config, cut] of [
     ['LayerNormalization', {}, 'last'],
     ['MaxPooling2D', { pool_size: [2, 1] }, 'fine'],

@@ -28,7 +28,7 @@ test("a dropout rate set in the job replaces the pretrained model's rates and di
   assert.deepEqual(chosenRates(own, { rate: 0.5 }), { embedded: 0.5, attention: 0.5 });
 });
 
-test('dropout applies after the position embeddings, in attention, and after both residual branches', () => {
+test("a transformer's embedding, attention and residual dropout rates are each applied to the right layer", () => {
   const paths = ['bert/places', 'bert/places_norm', 'bert/block_0_output', 'bert/block_0_mlp1', 'bert/block_0_mlp2'];
   const graph = aGraph(...paths.map((path) => aLayer(path)), aLayer('bert/block_0_look', { kind: 'Attention' }));
   const dropped = (rates: Parameters<typeof withDropout>[1]) =>
@@ -46,7 +46,7 @@ test('dropout applies after the position embeddings, in attention, and after bot
   assert.deepEqual(dropped({ attention: 0 }), []);
 });
 
-test("a model's output size and regression scale are read from the last layer", () => {
+test("a model's output size and the rescaling of its predictions are read from its last layer", () => {
   const outputOf = (outputShape: number[], given: Partial<Layer> = {}) =>
     modelOutput(aGraph(aLayer('a'), aLayer('b', { outputShape, ...given })));
   assert.deepEqual(outputOf([7]), { outputs: 7, scale: { scale: 1, offset: 0 } });
@@ -72,7 +72,7 @@ test('a model with several position embeddings has the context length of the sho
   assert.equal(contextLengthOf(aGraph(aLayer('a'))), Number.POSITIVE_INFINITY);
 });
 
-test('enabling sequence packing passes the token IDs to each attention layer', () => {
+test('sequence packing gives attention layers the token IDs, which mark the boundaries between texts', () => {
   const attention = aLayer('look', { kind: 'Attention', config: { heads: 2 }, inputs: ['q', 'k', 'v'] });
   const graph = aGraph(aLayer('tokens'), attention, aLayer('end', { inputs: ['look'] }));
   const apart = withPackedAttention(graph);
@@ -100,7 +100,7 @@ test('the pretraining loss is inferred as cross-entropy for softmax, and binary 
   );
 });
 
-test('evaluation on the pretraining task combines the fine-tuned weights with the original classifier', () => {
+test("a fine-tuned model is evaluated on its pretraining task with the original classifier's weights", () => {
   const shared = [
     aLayer('a', { weights: weightsOf('a/kernel') }),
     aLayer('b', { weights: weightsOf('b/kernel', 'b/bias') }),
@@ -111,7 +111,7 @@ test('evaluation on the pretraining task combines the fine-tuned weights with th
   assert.deepEqual(previousTaskSuffix(aGraph(...shared), job, []), ['b/bias']);
 });
 
-test('Keras layer names contain no slashes', () => {
+test('a layer path is converted to a Keras layer name without slashes', () => {
   assert.deepEqual(['backbone/block/conv', 'head/output'].map(kerasName), ['block_conv', 'head_output']);
 });
 
@@ -145,7 +145,7 @@ test('a new sequence length is refused if it exceeds the context length or chang
   );
 });
 
-test('the keypoint skeleton given to a new head can be read back from the model', () => {
+test('a keypoint model stores its skeleton definition in its head', () => {
   const skeleton = { names: ['nose'], mirrored: [0], sigmas: [0.1], links: [] };
   const head = [{ kind: 'convolution', filters: 10, size: 1, activation: 'linear', skeleton }] as const;
   const graph = replaceHead(layerChain([2, 2, 3]), { cut: 'input', head, inputShape: [2, 2, 3] });

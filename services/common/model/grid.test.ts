@@ -13,7 +13,7 @@ test("an image input has one spatial grid, with the image's height, width and ch
   assert.deepEqual(inputGrids(images), [{ offset: 0, height: 6, width: 5, channels: 3 }]);
 });
 
-test('a video input has one spatial grid per frame', () => {
+test('each frame of a video input is located by its own offset, height, width and channel count', () => {
   const { graph } = inflate(images, new Map(), 2);
   const image = { height: 6, width: 5 };
   assert.deepEqual(inputGrids(graph), [
@@ -29,7 +29,7 @@ test('a video input has one spatial grid per frame', () => {
   ]);
 });
 
-test('cached feature maps have no common spatial grid if they differ in height or width', () => {
+test('cached tensors of different heights or widths are not treated as one spatial grid', () => {
   for (const [kind, config] of [
     ['MaxPooling2D', { pool_size: [2, 1] }],
     ['MaxPooling2D', { pool_size: [1, 2] }],

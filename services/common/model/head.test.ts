@@ -73,7 +73,7 @@ test('replacing the head removes the old classifier and every layer after the ch
   );
 });
 
-test('changing the input size changes the output shapes but not the weight shapes', () => {
+test('a CNN built for a larger input size has larger feature maps but the same weight shapes', () => {
   const [small, large] = [tinyGraph(), tinyGraph({ size: 48 })];
   assert.deepEqual(large.layers.find(({ path }) => path === 'backbone/block3_conv')?.outputShape, [12, 12, 16]);
   assert.deepEqual(
@@ -218,7 +218,7 @@ test('head layers are built with the settings from the job file', () => {
   assert.equal(headInput(graph), 'backbone/relu');
 });
 
-test("a language model's LM head keeps the source model's weight tying and logit soft cap", () => {
+test("a rebuilt LM head keeps the pretrained model's weight tying and logit soft cap", () => {
   const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
   const softmax: HeadLayer = { kind: 'activation', activation: 'softmax' };
   const addedTo = (trunk: Graph, cut: string) =>
@@ -244,7 +244,7 @@ test("head initialization creates weights only for the head's layers, not for th
   assert.deepEqual([...initialHeadWeights(tinyGraph(), 7).keys()], ['head/output/kernel', 'head/output/bias']);
 });
 
-test('fine-tuning an already fine-tuned model treats its old head as part of the backbone', () => {
+test('a new head can be stacked on a fine-tuned model, whose old head then becomes part of the backbone', () => {
   const source = layerChain([4], ['head/dense', 'Dense', { units: 3 }]);
   const graph = replaceHead(source, { cut: source.output, head: [dense], inputShape: [4] });
   assert.equal(headInput(graph), 'backbone/head/dense');

@@ -31,7 +31,7 @@ const outputs: readonly (readonly [name: string, build: Architecture['build'], o
   ['EfficientNetB0', architectures.efficientnetB0.build, [2, 4, 4, 1280]],
 ];
 for (const [name, build, output] of outputs) {
-  test(`inflating ${name} to 3D downsamples 16 frames to 2 and keeps the backbone's block structure`, () => {
+  test(`${name} inflated to 3D has the expected output shape and the same blocks as in 2D`, () => {
     const graph = build({ height: 112, width: 112 });
     const { graph: clips } = inflated(graph, 16);
     assert.deepEqual(shapeOf(clips, clips.output), output);
@@ -78,7 +78,7 @@ test('inflation rejects an image transformer and asks for a convolutional model'
   assert.throws(() => inflate(graph, new Map(), 16), /transformer; .*convolutional/);
 });
 
-test('inflation adds a time axis of length 1 to the 1x1 Reshape of a squeeze-and-excitation block', () => {
+test('inflating a CNN to 3D adds a time axis to the Reshape layer of a squeeze-and-excitation block', () => {
   const graph = layerChain(
     [4, 4, 3],
     ['mean', 'GlobalAveragePooling2D'],
@@ -87,7 +87,7 @@ test('inflation adds a time axis of length 1 to the 1x1 Reshape of a squeeze-and
   assert.deepEqual(shapeOf(inflated(graph, 4).graph, 'backbone/pixel'), [1, 1, 1, 3]);
 });
 
-test('a CNN inflated to 3D downsamples time along with space, except at the second and third downsampling', () => {
+test('a CNN inflated to 3D halves the frame count at some, but not all, of its downsampling layers', () => {
   const halving = ['MaxPooling2D', { pool_size: 2 }] as const;
   for (const [kind, config, frames] of [
     ['Conv2D', { filters: 1, kernel_size: 1 }, [16, 8, 8]],
@@ -117,7 +117,7 @@ test('inflating a CNN to 3D turns a 3x3 kernel into 3x3x3, but a 1x3 kernel into
   }
 });
 
-test('inflated channel dropout shares its mask across frames', () => {
+test('in a CNN inflated to 3D, channel dropout drops the same channels in every frame', () => {
   const graph = layerChain(
     [4, 4, 3],
     ['channels', 'Dropout', { rate: 0.5, noise_shape: [null, 1, 1, 3] }],

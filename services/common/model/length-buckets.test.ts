@@ -32,7 +32,7 @@ test('length bucketing pads a short sequence by a few tokens, and a long one by 
   assert.deepEqual([bucketLength(0, 20), bucketLength(17, 20)], [8, 20]);
 });
 
-test('sequence length times batch size is a multiple of 16 for every length bucket', () => {
+test('every batch of length-bucketed texts holds a multiple of 16 tokens', () => {
   const graph = encoder();
   for (let tokens = 1; tokens <= 512; tokens += 7) {
     const { length, blockSize, graph: short } = bucketOf(graph, bucketLength(tokens, 512));

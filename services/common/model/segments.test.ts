@@ -30,7 +30,7 @@ for (const name of clipModelNames) {
       }));
     });
 
-    it('video segments give the same features whether they are processed together or separately', () => {
+    it('a video transformer gives each clip the same features, whether clips are passed together or alone', () => {
       const segmented = { name, kinds: [], graph: withSegments(graph, { from: 1, to: 2 }) };
       assert.deepEqual(inputShapeOf(segmented.graph), [8, 8, 16, 3]);
       const { input, weights } = caseValues(segmented);
@@ -40,7 +40,7 @@ for (const name of clipModelNames) {
       assert.ok(relativeDistance(found, expected) < 1e-5);
     });
 
-    it("changing the number of video segments does not change the model's weights or blocks", () => {
+    it("a video transformer's weights and blocks do not depend on how many clips it reads per video", () => {
       const [two, three] = [2, 3].map((to) => withSegments(graph, { from: 1, to })) as [Graph, Graph];
       const weightsOf = ({ layers }: Graph) => layers.flatMap(({ weights }) => weights);
       assert.deepEqual(weightsOf(two), weightsOf(graph));

@@ -35,6 +35,6 @@ test("export merges the feature mean and variance into the head's kernel and bia
   );
 });
 
-test('the feature cache stores unstandardized features even if the head has a standardization layer', () => {
+test("the head's feature standardization is applied after the feature cache, not before it", () => {
   assert.deepEqual(partitionFor(graph, ['head/output/kernel']).boundary, [path]);
 });

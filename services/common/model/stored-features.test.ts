@@ -36,7 +36,7 @@ for (const [features, places, bytes] of [
   [{ grid: 100, precision: 'float16' }, 49, 2],
   [{ precision: 'float16' }, 49, 2],
 ] as const) {
-  test(`model.features ${JSON.stringify(features)} caches ${places} spatial positions per frame`, () => {
+  test(`a video model with model.features: ${JSON.stringify(features)} caches ${places} feature vectors per frame`, () => {
     const graph = networkOf(features);
     const partition = partitionFor(graph, ['head/output/kernel']);
     assert.deepEqual(partition.boundary, ['head/features']);
@@ -44,14 +44,14 @@ for (const [features, places, bytes] of [
   });
 }
 
-test('features cached from the middle of the backbone stay float32, even if float16 is configured', () => {
+test('float16 feature caching does not apply when backbone layers are being trained', () => {
   const graph = networkOf({ grid: 2, precision: 'float16' });
   assert.equal(sampleBytesAt(graph, partitionFor(graph, ['backbone/patches/kernel'])), 4 * 49 * 3 * 4);
   const finer = beforeStoredFeatures(graph);
   assert.deepEqual([finer?.boundary, finer && sampleBytesAt(graph, finer)], [['backbone/patches'], 4 * 49 * 10 * 4]);
 });
 
-test('the model.features option is rejected for image models', () => {
+test('the model.features option, which compresses cached video features, is rejected for image models', () => {
   assert.throws(() => networkOf({ grid: 2, precision: 'float16' }, [7, 7, 3]), {
     code: 'JobInvalid',
     message: /^spec\.model\.features: .*\[7,7,10\]; .*clip/,
@@ -70,6 +70,6 @@ test('the model.features.grid option pools a non-square feature map to a square 
   );
 });
 
-test('a model without feature pooling needs no separate cache of unpooled features', () => {
+test('a video model without a feature pooling layer has no pre-pooling features to cache', () => {
   assert.equal(beforeStoredFeatures(layerChain([4, 7, 7, 3])), null);
 });

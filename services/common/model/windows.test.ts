@@ -5,18 +5,18 @@ import { inputShapeOf, outputShapeOf } from './grid.ts';
 import { replaceHead } from './head.ts';
 import { timeLine, windowsOfSample, withTimeLine } from './windows.ts';
 
-test("the features of a video's windows are spatially averaged and concatenated along time", () => {
+test("a long video's features are averaged over space and joined into one time series", () => {
   const trunk = layerChain([2, 4, 6, 3]);
   const graph = withTimeLine(trunk, 5);
   assert.deepEqual(graph.layers.map(({ outputShape }) => outputShape), [[2, 4, 6, 3], [2, 1, 1, 3], [1, 10, 3]]); // biome-ignore format: a table
   assert.deepEqual([graph.output, windowsOfSample(graph), windowsOfSample(trunk)], ['backbone/time_line', 5, 1]);
 });
 
-test('a backbone that outputs one vector per video window yields a sequence with one time step per window', () => {
+test('a backbone that outputs one vector per clip turns a long video into one time step per clip', () => {
   assert.deepEqual(outputShapeOf(withTimeLine(layerChain([7]), 5)), [1, 5, 7]);
 });
 
-test('a head convolution is temporal for windowed video features, and 2D for images', () => {
+test('a convolution in the head runs along time for long videos, and over height and width for images', () => {
   const head = [{ kind: 'convolution', filters: 2, size: 5, activation: 'relu' }] as const;
   const [ofWindows, ofImages] = [withTimeLine(layerChain([2, 4, 6, 3]), 4), layerChain([4, 6, 3])];
   for (const [graph, cut, kernel, output] of [

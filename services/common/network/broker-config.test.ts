@@ -8,7 +8,7 @@ it("the broker config escapes control characters in paths in nats-server's synta
   assert.ok(text.includes(String.raw`/o\x07\x08\n\\u0007\"ut/jetstream`), text);
 });
 
-it('the broker config gives each job an account whose trainers may only exchange gradients', () => {
+it("each job gets its own NATS account, in which trainers are restricted to the job's gradient subjects", () => {
   const jobs = [{ uid: 'u1', passwords: { coordinator: 'one', trainer: 'two' } }];
   const given = { host: '127.0.0.1', directory: '/d', logFile: '/log', jobs, certificates: null, monitoringPort: 8222 };
   const config = JSON.parse(brokerConfig(given));

@@ -70,12 +70,12 @@ test('a perfect score on few samples still has a wide confidence interval', () =
   );
 });
 
-test('no confidence interval is reported if all samples come from the same video', () => {
+test('no confidence interval is reported if the samples are not independent, such as clips of one video', () => {
   const { units, intervals } = estimate(multiLabel, tagged(1, 4), 2, [{ rows: [0, 1, 2, 3] }]);
   assert.deepEqual([units, intervals], [1, {}]);
 });
 
-test("Wilson's interval of 81 in 263 matches the published value", () => {
+test('the Wilson confidence interval matches a published example', () => {
   assert.deepEqual(
     wilsonInterval(81 / 263, 263).map((end) => end.toFixed(4)),
     ['0.2553', '0.3662'],

@@ -46,7 +46,7 @@ test('the segmentation loss sums the cross-entropy of labeled pixels and divides
   assert.ok(Math.abs(lossOf(learning, outputs, { target, channels: classes }) - expected) < 1e-5);
 });
 
-test('the box loss is focal loss plus GIoU, normalized by the positive cells', async () => {
+test('the detection loss is the focal loss plus the GIoU loss, averaged over the cells assigned to objects', async () => {
   await tf.setBackend('cpu');
   const classes = 2;
   const channels = classes + 4;
@@ -94,7 +94,7 @@ test("the quality focal loss uses the predicted box's IoU as the score target, w
   assert.deepEqual([...tf.grad(lossWith(0))(outputs).dataSync()].map(Boolean), [true, false, false, false, false]);
 });
 
-test('the quality focal loss gives a small object the same total weight as a large object', () => {
+test('small and large objects contribute equally to the quality focal loss', () => {
   const target = new Float32Array(12 * 7);
   const boxes = (
     [

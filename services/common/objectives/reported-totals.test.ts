@@ -27,7 +27,7 @@ const cases: readonly (readonly [task: Task, outputs: number, cells: Readonly<Re
 ];
 
 for (const [task, outputs, cells] of cases) {
-  test(`a trainer's ${task} evaluation report is rejected for a missing loss or an out-of-range index`, () => {
+  test(`a trainer's ${task} evaluation report is rejected if it lacks the loss or refers to an unknown sample`, () => {
     const problem = (changes: object) => problemOf(task, outputs, changes);
     assert.equal(problem(keeping(2)), null);
     assert.equal(problem({ sums: {} }), 'reported part 1, which has no sum of loss');

@@ -18,7 +18,7 @@ test('annotations saved for the report survive a JSON round trip', () => {
   }
 });
 
-test('oversized annotations are not saved for the report', () => {
+test("a sample's annotations are left out of the evaluation report if they exceed the size limit", () => {
   assert.deepEqual(encodeRetainedAnnotations(found(500)), {});
   assert.equal(decodeRetainedAnnotations({}), null);
   assert.equal(decodeRetainedAnnotations({ bytes: 1e12 }), null);
@@ -34,7 +34,7 @@ test('an object whose instance mask is too large for the report is saved with it
   );
 });
 
-test('a mask saved for the report is dropped if its encoding exceeds 3000 bytes', () => {
+test('a segmentation mask is left out of the evaluation report if its encoding exceeds 3000 bytes', () => {
   // The header takes nine bytes, a one-pixel run two, and the long run three.
   const striped = (runs: number): Annotations => {
     const classes = Uint8Array.from({ length: runs + 200 }, (_, place) => (place < runs ? place % 2 : 2));

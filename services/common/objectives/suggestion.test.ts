@@ -33,7 +33,7 @@ test('classification uncertainty depends on the top-two margin, not on the top p
   assert.deepEqual(inOrder(classification, ['a', 'b', 'c'], all), ['even', 'spread', 'sure']);
 });
 
-test('detection uncertainty is higher for one box near the threshold than for several confident boxes', () => {
+test('an image with a borderline detection ranks as more uncertain than one with only confident detections', () => {
   // The score of a logit is shifted. The boxes are small, so that none covers another.
   const placed = (...logits: number[]): number[] => logits.flatMap((logit) => [logit, -3, -3, -3, -3]);
   const label = objectDetection.predictions.suggest?.(Float32Array.from(placed(4, -20)), ['a'], {
@@ -45,18 +45,18 @@ test('detection uncertainty is higher for one box near the threshold than for se
   assert.deepEqual(inOrder(objectDetection, ['a'], all, { ...seen, scoreMin }), ['near', 'sure', 'nothing']);
 });
 
-test('NER uncertainty is that of the least certain word', () => {
+test('for label suggestions, an NER text is as uncertain as its least certain word', () => {
   const words = [0, 1].map((token) => ({ text: 'x', start: 2 * token, end: 2 * token + 1, token }));
   const about = { ...seen, words };
   const all = { sure: [0.9, 0.05, 0.05, 0.9, 0.05, 0.05], one: [1, 0, 0, 0.4, 0.5, 0.1] };
   assert.deepEqual(inOrder(tokenClassification, ['O', 'B-X', 'I-X'], all, about), ['one', 'sure']);
 });
 
-test('segmentation uncertainty is the mean over all cells', () => {
+test("for label suggestions, an image's segmentation uncertainty is averaged over the whole image", () => {
   const all = { sure: [0.9, 0.1, 0.9, 0.1], one: [0.5, 0.5, 1, 0], both: [0.6, 0.4, 0.4, 0.6] };
   assert.deepEqual(inOrder(semanticSegmentation, ['a', 'b'], all, { ...seen, outputs: 2 }), ['both', 'one', 'sure']);
 });
 
-test('regression has no uncertainty estimate', () => {
+test('the regression task does not support label suggestions', () => {
   assert.equal(regression.predictions.suggest, undefined);
 });

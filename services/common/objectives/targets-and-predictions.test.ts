@@ -67,7 +67,7 @@ test("a multi-label prediction contains each label whose probability reaches tha
   });
 });
 
-test("a segmentation target has four times the height and width of the model's output", () => {
+test("segmentation targets are built at four times the resolution of the model's output", () => {
   const lossPositions = { outputs: 2, grid: { height: 1, width: 1 }, scale } as EvaluationRequest;
   assert.equal(semanticSegmentation.learning.targetSize?.(lossPositions as never), 32);
   const classes = new Uint8Array(32);
@@ -133,7 +133,7 @@ test("a keypoint model's output layer requires a skeleton definition", () => {
   assert.throws(() => keypoints.learning.targetSize?.({ outputs: 15, scale, skeleton }), { code: 'HeadMismatch' });
 });
 
-test('a labeled keypoint produces heatmap, offset and regression targets in nearby grid cells', () => {
+test('a labeled keypoint sets training targets in the grid cells near it', () => {
   // The object covers 2 x 2 cells, with its nose at the center of the first. The tail is unlabeled.
   const pose = { area: 64, points: [[2, 2, 1], [6, 6, 0]] }; // biome-ignore format: a table
   const label = { width: 16, height: 16, boxes: [{ label: 0, isIgnored: false, edges: [0, 0, 8, 8], pose }] };
@@ -146,7 +146,7 @@ test('a labeled keypoint produces heatmap, offset and regression targets in near
   assertNear(at(2, 0), [0, 0, 0, 0, 1 / 3, 0, 0, 0]);
 });
 
-test("the instance segmentation target of a grid cell contains the mask coverage and the object's box", () => {
+test("a grid cell's instance segmentation target records how much of the cell an object's mask covers", () => {
   const edges = [0, 0, 3, 2] as const;
   const object = { label: 0, isIgnored: false, edges, instanceMask: maskWithinBox(edges, 8, () => true) };
   const label = { width: 8, height: 8, boxes: [object] };

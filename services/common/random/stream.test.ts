@@ -10,7 +10,7 @@ test('philox4x32-10 matches the Random123 known-answer test vector', () => {
   );
 });
 
-test('a random stream depends on every part of its key', () => {
+test('a random stream changes if its seed, its purpose or any other identifier changes', () => {
   const first = (...parts: (string | number)[]) => keyedStream(7, 'order', ...parts).uint32();
   const values = [first(0, 'a'), first(1, 'a'), first(0, 'b'), first('0a'), keyedStream(8, 'order', 0, 'a').uint32()];
   values.push(keyedStream(7, 'split', 0, 'a').uint32());

@@ -29,7 +29,7 @@ it("a new model is not served if it is worse on the job's configured metric, eve
   assert.equal(decideServing({ ...plan, metric: 'macroF1' }, own, served).isServed, false);
 });
 
-it('a new model that is worse than the served model, or cannot be compared, is served only with serve: always', () => {
+it('serve: always serves a new model even if it is worse than the current one, unlike serve: ifBetter', () => {
   for (const served of [figures(1, 0), undefined]) {
     const judged = (serve: 'ifBetter' | 'always') =>
       decideServing({ ...plan, serve }, figures(0.5, 1), served).isServed;
@@ -37,13 +37,13 @@ it('a new model that is worse than the served model, or cannot be compared, is s
   }
 });
 
-it("a job's first model is served regardless of its metrics", () => {
+it('a recurring job serves its first trained model, however poor the metrics', () => {
   const judged = decideServing({ serve: 'ifBetter', metric: 'loss' }, figures(0, 9));
   assert.deepEqual([judged.isServed, judged.before], [true, undefined]);
   assert.match(judged.reason, /first/);
 });
 
-it('the serving message reports the metric comparison and whether serve: always overrode it', () => {
+it('a recurring job explains why it does or does not serve a new model', () => {
   const said = (serve: 'ifBetter' | 'always', served?: Metrics) =>
     servingText(decideServing({ ...plan, serve }, figures(0.5, 1), served));
   golden('always, better', said('always', figures(0.25, 1)));
@@ -53,7 +53,7 @@ it('the serving message reports the metric comparison and whether serve: always 
   golden('ifBetter, untested', said('ifBetter'));
 });
 
-it('the serving decision compares test loss if no other metric is available', () => {
+it('a recurring job compares the new and the served model by test loss if there is no other metric', () => {
   const test = { loss: 2, count: 9 };
   const { reason, ...decision } = decideServing(plan, test, test);
   assert.deepEqual(decision, { isServed: false, before: { run: 'a-1', test } });

@@ -49,6 +49,6 @@ for (const [status, words] of cases) {
   });
 }
 
-it('a job counts as waiting in the states Gathering (waiting for trainers) and Suspended', () => {
+it('a job is shown as waiting while it gathers trainers or is suspended, but not while it trains', () => {
   assert.deepEqual(['Gathering', 'Suspended', 'Training'].map(isWaiting), [true, true, false]);
 });

@@ -68,7 +68,7 @@ test("a run's epoch count includes the epochs of stages reused from earlier runs
   assert.equal(seen({ ...reused, validation: null }).stages[0]?.best, null);
 });
 
-test('the bad-sample count sums all events, including samples that are not listed by name', () => {
+test("a run's bad-sample total includes the samples that events count but do not name", () => {
   const bad = { kind: 'badSamples', samples: [{}, {}] };
   assert.equal(seen(bad, { ...bad, more: 5 }).badSamples, 9);
 });
@@ -123,7 +123,7 @@ test('event messages shorten long lists of bad samples or blocks, with a count o
   assert.match(text({ kind: 'blocksRanked', samples: 1, blocks: blocks.slice(0, 8) }), /b7 0\.125$/);
 });
 
-test('a job-start event with warnings is displayed in full, as a warning', () => {
+test('a job-start event that contains warnings is displayed as a warning, with their text', () => {
   const started = { kind: 'jobStarted', name: 'a', trainers: 1, shards: 8, stages: ['head'] };
   assert.deepEqual(eventText(anEvent(started), emptyObservedRun), {
     text: 'job a: 1 stage, 1 trainer, 8 shards',
@@ -154,7 +154,7 @@ test('after a reconnect, watching a job skips the events that were already recei
   assert.throws(() => newEvents(['x'.repeat(999)], 0), { message: /^found the job event x{200}; expected/ });
 });
 
-test('a stage reused from an earlier run reports the validation metrics of its best epoch', () => {
+test("when a run reuses a stage trained earlier, that stage's best epoch supplies the validation metrics", () => {
   assert.equal(validatedEpoch(anEvent({ kind: 'epochTrained', epoch: 1 })), null);
   const reused = { kind: 'stageReused', stage: 1, bestEpoch: 4, lastEpoch: 9, validation };
   assert.deepEqual(validatedEpoch(anEvent(reused)), { epoch: 4, stage: 1, validation });
@@ -166,7 +166,7 @@ test('a job is over when it succeeded, failed or was cancelled, not while it is 
   assert.deepEqual(phases.map(isTerminalPhase), [true, true, true, false, false]);
 });
 
-test('the displayed main metric is the one used for model selection, but never the loss', () => {
+test('the headline metric is the model selection metric, or accuracy if models are selected by loss', () => {
   const figures = { loss: 1, count: 3, accuracy: 0.5, macroF1: 0.25 };
   assert.deepEqual([mainMetric(figures)?.name, mainMetric(figures, 'macroF1')?.name], ['accuracy', 'macroF1']);
   assert.deepEqual([mainMetric(figures, 'loss')?.name, mainMetric({ loss: 1 })], ['accuracy', null]);
@@ -180,7 +180,7 @@ test('the displayed main metric is the one used for model selection, but never t
   assert.deepEqual(['loss', 'accuracy', 'unknown'].map(isLowerBetter), [true, false, false]);
 });
 
-test("extracting the validation metrics turns validationLoss into loss and drops other splits' metrics", () => {
+test('the validation metrics can be extracted from the combined metrics of all splits', () => {
   const metrics = {
     loss: 9,
     validationLoss: 1,
@@ -223,7 +223,7 @@ test('each event kind is displayed in the expected style, such as plain or warni
   }
 });
 
-test('a resume event restores the displayed stage and epoch of the run', () => {
+test('after a job resumes, the progress display continues at the stage and epoch where the job left off', () => {
   const stage = { name: 'all', firstEpoch: 2, best: null };
   const place = { stages: [{ stage: 1, ...stage }], stagesTotal: 3, epoch: 5, epochInStage: 3, step: 9 };
   const resumed = { kind: 'jobResumed', ...place, trainers: 1, stepsRedone: 0 };

@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { layerChain } from '../testing/layer-chain.ts';
 import { readGraph } from './read-graph.ts';
 
-test("reading graph.json fails if a layer's stored shapes or weights differ from the inferred ones", async (context) => {
+test("reading graph.json fails if a layer's recorded shapes do not match its configuration", async (context) => {
   const file = path.join(await temporaryFolder(context), 'graph.json');
   const graph = layerChain([4], ['dense', 'Dense', { units: 2 }]);
   const [input, dense] = graph.layers;

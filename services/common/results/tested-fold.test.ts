@@ -28,7 +28,7 @@ function aFold(samples: Parameters<typeof sumsOf>[0], names = ['a', 'b']): Teste
   return { version: testedFoldVersion, task, names, outputs: 2, scale: unscaled, sums: sumsOf(samples) };
 }
 
-test('the predictions of all folds are pooled', () => {
+test('cross-validation metrics are computed over the predictions of all folds together', () => {
   const [first, second] = [
     [
       [0, 0.1],
@@ -55,14 +55,14 @@ test('the predictions of all folds are pooled', () => {
   );
 });
 
-test('folds with different classes are not pooled', () => {
+test('cross-validation gives no combined metrics if the folds have different classes', () => {
   assert.equal(poolFolds([aFold([[0, 0.1]]), aFold([[0, 0.1]], ['a', 'c'])]), null);
   const fold = aFold([[0, 0.1]]);
   assert.equal(poolFolds([fold, fold, { ...fold, outputs: 3 }]), null);
   assert.equal(poolFolds([]), null);
 });
 
-test("regression errors are pooled in the original unit, whatever each fold's scale", () => {
+test('cross-validation combines regression errors correctly even if the folds standardize labels differently', () => {
   const foldOf = (deviation: number, label: number, answer: number): TestedFold => {
     const own = { outputs: 1, scale: { scale: deviation, offset: deviation } };
     const { sums } = evaluated(regression, own, [{ label, outputs: [answer] }]);

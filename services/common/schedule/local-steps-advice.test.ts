@@ -25,12 +25,12 @@ for (const [name, changes, localSteps, limitedBy] of [
   ['at most the steps of one epoch', { stepsPerEpoch: 4 }, 4, 'epochLength'],
   ['1 with more shards than local steps support', { shards: 257 }, 1, 'shards'],
 ] as const) {
-  it(`the advised number of local SGD steps: ${name}`, () => {
+  it(`the advised number of local SGD steps is ${name}`, () => {
     assert.deepEqual(adviseLocalSteps({ ...costs, ...changes }), { localSteps, limitedBy });
   });
 }
 
-it('fewer local SGD steps are advised for a job that has a short training stage', () => {
+it("the shorter a job's shortest training stage, the fewer local SGD steps are advised", () => {
   const common = (steps: number) =>
     commonLocalSteps(task, [
       { localSteps: 1, steps },

@@ -57,7 +57,7 @@ describe('the loss recorded in a learning-rate range test', () => {
     );
   });
 
-  it('stops the range test once the smoothed loss exceeds 4 times the minimum', () => {
+  it('counts as diverged once its moving average exceeds 4 times its minimum so far', () => {
     fc.assert(
       fc.property(losses, (given) => {
         const record = rangeRecord();

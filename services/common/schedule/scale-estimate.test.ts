@@ -37,7 +37,7 @@ it('the feature extraction time estimate assumes that data loading runs in paral
   assert.deepEqual([pass(0.05, 0), pass(0.01, 0.5)], ['0.050', '0.030']);
 });
 
-it('the best trainer count drops when large gradients make the exchange dominate', () => {
+it('the advised trainer count falls to 1 if exchanging the gradients takes too long', () => {
   const best = (wireBytes: number): number =>
     bestTrainers(
       trainersToCompare(8).map((trainers) =>
@@ -47,7 +47,7 @@ it('the best trainer count drops when large gradients make the exchange dominate
   assert.deepEqual([0, 4e6, 100e6].map(best), [8, 8, 1]);
 });
 
-it('scaling is estimated for 1, 2, 4 and 6 trainers if the maximum is 6', () => {
+it('scaling is estimated for trainer counts that are powers of two, and for the maximum count', () => {
   assert.deepEqual([1, 2, 6, 8].map(trainersToCompare), [[1], [1, 2], [1, 2, 4, 6], [1, 2, 4, 8]]);
 });
 
@@ -61,7 +61,7 @@ it('the estimated all-reduce traffic per trainer is less than twice the gradient
 
 const { latencySeconds, cpuSecondsPerByte, threadShare, sharedMemorySecondsPerByte } = exchangeCosts;
 
-it('on a fast network, the estimated gradient exchange time is CPU-bound', () => {
+it('on a fast network, the gradient exchange time is estimated from CPU cost rather than bandwidth', () => {
   const seconds = (changes: Partial<Topology>): number =>
     exchangeSeconds(2, 1e9, { ...defaultTopology, linkBitsPerSecond: 100e9, ...changes }) - latencySeconds;
   const [tls, plaintext] = [1e9 * cpuSecondsPerByte.tls, 1e9 * cpuSecondsPerByte.plaintext];
@@ -72,7 +72,7 @@ it('on a fast network, the estimated gradient exchange time is CPU-bound', () =>
   );
 });
 
-it('the exchange estimate assumes shared memory between local processes, and NATS between pods', () => {
+it('the gradient exchange time estimate distinguishes shared memory from network transfers', () => {
   const seconds = (changes: Partial<Topology>): number =>
     exchangeSeconds(2, 1e9, { ...defaultTopology, trainersPerNode: 2, ...changes }) - latencySeconds;
   const shared = 1e9 * sharedMemorySecondsPerByte;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fc } from '../../../test/support/fast-check.ts';
 import { stageStepsMax, stepsPerEpoch } from './steps.ts';
 
-test('the steps per epoch equal the number of micro-batches in the largest shard', () => {
+test('an epoch has enough steps to cover the largest data shard, at one micro-batch per step', () => {
   const shards = fc.array(fc.nat(60), { minLength: 1, maxLength: 9 }).filter((sizes) => sizes.some((size) => size > 0));
   fc.assert(
     fc.property(shards, fc.integer({ min: 1, max: 20 }), (sizes, microBatch) => {

@@ -50,14 +50,14 @@ function play(
 }
 
 describe('a sweep', () => {
-  it('with successive halving narrows nine trials to three, and then to one winner', () => {
+  it('narrows nine trials to three and then to one winner by successive halving', () => {
     const { done, winner } = play(aPlan(), (number) => (number * 5) % 9);
     assert.deepEqual(done.slice(0, 9), ['1@1', '2@1', '3@1', '4@1', '5@1', '6@1', '7@1', '8@1', '9@1']);
     assert.deepEqual(done.slice(9), ['7@3', '5@3', '3@3', '7@9']);
     assert.equal(winner, 7);
   });
 
-  it('trains every trial to completion without halving, and breaks ties by loss', () => {
+  it('trains every trial to completion if successive halving is off', () => {
     const { done, winner } = play(aPlan({ halving: undefined }), () => 0.9, { lossOf: (number) => 1 / number });
     assert.deepEqual([done.length, winner], [9, 9]);
   });
@@ -68,7 +68,7 @@ describe('a sweep', () => {
     assert.match(failure ?? '', /^2 trials .*\ntrial 1: out of memory$/);
   });
 
-  it('skips invalid combinations without counting them as failures', () => {
+  it('skips hyperparameter combinations that make an invalid job, without counting them as failures', () => {
     const parameters = {
       'data.views': { values: [1, 2] },
       'data.augment': { values: [[{ flip: {} }], []] },
@@ -86,7 +86,7 @@ describe('a sweep', () => {
     assert.equal(winner, 2);
   });
 
-  it('promotes only the best trial once the time limit is reached', () => {
+  it('stops all trials except the best one once the time limit is reached', () => {
     const { done } = play(aPlan({ minutes: 1 }), (number) => number, { runsMax: 9 });
     assert.deepEqual(done.slice(9), ['9@3', '9@9']);
   });
@@ -97,12 +97,12 @@ describe('a sweep', () => {
     assert.deepEqual(begun, [2, 1]);
   });
 
-  it('fails if every trial fails, even within the allowed number of failures', () => {
+  it('fails if no trial succeeds, even if the failure limit has not been exceeded', () => {
     const { failure } = play(aPlan({ trials: 2 }), () => null);
     assert.match(failure ?? '', /^2 trials .*\ntrial 1: out of memory$/);
   });
 
-  it('does not pause a trial for comparison during the training stages that all trials share', () => {
+  it('first compares trials after the initial training stages that are identical for all of them', () => {
     const plan = aPlan();
     const sharing = { ...plan, shape: { ...plan.shape, sharedStages: 2 } };
     const { trials } = advance(sharing, [], { atOnce: 2, seconds: 0 });
@@ -147,7 +147,7 @@ for (const [epochs, trials, halving, rungs] of [
   [243, 243, { factor: 3 }, [1, 3, 9, 27, 81]],
   [20, 8, undefined, []],
 ] as const) {
-  it(`the halving rungs for ${trials} trials of ${epochs} epochs are: ${rungs.join(', ') || 'none'}`, () => {
+  it(`of ${trials} trials and ${epochs} epochs has these successive-halving epochs: ${rungs.join(', ') || 'none'}`, () => {
     assert.deepEqual(rungsOf(halving, { epochs, trials }), rungs);
   });
 }

@@ -11,7 +11,7 @@ const shape: SweepShape = {
 const spec = (more: object) =>
   sweepSchema.shape.spec.omit({ job: true }).parse({ parameters, ...more }) as Parameters<typeof sweepCost>[0];
 
-it('the sweep cost accounts for the epochs saved by halving and shared stages', () => {
+it("a sweep's estimated epoch total excludes epochs saved by stopping trials early or reusing stages", () => {
   const price = sweepCost(spec({ halving: {} }), shape);
   // Twelve trials for one epoch, four for two more, one for the last six; the head is trained for each augmentation.
   assert.deepEqual(price, {

@@ -23,7 +23,7 @@ function parsedWith(parameters: string, more = '', set: readonly string[] = []) 
   return parseSweep({ text, fileName: 'my rates.yaml', named: null, set });
 }
 
-test("a sweep is named after its file, and a trial's parameter values override the job's", () => {
+test("a trial's hyperparameter values override the job's settings, and the sweep is named after its file", () => {
   const { sweep, trialJob } = parsedWith('train.seed: {values: [1, 2]}', '', ['train.l2=0.5', 'train.seed=9']);
   assert.equal(trialName(sweep, 3), `${sweep.metadata.name}-3`);
   const { train } = trialJob('one', { 'train.seed': 2 }).job.spec;
@@ -128,7 +128,7 @@ test('numeric sweep fields accept values at their bounds, and reject values beyo
   }
 });
 
-test('a resumed sweep keeps the default settings of the release that started it, unless overridden', () => {
+test('a sweep resumed after an upgrade keeps the defaults that it started with', () => {
   const resumed = (jobText: string, set: readonly string[], started: number) => {
     const text = `kind: FineTuneSweep\nspec:\n  job: ${jobText}\n  parameters:\n    train.seed: {values: [1, 2]}\n`;
     const given = { text, fileName: 'sweep.yaml', named: null, set };

@@ -25,7 +25,7 @@ function cacheOf(parameters: object, settings: Readonly<Record<string, unknown>>
   return given.spec.trainers?.cache;
 }
 
-it('a sweep trial also caches the features that other trials will need', () => {
+it('a sweep trial also caches features for trials that unfreeze a different number of blocks', () => {
   const blocks = { [stage]: { values: [['last(1)'], ['last(2)'], ['ranked(2)']] } };
   assert.deepEqual(cacheOf(blocks, { [stage]: ['last(1)'] }), { alsoFor: [['last(2)']] });
   assert.deepEqual(cacheOf(blocks, { [stage]: ['last(2)'] }, { cache: { disk: '1Gi' } }), {
@@ -36,7 +36,7 @@ it('a sweep trial also caches the features that other trials will need', () => {
   assert.deepEqual(cacheOf(blocks, { [stage]: ['last(1)'] }, { cache: { alsoFor } }), { alsoFor }, 'the user said it');
 });
 
-it('a sweep trial caches no features for trials that train the same layers or use another model', () => {
+it('a sweep trial caches no extra features if the other trials need the same ones or use another model', () => {
   assert.equal(cacheOf({ 'train.l2': { values: [0, 0.1] } }, { 'train.l2': 0 }), undefined);
   const adapters = { 'model.adapters': { values: [{ rank: 4 }, { rank: 8 }] } };
   assert.equal(cacheOf(adapters, { 'model.adapters': { rank: 4 } }), undefined);
@@ -44,7 +44,7 @@ it('a sweep trial caches no features for trials that train the same layers or us
   assert.equal(cacheOf(models, { 'model.source': 'file:b', [stage]: ['last(1)'] }), undefined);
 });
 
-it('a linear-probe trial also caches the features that a ULMFiT trial needs to unfreeze up to two blocks', () => {
+it('in a sweep over schedule presets, the linear-probe trial also caches features for the ULMFiT trial', () => {
   const presets = { 'train.schedule': { values: [{ preset: 'linear-probe' }, { preset: 'ulmfit' }] } };
   assert.deepEqual(cacheOf(presets, { 'train.schedule': { preset: 'linear-probe' } }), {
     alsoFor: [

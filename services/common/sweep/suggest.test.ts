@@ -70,7 +70,7 @@ describe('a hyperparameter search', () => {
     assert.equal(trialCount({ parameters: large, search: { grid: {} } }), 25);
   });
 
-  it('reuses a parameter combination once all combinations have been tried', () => {
+  it('repeats a parameter combination if no untried one is left', () => {
     const spec = { parameters: { seed: { values: [1] } }, seed: 1, search: { random: {} } };
     assert.deepEqual(suggest(spec, { ...trial(1), seen: [{ seed: 1 }] }, []).settings, { seed: 1 });
   });

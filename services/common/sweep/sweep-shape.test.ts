@@ -22,15 +22,15 @@ const { job } = parse(text).spec;
 const trying = (parameters: object, more: object = {}): string =>
   JSON.stringify({ kind: 'FineTuneSweep', spec: { job, parameters, ...more } });
 
-describe('a sweep plan derived from job files alone', () => {
-  it('lets trials with the same augmentation share the first training stage', async () => {
+describe('a sweep planned from its job files alone', () => {
+  it('trains the first stage once for all trials that have the same augmentation', async () => {
     const shape = await shapeOf(text);
     assert.deepEqual([shape.sharedStages, shape.sharedEpochs, shape.epochs], [1, 8, 9]);
     assert.deepEqual([shape.order[0], shape.early], ['data.augment', ['data.augment']]);
     assert.equal(shape.metric, 'accuracy');
   });
 
-  it('shares no stage between trials if a continuous hyperparameter affects every stage', async () => {
+  it('trains every stage separately per trial if a continuous hyperparameter affects all stages', async () => {
     const range = text.replace(
       /values: \[\[\{rotate.*\n/,
       'values: [[{crop: {}}]]\n    train.l2: {uniform: {min: 0, max: 1}}\n',
@@ -38,7 +38,7 @@ describe('a sweep plan derived from job files alone', () => {
     assert.equal((await shapeOf(range)).sharedStages, 0);
   });
 
-  it("sets no epoch limit if a stage's length is given in steps", async () => {
+  it("treats the epoch count as unbounded if a stage's length is given in steps", async () => {
     assert.equal((await shapeOf(text.replace('epochs: 9', 'steps: 900'))).epochs, Number.POSITIVE_INFINITY);
   });
 });
@@ -46,7 +46,7 @@ describe('a sweep plan derived from job files alone', () => {
 describe('a sweep plan', () => {
   const [replicas, seed] = [{ values: [1, 2] }, { values: [1, 2, 3] }];
 
-  it('orders hyperparameters by the first training stage that each one affects', async () => {
+  it('lists the hyperparameters that affect early training stages before those that affect later ones', async () => {
     const epochs = 'train.schedule.stages[1].epochs';
     const parameters = {
       'trainers.replicas': replicas,
@@ -59,7 +59,7 @@ describe('a sweep plan', () => {
     });
   });
 
-  it('never shares the last training stage between trials', async () => {
+  it('gives each trial its own run of the last training stage', async () => {
     const { stages } = job.train.schedule;
     const sharedBy = async (parameters: object) => (await shapeOf(trying(parameters))).sharedStages;
     assert.equal(await sharedBy({ 'trainers.replicas': replicas }), 1);
@@ -67,11 +67,11 @@ describe('a sweep plan', () => {
     assert.equal(await sharedBy({ 'trainers.replicas': replicas, 'train.schedule.stages': shorter }), 0);
   });
 
-  it('shares no stage between trials with different models', async () => {
+  it("gives each trial its own run of every stage if the trials' model settings differ", async () => {
     assert.equal((await shapeOf(trying({ 'model.input.size': { values: [64, 96] } }))).sharedStages, 0);
   });
 
-  it('requests enough trainers, CPUs and memory for the most demanding trial', async () => {
+  it('budgets enough trainers, CPUs and memory for the most demanding trial', async () => {
     const reckoned = (trial: JobFile): JobStages => {
       const { seed: own } = trial.spec.train;
       const stage = { trainSeconds: 17, features: `${own}`, passSeconds: 20, isStoredBefore: false };
@@ -84,7 +84,7 @@ describe('a sweep plan', () => {
   });
 });
 
-it('sweep trials share no training stage if they differ in the data.source or retention option', async () => {
+it("sweep trials that use different datasets cannot reuse each other's training stages", async () => {
   const { trialJob } = parseSweep({ text, fileName: 'digits-sweep.yaml', named: null, set: [] });
   const firstOf = (settings: Settings) => stagesOfJob(trialJob('one', settings).job).facts[0];
   const changes: Settings[] = [{}, { 'data.source': 'file:other' }, { retention: { source: 'file:old-task' } }];

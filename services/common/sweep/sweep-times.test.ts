@@ -20,7 +20,7 @@ const otherRows = { parameter: values(2), times: trial('cut', 'last'), epochs: 9
 const otherBlocks = { parameter: values(2), times: trial('turned', 'last two'), epochs: 9 };
 const otherRate = { parameter: values(3), times: trial('turned', 'last'), epochs: 9 };
 
-it('the sweep time estimate counts shared features and shared stages once', () => {
+it('the sweep time estimate counts work that several trials share only once', () => {
   const times = (changed: Parameters<typeof sweepTimes>[0]['changed'], trials = 12) =>
     sweepTimes({ first, changed, sharedStages: 1, trials });
   assert.deepEqual(times([otherRate]), {

@@ -34,7 +34,7 @@ describe('a process killed by SIGKILL', () => {
     });
   }
 
-  it("is reported as probably out of memory if only the machine's OOM kill counter increased", () => {
+  it('is reported as probably out of memory if the only evidence is the machine-wide OOM kill counter', () => {
     const said = afterKills(1, (count) => ({ '/proc/vmstat': `nr_free_pages 5\noom_kill ${count}\n` }))();
     assert.match(said ?? '', /probably .*memory/);
   });

@@ -18,7 +18,7 @@ test('float32, float16 and bfloat16 values are stored little-endian, and can be 
   }
 });
 
-test('the two most recently read lazy tensors are not reloaded within one event loop iteration', async () => {
+test('a lazily loaded tensor is briefly cached, so that repeated reads do not load it again', async () => {
   await nextTurn();
   let made = '';
   const tensors = Array.from('abc', (name) =>

@@ -17,7 +17,7 @@ test('the tiled matrix transpose is correct for dimensions that are not multiple
   }
 });
 
-test("channelsLast orders a kernel's values by position, input channel and output channel", () => {
+test('channelsLast converts a kernel from [out, in, height, width] to [height, width, in, out]', () => {
   for (const [outputs, inputs, side] of [
     [9, 5, 3],
     [9, 1, 3],
@@ -47,7 +47,7 @@ test('a lazily loaded tensor and its transpose have different cache keys', () =>
   assert.equal(transposed(transposed(large)), large);
 });
 
-test('a lazily loaded tensor without a cache key still has none after transposing', () => {
+test('transposing a lazily loaded tensor does not invent a cache key for it', () => {
   const { shape, data } = counted(3, 3);
   const large = largeTensor(shape, { type: 'F32' }, () => data);
   for (const moved of [transposed(large), channelsLast(large)]) assert.deepEqual(storedFormOf(moved), { type: 'F32' });

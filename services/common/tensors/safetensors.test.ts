@@ -209,7 +209,7 @@ test('the safetensors reader in zero-copy mode copies only unaligned tensors', (
   }
 });
 
-test('a large 16-bit tensor is written as float32, in a file of the predicted length', () => {
+test('the safetensors writer stores a lazily loaded bfloat16 tensor as float32', () => {
   const data = Float32Array.of(1 + 2 ** -20, -3);
   const named = new Map([['large', largeTensor([2], { type: 'BF16' }, () => data)]]);
   const file = writeSafetensors(named, { step: '7' });
@@ -217,7 +217,7 @@ test('a large 16-bit tensor is written as float32, in a file of the predicted le
   assert.equal(safetensorsLength(named, { step: '7' }), file.length);
 });
 
-test('the safetensors writer can write zeros in place of selected tensors', () => {
+test('the safetensors writer fills the tensors that the caller marks as blank with zeros', () => {
   const blank = Float32Array.of(3, 4);
   const around = (middle: Float32Array) =>
     new Map([Float32Array.of(1, 2), middle, Float32Array.of(5, 6)].map((data, i) => [`t${i}`, { shape: [2], data }]));

@@ -15,7 +15,7 @@ for (const [text, bytes] of [
   ['1.5G', 1.5e9],
   ['2Ti', 2 ** 41],
 ] as const) {
-  test(`${text} is ${bytes} bytes`, () => assert.equal(bytesOfQuantity(text), bytes));
+  test(`the quantity "${text}" is parsed as ${bytes} bytes`, () => assert.equal(bytesOfQuantity(text), bytes));
 }
 
 for (const text of ['', 'Gi', '20GB', '-1', '1e3', '1.', '1 Gi', '9'.repeat(400)]) {

@@ -22,7 +22,7 @@ test('all offset conventions agree for a text without emoji or CRLF', () => {
   assert.deepEqual([-1, 0, 3, 4].map(offsetConverter('Ann', 'letters')), [undefined, 0, 3, undefined]);
 });
 
-test('a letter and its combining mark count as one character only if offsets are in graphemes', () => {
+test('a letter with a combining mark counts as one grapheme but as two code points in text offsets', () => {
   for (const joined of ['e\u0301', 'a\u200D', '\u1100\u1161']) {
     const second = (['letters', 'characters'] as const).map((counting) => offsetConverter(`${joined}x`, counting)(1));
     assert.deepEqual([hasAmbiguousOffsets(joined), second], [true, [2, 1]], joined);

@@ -96,7 +96,7 @@ test('encoding names follow the WHATWG Encoding Standard', () => {
   assert.deepEqual(['windows-1252', 'CP1251', 'latin1', 'cp850', ''].map(isEncoding), [true, true, true, false, false]);
 });
 
-test('the mixed-encoding warning counts UTF-8 rows, but not ASCII rows', () => {
+test('the warning about a file with mixed encodings counts the lines that contain non-ASCII UTF-8', () => {
   const warnings: string[] = [];
   const decoding = { areRows: true, warn: (warning: string) => warnings.push(warning) };
   for (const rows of ['no\n', 'é\nno\n', 'é\nno\nà\n']) decodeText(bytes(rows, [0xe9]), 'windows-1252', decoding);

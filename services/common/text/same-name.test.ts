@@ -17,12 +17,12 @@ test('names are treated as equal if they differ only in Unicode normalization or
   assert.equal(new Set(['a', 'A', 'ab', 'a b', '1', '01', 'å'].map(nameKey)).size, 7);
 });
 
-test("a name's trailing space is removed only if the name also occurs in another spelling", () => {
+test('names that differ only by a trailing space are merged, and other names are left unchanged', () => {
   assert.deepEqual(unifySpellings(['b ', 'a\u0301', 'b ', 'c']), ['b ', 'a\u0301', 'b ', 'c']);
   assert.deepEqual(unifySpellings(['b ', 'b', 'b ', 'c\u00A0']), ['b', 'b', 'b', 'c\u00A0']);
 });
 
-test('a name lookup matches equivalent spellings, and prefers the exact spelling', () => {
+test('a name lookup tolerates differences in Unicode form and spacing, but prefers an exact match', () => {
   const placeOf = indexByName(['x', 'Cafe\u0301', 'Café']);
   assert.deepEqual(['Café', 'Cafe\u0301', ' Café', 'X'].map(placeOf), [2, 1, 2, -1]);
   assert.equal(indexByName(['a ', ' a'])('a'), 0, 'of other spellings the first is meant');

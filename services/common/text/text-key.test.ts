@@ -9,7 +9,7 @@ test('the duplicate check finds a repeated string in an array, and accepts an ar
   assert.ok(Number.isSafeInteger(textKey('ä'.repeat(1000))));
 });
 
-test("the numeric key of a string starts with the string's 32-bit FNV-1a hash", () => {
+test('the string hash for duplicate checks matches the FNV-1a reference values in its upper 32 bits', () => {
   const keys = ['a', 'foobar'].map(textKey);
   assert.deepEqual(
     keys.map((key) => Math.floor(key / 2 ** 21)),

@@ -96,7 +96,7 @@ for (const [said, from, caller, address] of [
   [':7002', '127.0.0.1:5', '127.0.0.1:6', '127.0.0.1:7002'],
   [':7002', '127.0.0.1:5', '192.0.2.9:5', undefined],
 ] as const) {
-  it(`a blob lookup from ${caller} returns ${address ?? 'no peer'} if a peer at ${from} advertises the address ${said}`, async (context) => {
+  it(`a trainer at ${caller} is referred to ${address ?? 'no peer'} for a blob that ${from} advertises as ${said}`, async (context) => {
     const { store, ask } = await aService(context);
     await store.put('hello blob');
     await ask('Hold', { holder: peer('a', said), stored: [digest], fetching: [] }, from);
@@ -176,7 +176,7 @@ it("a blob's chunk hashes are cached after the first successful computation", as
   assert.deepEqual([await locate(), reading.mock.callCount()], [await locate(), 2]);
 });
 
-it('Locate skips a peer from which the caller has already failed to download the blob', async (context) => {
+it('a trainer is not referred again to a peer from which its blob download has failed', async (context) => {
   const { store, ask } = await aService(context);
   await store.put('hello blob');
   await ask('Hold', { holder: peer('a', ':7002'), stored: [digest], fetching: [] });
@@ -184,7 +184,7 @@ it('Locate skips a peer from which the caller has already failed to download the
   assert.equal(source, null);
 });
 
-it('Locate skips a peer whose advertisement of the blob has expired', async (context) => {
+it('a peer is no longer offered as a download source once its advertisement of the blob has expired', async (context) => {
   let now = 5 * holdMilliseconds;
   const { store, ask } = await aService(context, () => now);
   await store.put('hello blob');

@@ -97,7 +97,7 @@ it('a blob that is generated on demand is generated only once for concurrent rea
   assert.equal(made, 1);
 });
 
-it('reading an on-demand blob fails if the generator throws or produces the wrong content', async () => {
+it('a lazily generated blob cannot be read if generating it throws or produces the wrong content', async () => {
   const [digest, broken] = [digestOf('hello blob'), digestOf('half')];
   store.offer(broken, function* () {
     yield Buffer.from('ha');
@@ -115,7 +115,7 @@ it('the error for a malformed digest quotes the first 100 characters and the exp
   });
 });
 
-it('removeOthers keeps a blob that is still being written', async () => {
+it('deleting unused blobs spares a blob that is still being written', async () => {
   const writer = await store.writer();
   await writer.write(Buffer.from('late'));
   await store.removeOthers(new Set());

@@ -37,7 +37,7 @@ describe("the coordinator's storage in the NATS broker", () => {
     for (const ending of endings) await ending();
   });
 
-  it('a job state write with an outdated revision fails unless the broker already holds identical content', async () => {
+  it('a job state write that conflicts with another write fails, unless both have the same content', async () => {
     const options = { uid: 'TWICE', monotonic: () => 0, isAlone: true, isFull: async () => true };
     const [key, twin] = [await openJobKey(broker, options), await openJobKey(broker, options)];
     await key.take(stateOf('TWICE', 'a'));

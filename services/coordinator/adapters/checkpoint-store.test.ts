@@ -96,7 +96,7 @@ it('a checkpoint file with an unsupported format or numerics version is rejected
   assert.throws(() => decodeCheckpoint(JSON.stringify(file), 'it'), /it: .*numerics version 0\b/);
 });
 
-it('a checkpoint file of the wrong file type is an error, with no fallback to an older checkpoint', async () => {
+it('loading a file that is not a checkpoint fails instead of falling back to an older checkpoint', async () => {
   const [older, blobs] = [await store(4), diskBlobStore(folder)];
   const other = { ...older, step: 9, digest: await blobs.put('{"kind":"other","version":2}') };
   const message = /step 9: .*other version 2.*thaw-snapshot/;

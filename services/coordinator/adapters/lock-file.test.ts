@@ -81,7 +81,7 @@ for (const { name, text } of left) {
   });
 }
 
-it('a stale lock is taken over even if two processes died while breaking it', async () => {
+it('a stale lock can be taken over even after earlier takeover attempts crashed halfway', async () => {
   const [owner, breaker, another] = ['0', '1', '2'].map((digit) => `${gone} ${digit.repeat(16)}`) as [
     string,
     string,

@@ -88,7 +88,7 @@ describe('serving local samples', () => {
     assert.deepEqual(counted, [[2, messageBytes], [1, 3], [0, messageBytes], [1, 5], [1, 0]]); // biome-ignore format: a table
   });
 
-  it('a message holds at most 256 samples, or one sample if the sample sizes are unknown', async (context) => {
+  it('a response message holds at most 256 samples, and a sample of unknown size is sent alone', async (context) => {
     const many = await (await aService(context)).fetch({ rows: new Array(257).fill(3) });
     assert.deepEqual(
       many.messages.map(({ length }) => length),
@@ -98,7 +98,7 @@ describe('serving local samples', () => {
     assert.deepEqual(named.told, ['0: 3 of 3', '0: 3 of 3']);
   });
 
-  it('a resumed download starts at the requested byte offset within its first sample', async (context) => {
+  it('an interrupted download can resume in the middle of a sample', async (context) => {
     const { fetch, counted } = await aService(context);
     const call = await fetch({ rows: [0, 0], offset: 1 });
     assert.deepEqual([call.told, String(call.bytes)], [['0: 2 of 3', '0: 3 of 3'], 'bcabc']);
@@ -164,7 +164,7 @@ describe('serving samples from a bucket', () => {
     );
   });
 
-  it('the dataset for measuring forgetting is served from local disk, not from the bucket', async (context) => {
+  it('a job that trains from a bucket still reads its dataset for measuring forgetting from local disk', async (context) => {
     const { fetch } = await aService(context, {}, bucket);
     assert.equal(String((await fetch({ set: 'retention' })).bytes), 'abc');
   });

@@ -92,7 +92,7 @@ describe('a job that waits for trainers', () => {
     assert.equal(play.kind(), 'train');
   });
 
-  it('makes the coordinator step down if a trainer has seen a newer coordinator', () => {
+  it('is given up by its coordinator if a joining trainer knows of a newer coordinator', () => {
     const effects = new JobDriver(aPlan()).dispatch({ kind: 'hello', hello: aHello(0, { highestTerm: 2 }) });
     assert.deepEqual(effects, [{ kind: 'superseded', term: 2 }]);
   });
@@ -163,7 +163,7 @@ describe('training stages', () => {
     aStage({ name: 'block', steps: 4, onEnter: 'restoreBest' }),
   ];
 
-  it('switch when accuracy plateaus, and the new stage starts from the best weights', () => {
+  it('end when accuracy plateaus, and the next stage starts from the best weights', () => {
     const play = new JobDriver(aPlan({ stages: twoStages })).gather(2);
     while (play.state.cursor.stage === 0) play.reportAll([5, 8, 7, 7, 9]);
     const train = play.work('train').train;
@@ -181,7 +181,7 @@ describe('training stages', () => {
     assert.equal(play.work('train').train.restoreDigest, '');
   });
 
-  it('may end with a partial epoch', () => {
+  it('end mid-epoch if their step count is not a multiple of the epoch length', () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 6 })] })).gather(2).reportAll().reportAll();
     assert.deepEqual([play.work('train').train.firstStep, play.work('train').train.lastStep], [5, 6]);
   });
@@ -225,7 +225,7 @@ describe('training stages', () => {
     assert.deepEqual(discarded, ['0', '1', '3', '4']);
   });
 
-  it('keep the job state below its size limit with 64 stages of 20 epochs', () => {
+  it('do not push the job state over its size limit, even if the job has many long stages', () => {
     const stages = Array.from({ length: 64 }, (_, i) => aStage({ name: `stage-${i}`, steps: 80 }));
     const retention = { classes: 2, maxDrop: null, onExceed: 'stop' } as const;
     const samples = { train: 100, validation: 20, test: 20, retention: 10 };
@@ -290,7 +290,7 @@ describe('a job fails', () => {
     assert.match(play.state.failure?.message ?? '', /3 of 100 train samples.*2 %:\n {2}a\.png: truncated\n/);
   });
 
-  it('on an error, unless the job was already cancelled', () => {
+  it('only while it is active, so an error after cancellation leaves it cancelled', () => {
     const play = new JobDriver(aPlan()).gather(2);
     play.dispatch({ kind: 'cancel', reason: 'Ctrl-C' });
     const { state } = play;

@@ -45,7 +45,7 @@ for (const [kind, changes, problem] of [
   });
 }
 
-it('a job fails if a trainer answers a pause request with the wrong kind of report', () => {
+it('a job fails if a trainer that was told to pause reports that it has finished instead', () => {
   const { failure } = answer(lose(at('train'), 0), { ...nothing, halted: null }).state;
   assertMatches(failure?.message, /^trainer-1 .*finished.*halted$/);
 });
@@ -79,7 +79,7 @@ it('the test evaluation skips reloading weights if the last epoch was the best',
   assert.equal(play.work('evaluate').restoreDigest, '');
 });
 
-it('a report from a trainer that is not a member is ignored', () => {
+it('a report from a trainer that does not belong to the job is ignored', () => {
   const play = at('train');
   const { state } = play;
   const report = play.reports().get(incarnationOf(0)) as Report__Output;
@@ -138,7 +138,7 @@ for (const [metric, right, isUndone] of [
   ['loss', 7, false],
   ['loss', 8, false],
 ] as const) {
-  it(`with onWorse: rollback on ${metric}, a stage that goes from 7 to ${right} of 10 correct predictions is ${isUndone ? 'rolled back' : 'kept'}`, () => {
+  it(`onWorse: rollback on ${metric}: a stage whose accuracy goes from 70% to ${right}0% is ${isUndone ? 'rolled back' : 'kept'}`, () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, metric, onWorse: 'rollback' })];
     const { state } = new JobDriver(aPlan({ stages })).gather(2).runToEnd([7, right]);
     assert.deepEqual([state.stages[1]?.rolledBack !== undefined, state.test?.stage], [isUndone, isUndone ? 0 : 1]);

@@ -118,7 +118,7 @@ it("the live page's HTML is cached for one second between page loads", async () 
   assert.notEqual(await page.recent(), first);
 });
 
-it('the live page shows the step losses and the straggler from trainer heartbeats', async () => {
+it('the live page shows the loss per step and names the trainer that the others are waiting for', async () => {
   const { page, play, beats } = showRun(path.join(folder, 'noted.jsonl'), { replicas: 3 });
   play.gather(3);
   for (let second = 0; second < 20; second++) {

@@ -29,7 +29,7 @@ test('a trainer counts as a straggler if other trainers wait for it 15% of the t
   assert.deepEqual([two.longest(), alone.longest()], [{ trainer: 'b', share: 0.15 }, null]);
 });
 
-test('straggler detection restarts its observation window when the members change', () => {
+test('straggler detection starts measuring afresh when a trainer is replaced', () => {
   const waits = createStragglerDetector();
   const after = (seconds: number, other: string) => {
     const looks = [other, 'slow'].map((trainer) => ({ trainer, waitingFor: trainer === other ? ['slow'] : [] }));

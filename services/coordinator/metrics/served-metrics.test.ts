@@ -88,7 +88,7 @@ test('Prometheus metrics without a known value are omitted', async () => {
   assertServed(await metricsOf(play), { 'failure{code="Internal"}': 1, phase: 6 });
 });
 
-test('Prometheus metrics show no ready trainer and no learning rate while the trainer is still loading', async () => {
+test('Prometheus metrics show zero ready trainers and no learning rate while the first trainer is loading', async () => {
   const play = new JobDriver(aPlan());
   play.dispatch({ kind: 'hello', hello: aHello(0) });
   const found = await metricsOf(play, { metrics: () => ({ train: {}, validation: {}, test: {}, retention: {} }) });

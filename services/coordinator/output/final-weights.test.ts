@@ -38,7 +38,7 @@ test('exporting weights fails if a tensor is missing or has the wrong shape or d
   assert.throws(exported(new Map(), lacking), { message: new RegExp(`^${bias} is missing`) });
 });
 
-test('a layer named "slot" or "average" is not mistaken for optimizer or EMA state', () => {
+test('a layer whose name resembles optimizer or EMA state is still treated as trained weights', () => {
   const state = new Map([['head/slot/kernel', 1], ['head/average/kernel', 2]]); // biome-ignore format: a table
   assert.deepEqual(trainedTensors(state), state);
 });

@@ -24,7 +24,7 @@ test("a run's model and data files are found after its project folder was moved"
   assert.equal(jobFolder(given, path.join(folder, 'out')), old);
 });
 
-test('a hint on resuming a moved project is appended to SourceNotFound errors, but not to other errors', () => {
+test('only a SourceNotFound error gets a hint on how to resume a project that was moved', () => {
   const { code, message } = withMovedHint(new ThawError('SourceNotFound', 'no photos'), '/out/a b') as ThawError;
   assert.equal(code, 'SourceNotFound');
   assert.match(message, /^no photos; .*`thaw run JOB --resume '\/out\/a b'`/);

@@ -18,7 +18,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-it('claimOutput creates a missing folder and writes the job marker', async () => {
+it('claiming a new output folder creates it and records which job and process own it', async () => {
   await claimOutput(out, claim);
   const mark = await readJobMarker(resultFiles(out).jobMark);
   assert.deepEqual([mark?.jobDigest, mark?.pid, mark?.state], ['sha256:a', process.pid, 'Running']);
@@ -115,7 +115,7 @@ for (const { what, mark, message } of [
   { what: 'a folder in use by a running process', mark: { pid: process.ppid, state: 'Running' }, message: /in use/ },
   { what: 'a folder without a run', mark: null, message: /no run to resume/ },
 ]) {
-  it(`reclaimOutput rejects ${what}`, async () => {
+  it(`resuming rejects ${what}`, async () => {
     if (mark) {
       await claimOutput(out, claim);
       await writeJobMarker(out, { ...claim, ...mark });
@@ -166,7 +166,7 @@ it('a run counts as stopped if its process exited without an outcome', async () 
   assert.equal(stateOf({ ...mark, pid: null, state: 'Failed' }), 'Failed');
 });
 
-it("deleting a run's checkpoint data keeps the job marker file, and can be repeated safely", async () => {
+it("deleting a run's checkpoint data is idempotent, and keeps the record of which job owns the folder", async () => {
   await claimOutput(out, claim);
   await writeFile(path.join(resultFiles(out).blobs, 'sha256-a'), 'x');
   await removeStates(out);
@@ -174,7 +174,7 @@ it("deleting a run's checkpoint data keeps the job marker file, and can be repea
   assert.deepEqual((await readdir(out, { recursive: true })).sort(), ['.thaw', '.thaw/job.json']);
 });
 
-it('claimOutput rejects a folder whose job marker has an unknown version, even with overwrite', async () => {
+it('an output folder with metadata of an unknown version is rejected, even with overwrite', async () => {
   await claimOutput(out, claim);
   const { jobMark } = resultFiles(out);
   await writeFile(jobMark, '{"version":2}');

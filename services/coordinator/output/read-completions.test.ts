@@ -42,7 +42,7 @@ it("chat prompts and replies are decoded to text without the chat template's mar
   ]);
 });
 
-it('readCompletions returns nothing if the completions before or after training are missing', async () => {
+it('sample completions are omitted unless they exist for both the pretrained and the trained model', async () => {
   const prepared = { tokenizer: { tokenizer: 'tokenizer.json' } } as PreparedJob;
   for (const written of [{ baseline: { completions: [[]] }, test: {} }, { test: { completions: [[]] } }]) {
     const state = { plan: { prompts: [[1]] }, ...written } as unknown as JobState;

@@ -89,7 +89,7 @@ for (const [part, field, value] of [
   });
 }
 
-it('firstDifference reports a settings section that is present in only one of two jobs', () => {
+it('comparing a job with its saved version detects a settings section that was added or removed', () => {
   const [off, on] = [{ mixup: null }, { mixup: { alpha: 1 } }];
   assert.deepEqual(firstDifference(off, on), { path: 'mixup', before: null, now: { alpha: 1 } });
   assert.deepEqual(firstDifference(on, off), { path: 'mixup', before: { alpha: 1 }, now: null });

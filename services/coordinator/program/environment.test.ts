@@ -47,14 +47,14 @@ test('readEnvironment parses every supported variable and makes relative paths a
   });
 });
 
-test('an environment variable counts as unset if it is empty, or if it is a boolean that is not "1"', () => {
+test('empty environment variables are ignored, and only the value "1" turns on a boolean variable', () => {
   const empty = Object.fromEntries(Object.keys(all).map((name) => [name, '']));
   const switches = { THAW_LAUNCHED: 'true', THAW_REPLACED: '0', THAW_INSECURE_PLAINTEXT: 'yes' };
   const env = { ...empty, ...least, ...switches, THAW_LOG_FILE: undefined, THAW_TOKEN: ' \n' };
   assert.deepEqual(readEnvironment(env), { ...read({}), s3: s3Environment(env) });
 });
 
-test('the coordinator ignores THAW_NATS_URL if THAW_LAUNCHED is set', () => {
+test('a coordinator that was started by a launcher process ignores THAW_NATS_URL', () => {
   for (const THAW_NATS_URL of [undefined, 'nats://a']) {
     const { launched, natsUrls } = read({ THAW_LAUNCHED: '1', THAW_NATS_URL });
     assert.deepEqual({ launched, natsUrls }, { launched: true, natsUrls: null });

@@ -115,7 +115,7 @@ test('the coordinator reports progress on stdout, and stops the job on a signal'
   assert.deepEqual(await happened(), [['stop', 'SIGINT']]);
 });
 
-test('a launched coordinator gets the broker URLs from its launcher, and cancels the job if the launcher exits', async (context) => {
+test('a coordinator gets the broker URLs from the process that launched it, and cancels the job if that exits', async (context) => {
   const { stdin, optionsWith, ways, happened } = await aCoordinator(context);
   const options = await optionsWith({ THAW_LAUNCHED: '1' });
   options.onShutdownHandle(ways);
@@ -146,7 +146,7 @@ test('the takeOver option is enabled automatically for an already started job on
   assert.equal((await optionsWith(onCluster)).takeOver, true);
 });
 
-test("the coordinator's log is also written to the output folder, but only on a cluster", async (context) => {
+test('the coordinator copies its log to the output folder on a cluster, but not in a local run', async (context) => {
   const { at, optionsWith } = await aCoordinator(context);
   for (const [place, env] of Object.entries({ machine: {}, cluster: onCluster })) {
     const log = (await optionsWith({ ...env, THAW_LOG_FILE: at('log'), THAW_LOG_LEVEL: 'warn' })).openLog();

@@ -18,7 +18,7 @@ test('the first signal stops the job gracefully, and a second one exits the proc
   }
 });
 
-test('on a cluster a signal exits with status 0, so that the next coordinator continues the job', async () => {
+test('on a cluster, the coordinator exits with status 0 on a signal, leaving the job to its replacement', async () => {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     const { own, happened } = fakeProcess();
     exitOnSignal(own);

@@ -101,7 +101,7 @@ it('an incompatible served model is not tested, and the plan records the reason'
   assert.match(await whyNot(nightly), /tensors cannot be read/);
 });
 
-it('a served regression model keeps its predictions when the new run normalizes labels differently', async (context) => {
+it("a served regression model is rescaled to the new run's label normalization for comparison", async (context) => {
   const { out, second } = await afterFirstRun(context, scaledBy(2, 9));
   // The served model predicts 2 (6 x + 2) + 9, which is 12 x + 13.
   for (const [scale, offset, values] of [
@@ -132,7 +132,7 @@ it("the saved copy of a served model's weights omits the training step from the 
   assert.deepEqual(metadata, { kind: 'thaw-state', version: '3', of: 'served' });
 });
 
-it("a recurring job's new run uses the same version of default settings as the served run", async (context) => {
+it("a recurring job's new run keeps the default settings with which the served model was trained", async (context) => {
   const folder = path.dirname((await afterFirstRun(context, { ...nightly, defaults: 1 })).out);
   assert.deepEqual(await servedDefaults(path.join(folder, runOf(2))), { defaults: 1 });
   assert.deepEqual(await servedDefaults(path.join(folder, 'other')), {});

@@ -49,7 +49,7 @@ it('a failed, silent or unreachable peer is never offered as a download source',
   }
 });
 
-it("a peer is not offered as a download source if the coordinator did not assign the peer's own download", () => {
+it("a peer that claims to be downloading a blob without the coordinator's knowledge is not used as a source", () => {
   const holders = createBlobHolders();
   holders.hold(trainer(1), { stored: [], fetching: [digest], now: 0 });
   assert.equal(locate(holders, trainer(2)), 'coordinator');

@@ -58,7 +58,7 @@ it('a stored checkpoint records the unreadable samples that trainers have report
   assert.deepEqual(kept, [[2, [bad('a')]]]);
 });
 
-it('a job remembers the requested number of trainers and the unreadable samples after losing all trainers', async () => {
+it("losing all trainers does not reset the job's requested trainer count or its list of bad samples", async () => {
   const { coordinator } = aWorld({ ...training(1).state, wanted: 3 });
   const said = [{ badSamples: { samples: [bad('a')] } }, { goodbye: { reason: 'killed' } }];
   const { resumed, wanted, badSamples } = await afterMessages(coordinator, ...said);
@@ -88,7 +88,7 @@ it('the coordinator records the number and total duration of job state writes', 
   assert.deepEqual([coordinator.stateWrites, coordinator.stateWriteSeconds], [2, 0.5]);
 });
 
-it('a broker write failure fails the job with BrokerLost if no coordinator will take over', async () => {
+it('a job without coordinator failover fails with BrokerLost if its state cannot be written to the broker', async () => {
   const store = { save: () => Promise.reject(new ThawError('BrokerLost', 'no answer')) };
   const { failure } = await aWorld(new JobDriver(aPlan()).state, { store }).coordinator.run();
   assert.deepEqual([failure?.code, failure?.message], ['BrokerLost', 'no answer']);

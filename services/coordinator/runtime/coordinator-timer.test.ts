@@ -126,7 +126,7 @@ it('after the job ends, the coordinator waits at most 1.5 seconds for trainers t
   }
 });
 
-it('trainers are not marked as lost because the coordinator itself stalled', async (context) => {
+it('a long stall of the coordinator does not cause trainers to be marked as lost', async (context) => {
   const { coordinator, pass, stall } = await takenOver(context);
   stall(60_000);
   await pass(500);

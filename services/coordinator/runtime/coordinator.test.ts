@@ -86,7 +86,7 @@ describe("the coordinator's event loop", () => {
     assert.deepEqual(journal, ['file jobFailed', 'close sessions']);
   });
 
-  it('fails the job on a full disk, even if another coordinator would take over', async () => {
+  it('fails the job on a full disk instead of leaving it to a replacement coordinator', async () => {
     const store = { save: () => Promise.reject(new ThawError('StorageFailed', 'disk full')) };
     const { coordinator } = aWorld(freshState(), { store, isReplaced: true });
     assert.equal((await coordinator.run()).failure?.code, 'StorageFailed');
@@ -206,7 +206,7 @@ describe('the export', () => {
     assert.deepEqual(steps, ['store Exporting', 'export', 'store Succeeded']);
   });
 
-  it('still runs if a cancel request arrives just as training finishes', async () => {
+  it('completes despite a cancel request that arrives just as training finishes', async () => {
     const { state, last } = aJobNearItsEnd();
     const { coordinator, journal } = aWorld(state);
     const run = coordinator.run();
@@ -240,7 +240,7 @@ describe('the export', () => {
     assert.ok(!world.journal.includes('withdraw'));
   });
 
-  it('is deleted after it completes if the job failed in the meantime', async () => {
+  it('has its files deleted if the job fails while they are being written', async () => {
     const { state, last } = aJobNearItsEnd();
     const slow = aSlowExport(() => world.journal);
     const world = aWorld(state, { exporter: slow.exporter });
@@ -329,7 +329,7 @@ describe('checkpoints', () => {
 });
 
 describe('training progress', () => {
-  it('is cached at the end of each stage, together with the list of unreadable samples', async () => {
+  it('is written to the stage cache when a stage ends, together with the list of unreadable samples', async () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2);
     let [before, reports] = [play.state, play.reports()];
     for (; play.cachedStages().length === 0; play.reportAll()) [before, reports] = [play.state, play.reports()];
@@ -347,7 +347,7 @@ describe('training progress', () => {
     assert.deepEqual(kept, [['head', samples]]);
   });
 
-  it('is restored from a checkpoint that was still being written when the last trainer was lost', async () => {
+  it('is recovered after losing all trainers, even if the newest checkpoint was still being written', async () => {
     const play = new JobDriver(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
     const taken = aCheckpointReport(play.state, { step: 10, member: 0 });
     const [keep] = play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });
@@ -424,7 +424,7 @@ describe('trainer membership', () => {
   });
 });
 
-describe('a waiting job', () => {
+describe('a job that is waiting for trainers', () => {
   it('logs one event when suspended and one when resumed', async () => {
     const { coordinator, journal } = aWorld(freshState());
     const run = coordinator.run();
@@ -441,7 +441,7 @@ describe('a waiting job', () => {
     );
   });
 
-  it('makes the coordinator exit with TermSuperseded if a trainer has seen a newer coordinator', async () => {
+  it('is given up with TermSuperseded if a joining trainer knows of a newer coordinator', async () => {
     const { coordinator, journal } = aWorld(freshState());
     coordinator.post({ kind: 'hello', hello: aHello(0, { jobDigest: 'sha256:other' }) });
     coordinator.post({ kind: 'hello', hello: aHello(1, { highestTerm: 3 }) });

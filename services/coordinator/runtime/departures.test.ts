@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { createDepartures } from './departures.ts';
 
-it('trainer exits are counted by trainer and reason, with one "others" entry after the first 100', () => {
+it('trainer exits are counted per trainer and reason, and entries beyond 100 are merged into "others"', () => {
   const reason = 'killed by SIGKILL';
   const lost = (trainer: string, why = reason) => ({ kind: 'trainerLost', trainer, pid: 1, reason: why }) as const;
   const departures = createDepartures([lost('trainer-0')]);

@@ -41,7 +41,7 @@ it("a trainer's reconnect timeout is extended by the time for which the coordina
   assert.equal(liveness.check(3100, 0).length, 1);
 });
 
-it('the liveness check ignores unknown and forgotten trainers', () => {
+it('a trainer that was never seen or is no longer tracked is not reported as lost', () => {
   const liveness = createLiveness();
   liveness.closed('a', 0);
   liveness.observe('b', 0);
@@ -76,7 +76,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
   }
 
   for (const phase of ['loading', 'idle', 'exchange', 'apply']) {
-    it(`the trainer is kept in phase ${phase}, which has no progress counter`, () =>
+    it(`the trainer is never considered hung in phase ${phase}, which reports no progress`, () =>
       assert.deepEqual(
         watched(10 * limit, () => ({ phase })),
         [],
@@ -92,12 +92,12 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.deepEqual(losses, [`${100 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('the timeout restarts with the same length after the trainer briefly waits for a peer', () => {
+  it('a brief wait for a peer restarts the hang timeout without lengthening it', () => {
     const losses = watched(3 * limit, (second) => ({ waitingFor: second === 50 ? 'trainer-1' : '' }));
     assert.deepEqual(losses, [`${51 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('the timeout stays the same if the coordinator stalls while the trainer is loading', () => {
+  it('a coordinator stall is not mistaken for a slow trainer that needs a longer hang timeout', () => {
     const liveness = createLiveness();
     const says = (second: number, phase: string, ticks: number) =>
       liveness.observe('a', 1000 * second, { phase, ticks, waitingFor: '' });
@@ -108,7 +108,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.equal(liveness.check(1000 * (103 + limit), 0).length, 1);
   });
 
-  it('time spent idle or waiting for a peer does not increase the hang timeout', () => {
+  it('idling or waiting for a peer is not mistaken for slow progress that needs a longer hang timeout', () => {
     const phaseAt = (second: number): string => (second < 2 ? 'loading' : second <= 100 ? 'idle' : 'compute');
     const ticksAt = (second: number): number => (second < 100 ? Math.min(second, 1) : 2);
     const idle = watched(300, (second) => ({ phase: phaseAt(second), ticks: ticksAt(second) }));
@@ -120,7 +120,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.deepEqual([idle, waiting], [[`${101 + limit} s: ${hung}`], [`${100 + limit} s: ${hung}`]]);
   });
 
-  it('time spent waiting out a bucket outage does not increase the hang timeout', () => {
+  it('a bucket outage is not mistaken for slow progress that needs a longer hang timeout', () => {
     const losses = watched(500, (second) => ({
       ticks: second < 300 ? Math.min(second, 1) : 2,
       waitingFor: second > 6 && second < 300 ? 'the bucket' : '',
@@ -133,7 +133,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     assert.deepEqual(losses, [`${30 + limit} s: hung in compute: no progress for ${limit} s`]);
   });
 
-  it('the timeout grows to 200 seconds for a trainer that makes progress only every 20 seconds', () => {
+  it('a trainer that makes slow but steady progress gets a longer hang timeout', () => {
     const slow = (second: number) => ({ ticks: Math.min(3, Math.floor(second / 20)) });
     assert.deepEqual(watched(300, slow), ['260 s: hung in compute: no progress for 200 s']);
     assert.deepEqual(
@@ -142,7 +142,7 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     );
   });
 
-  it('a trainer that is slow during startup gets a proportionally longer hang timeout', () => {
+  it('a trainer that was slow during startup gets a longer hang timeout afterwards', () => {
     const probing = (second: number) => ({ phase: 'loading', ticks: Math.min(2, Math.floor(second / 20)) });
     const work = (second: number) => (second < 50 ? probing(second) : { phase: 'features', ticks: 2 });
     assert.deepEqual(watched(300, work), ['250 s: hung in features: no progress for 200 s']);

@@ -20,7 +20,7 @@ test('the coordinator counts an unreadable sample once per split, even across a 
   assert.equal(seen.all().length, 2);
 });
 
-test('a trainer message is converted to a coordinator event, unless it is a heartbeat or a duplicate', () => {
+test('the coordinator queues each trainer message as an event, except heartbeats and known bad samples', () => {
   const event = (message: object) => coreEvent('x', message as never, (samples) => samples.slice(1));
   const hello = aHello(1);
   assert.deepEqual(event({ hello }), { kind: 'hello', hello });
@@ -41,7 +41,7 @@ test('a trainer message is converted to a coordinator event, unless it is a hear
   assert.equal(event({ badSamples: { samples: samples.slice(1) } }), null);
 });
 
-test('heartbeats from a trainer that has not joined training yet are left out of the training progress', () => {
+test('training progress ignores the heartbeats of trainers that are still waiting to join', () => {
   const play = new JobDriver(aPlan({ replicas: 2 }), null);
   play.gather(2);
   const beats = createHeartbeats();
@@ -88,7 +88,7 @@ test('the coordinator keeps resending a checkpoint request while the request is 
   assert.deepEqual(sent, ['directive to 0', 'syncPoint to 0', 'syncPoint to 0']);
 });
 
-test('scaling advice appears once all trainers are working, and never while the job is suspended', () => {
+test('scaling advice requires measurements from all trainers, and is cleared when the job is suspended', () => {
   const { state } = new JobDriver(aPlan({ replicas: 2, shards: 64, trainersMax: 64 })).gather(2);
   const beat = (given: Partial<Heartbeat__Output> = {}) =>
     ({

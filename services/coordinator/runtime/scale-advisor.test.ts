@@ -43,7 +43,7 @@ it('no scaling is advised until every requested trainer has reported a current s
   assert.equal(adviceOn({ state: { ...play.state, wanted: 3 } }, beats()), null);
 });
 
-it('scaling down is not advised if each trainer has its own feature cache', () => {
+it('scaling down is not advised if it would lose features that trainers have cached locally', () => {
   const slow = beats({ ownSeconds: 0.004, exchangeSeconds: 10 });
   assert.equal(adviceOn({ state: { ...aJob().state, firstUnsharedStage: 0 } }, slow), null);
   assert.equal(adviceOn(aJob(), slow)?.trainers, 1);
@@ -62,7 +62,7 @@ it('scaling advice for feature extraction appears only after three seconds of me
   assert.equal(advisor.advice, null);
 });
 
-it('scaling advice stays during an evaluation, and is cleared when the job is suspended', () => {
+it('scaling advice remains visible during an evaluation, and is cleared when the job is suspended', () => {
   const play = aJob();
   const advisor = scaleAdvisor();
   advisor.observe(play.state, beats(), 0, extraction);
@@ -134,7 +134,7 @@ it('a gradient exchange is reported as slow only after it has been slow for ten 
   assert.equal(advisor.slowExchange, null);
 });
 
-it("the advised localSteps value doubles if the job's current localSteps value doubles", () => {
+it("the advice for a slow gradient exchange takes the job's current localSteps value into account", () => {
   const advised = (localSteps: number) => {
     const { state } = aJob({ stages: [aStage({ stepsPerEpoch: 512, steps: 5120, localSteps })] });
     const advisor = scaleAdvisor();
@@ -168,7 +168,7 @@ it('one unusually fast step does not shrink the trainer group', () => {
   assert.deepEqual([train(1, 20, {}), train(21, 21, { ownSeconds: 1 })], [null, null]);
 });
 
-it('with a slow gradient exchange, scaling down is advised only after a trial with one trainer idle', () => {
+it('scaling down is advised only after the job has measured its speed with fewer active trainers', () => {
   const { play, advisor, train } = observing(aJob());
   const slow = { ownSeconds: 0.4, exchangeSeconds: 10 };
   const [early, size] = [train(1, 12, slow), train(13, 13, slow)];
@@ -180,7 +180,7 @@ it('with a slow gradient exchange, scaling down is advised only after a trial wi
   assert.deepEqual([train(16, 26, alone), advisor.advice?.trainers], [null, 1]);
 });
 
-it('idle trainers are activated if feature extraction has 1,000 seconds left, but not if it has 5', () => {
+it('idle trainers are activated for feature extraction only if enough work remains', () => {
   const { state } = aJob({ stageSeconds: [[10, 100]] }).reportAll();
   const sizes = [5, 1000].map((secondsLeft) => {
     const filling = beats({ phase: 'features', done: 50, total: 100, phaseSeconds: 5 }).slice(1);

@@ -67,7 +67,7 @@ test('opening an HTTP tracking URI does not contact the MLflow server', async ()
     await assert.doesNotReject(openStore({ trackingUri, credentialsFile: '' }, systemClock));
 });
 
-test("an unwritable MLflow folder causes a warning that the run's outcome was not recorded", async (context) => {
+test("a warning says that the run's outcome was not recorded if the MLflow folder is unwritable", async (context) => {
   const { out, warnings } = await tracked(context, (folder) => resultFiles(folder).events);
   const missed = new RegExp(`outcome .* ${resultFiles(out).events};`);
   assertMatches([warnings.length, warnings.at(-1)], [2, missed]);

@@ -38,7 +38,7 @@ function listener(): Tracker & { readonly heard: RunUpdate[] } {
 }
 
 for (const kind of ['stageReused', 'stageContinued']) {
-  test(`experiment trackers receive the metrics of each earlier epoch exactly once after a ${kind} event`, async () => {
+  test(`epochs inherited from an earlier run are sent to experiment trackers exactly once (${kind})`, async () => {
     const tool = listener();
     const { run, write } = aRun({ [kind]: tool });
     await write({ kind, stage: 0 });
@@ -68,7 +68,7 @@ test('step losses are sent to trackers, and are subsampled in a long run', async
   assert.ok((steps.at(-1) ?? 0) >= 4994);
 });
 
-test('experiment trackers do not receive step losses that are 0, NaN or from outside the training phase', async () => {
+test('experiment trackers receive only valid step losses from the training phase', async () => {
   const tool = listener();
   const { run, job, progress } = aRun({ losses: tool });
   for (const [phase, loss] of [
@@ -105,7 +105,7 @@ test('an unreadable event log causes one warning', async () => {
   assertMatches(warnings, [/event log/]);
 });
 
-test('experiment trackers receive metrics on the previous task\'s dataset under the name "retention"', async () => {
+test('experiment trackers receive catastrophic-forgetting metrics as a split named "retention"', async () => {
   const tool = listener();
   const { run, write } = aRun({ retention: tool });
   await write({ kind: 'epochEvaluated', epoch: 2, validation: { loss: 2 }, retention: { accuracy: 0.5 } });

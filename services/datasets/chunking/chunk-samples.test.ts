@@ -61,7 +61,7 @@ test('by default, only the last two blocks of a language model are fine-tuned', 
   assert.equal(plan.prompts?.length, 3);
 });
 
-test('a language model is rejected for text classification', async (context) => {
+test('text classification rejects a model that outputs one prediction per token instead of per text', async (context) => {
   const folder = await aFolder(context);
   await assert.rejects(prepared(folder, {}, 'textClassification'), {
     code: 'HeadMismatch',
@@ -191,7 +191,7 @@ test('the cache key of tokenized data depends on the texts and on the tokenizati
   }
 });
 
-test('the tokenizer is initialized with texts from the training set only', async (context) => {
+test('tokenizer setup never sees validation or test texts', async (context) => {
   const seen: unknown[] = [];
   const openChunker = async ({ some, labels, input, dataRules }: ChunkerOptions) => {
     for await (const bytes of some()) seen.push(String(bytes));

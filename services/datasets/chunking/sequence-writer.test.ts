@@ -103,7 +103,7 @@ test('the token sequence writer fails with a storage error if its folder is unwr
   });
 });
 
-test('reading cached token sequences updates the modification time of their files', async (context) => {
+test('reading cached token sequences marks their files as recently used', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'cut');
   await cacheChunks(folder, {
     manifest: { classes: ['x', 'y', 'z'], sets: await threeRows(folder), digest },

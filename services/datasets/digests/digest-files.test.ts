@@ -97,7 +97,7 @@ test('hashing a missing sample file fails with an error that names the file', as
   await assert.rejects(digested, { code: 'SourceNotFound', message: /gone\.png cannot be read: ENOENT/ });
 });
 
-test('reusing cached file digests updates the modification time of the cache file', async (context) => {
+test('reusing cached file digests marks the cache file as recently used', async (context) => {
   const { digested, kept } = await begun(context);
   await digested();
   const tomorrow = 1000 * (Math.floor(Date.now() / 1000) + 86_400);
@@ -127,7 +127,7 @@ test('the digest of a just-copied file is not cached, even if its modification t
   assert.deepEqual(await readdir(cacheDirectory).catch(() => []), []);
 });
 
-test('digests of older files are cached even if another file has just changed', async (context) => {
+test('one just-modified file does not prevent the digests of the other files from being cached', async (context) => {
   const { files, digested, kept } = await begun(context);
   const tomorrow = new Date(Date.now() + 86_400_000);
   await utimes(files[1] as string, tomorrow, tomorrow);

@@ -6,14 +6,14 @@ import { clipsIn, rowsOf, shotsOf } from './camera-films.ts';
 
 const clip = (label: string) => ({ file: `${label}.mp4`, label, scene: 'cat' });
 
-test('the clips of the camera example are read from a CSV file with their labels and scenes', async (context) => {
+test('the camera example reads the path, label and scene of each clip from its CSV file', async (context) => {
   const folder = await folderWith(context, { 'clips.csv': 'path,label,move,scene\nclips/a.mp4,pan,pan-left,cat\n' });
   assert.deepEqual(await clipsIn(path.join(folder, 'clips.csv')), [
     { file: path.join(folder, 'clips/a.mp4'), label: 'pan', scene: 'cat' },
   ]);
 });
 
-test('a generated example video alternates still shots with 14 camera moves', () => {
+test('a generated example video alternates between still shots and camera moves', () => {
   const clips = ['still', 'pan', 'zoom'].map(clip);
   const filmOf = (draw: (from: number, to: number) => number) =>
     shotsOf(clips, draw)

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { cameraMove } from './camera-move.ts';
 import { clipOptions, clipVersionFor } from './camera-moves.ts';
 
-test('runs of older releases use v1 of the camera-moves example, and new runs use v2', () => {
+test('a run resumed from an older release keeps the old version of the camera-moves example dataset', () => {
   for (const rules of [1, 2, 3] as const)
     assert.deepEqual(clipVersionFor(rules), { stillScenes: new Set(), version: 'v1' });
   assert.deepEqual(clipVersionFor(4), clipVersionFor());
@@ -18,7 +18,7 @@ function optionOf(name: string, changes: Partial<typeof scene>, number = 0): str
   return options[options.indexOf(name) + 1] ?? '';
 }
 
-test('a 16-frame example clip starts at a random frame at least 16 frames before the source video ends', () => {
+test('an example clip starts at a random frame, early enough to fit in its source video', () => {
   const firstFrames = (length: number) =>
     new Set(Array.from({ length: 30 }, (_, number) => Math.round(15 * Number(optionOf('-ss', { length }, number)))));
   assert.deepEqual(

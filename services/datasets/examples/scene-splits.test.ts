@@ -13,7 +13,7 @@ const square = (...color: readonly number[]) => ({
   pixels: Buffer.alloc(1024, Buffer.from([...color, 255])),
 });
 
-test('a generated split is valid COCO data whose boxes match the drawn objects', async (context) => {
+test('the synthetic detection example is written as valid COCO data whose boxes match the drawn objects', async (context) => {
   const work = await temporaryFolder(context);
   const parts = { objects: new Map([['red', [square(255, 0, 0)]]]), photographs: [square(0, 120, 0)] };
   await writeSplit(work, { folder: 'valid', images: 1, side: [0.2, 0.2], ...parts }, sceneAnnotations(['red']));

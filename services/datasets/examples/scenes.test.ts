@@ -15,7 +15,7 @@ const emoji = (subcategory: string, i: number, unified = (0x1f400 + i).toString(
 const subcategories = ['animal-bird', 'food-fruit', 'animal-mammal', 'transport-ground'];
 const list = subcategories.flatMap((name) => Array.from({ length: 20 }, (_, i) => emoji(name, i)));
 
-test('the 20 emoji of a class are split into 13 for training, 2 for validation and 5 for testing', () => {
+test('the emoji example divides each class into disjoint training, validation and test sets', () => {
   const sets = (['train', 'valid', 'test'] as const).map((set) => emojiOf(list, set));
   for (const name of ['bird', 'fruit', 'mammal', 'vehicle']) {
     const chosen = sets.map((set) => set.get(name) ?? []);
@@ -27,7 +27,7 @@ test('the 20 emoji of a class are split into 13 for training, 2 for validation a
   }
 });
 
-test('an emoji variant (ZWJ sequence) is assigned to the same split as its base emoji', () => {
+test('the emoji example puts the variants of an emoji in the same split as the emoji itself', () => {
   const joined = Array.from({ length: 20 }, (_, i) =>
     emoji('animal-mammal', 100 + i, `${(0x1f400 + i).toString(16)}-200d-2b1b`),
   );

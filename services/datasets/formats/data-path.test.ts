@@ -30,7 +30,7 @@ test('a brace pattern such as {a,c} lists exactly the named files, which must al
   });
 });
 
-test('a folder listing with the keepsLost option includes broken symlinks as files', async (context) => {
+test('a folder listing can optionally include broken symlinks', async (context) => {
   const folder = await temporaryFolder(context);
   await symlink('gone', path.join(folder, 'lost'));
   assert.deepEqual(await namesIn(new DataPath(folder, { field: 'data', isFile: false, keepsLost: true })), [

@@ -24,7 +24,7 @@ const others: readonly (readonly [what: string, name: string, found: RegExp])[] 
 ];
 
 for (const [what, name, message] of others) {
-  test(`${what} in no known format is rejected with a description of its contents`, async (context) => {
+  test(`${what} that matches no dataset format is rejected with a description of what was found`, async (context) => {
     const files = { 'set/1.jpg': '', 'set/2.jpg': '', 'set/notes.xml': '<notes/>', 'data.yaml': '' };
     await assert.rejects(listed(context, 'objectDetection', files, name), { code: 'DataInvalid', message });
   });
@@ -108,14 +108,14 @@ test('the supported import and export formats depend on the label type, such as 
   );
 });
 
-test('language modeling rejects a text folder that has train/ and test/ subfolders', async (context) => {
+test('language modeling rejects a folder that has loose text files next to train/ and test/ subfolders', async (context) => {
   await assert.rejects(listed(context, 'languageModeling', { 'train/a.txt': '', 'test/b.txt': '', 'c.txt': '' }), {
     code: 'DataInvalid',
     message: /folders test, train are splits/,
   });
 });
 
-test('dataset format detection tries formats in a fixed order, such as COCO before Pascal VOC and YOLO', () => {
+test('dataset formats have a fixed order of precedence, such as COCO before Pascal VOC and YOLO', () => {
   const [inTars, tables, list] = ['tar shards', tableFolder.title, sampleTable.title];
   for (const [kind, ...titles] of [
     ['classes', inTars, splitFlags.title, tables, 'one folder per class', list],

@@ -273,7 +273,7 @@ async function written(folder: string, { labels }: Format, files: TarFiles, medi
 }
 
 for (const [title, format] of Object.entries(formats)) {
-  test(`${title}: an unknown field or file is reported, with no other warning`, async (context) => {
+  test(`${title}: an unknown field or file causes exactly one warning`, async (context) => {
     const property = fc.asyncProperty(
       fc.stringMatching(/^zq[a-z]{1,8}$/),
       fc.integer({ min: 1, max: 3 }),

@@ -125,7 +125,7 @@ for (const writer of writersOf('entities')) {
   });
 }
 
-test("both texts of a pair are written, under the job's column names", () => {
+test('exported predictions for text pairs include both texts', () => {
   const sample: SuggestedSample = {
     name: 'a',
     doubt: 0.25,

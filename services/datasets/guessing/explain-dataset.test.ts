@@ -111,7 +111,7 @@ test('a table of video ids without the videos is rejected instead of being read 
   await assert.rejects(guessFiles(context, files), { code: 'DataInvalid', message: /"youtube_id"/ });
 });
 
-test('the inferred job names the split column of a headerless table', async (context) => {
+test('task inference identifies the path, label and split columns of a headerless table by position', async (context) => {
   const rows = ids.map((i) => `x${i},${action(i)},${i < 30 ? 'train' : 'test'}`);
   const files = { ...mediaFiles(ids.map((i) => `videos/x${i}.mp4`)), 'all.csv': rows.join('\n') };
   assert.deepEqual((await guessFiles(context, files)).columns, {

@@ -12,7 +12,7 @@ async function guessed(...lines: readonly string[]) {
   return guessJob(`${folder}/list.csv`);
 }
 
-test('task inference suggests a group column for splitting only if every row has a value in it', async () => {
+test('task inference does not suggest grouped splitting by a column that has empty cells', async () => {
   const [first, ...rows] = images.map((name, i) => `${name},${i % 2},g${i >> 1}`);
   const withFirst = (row = '') => guessed('path,label,group', row, ...rows);
   assert.equal((await withFirst(first)).group, 'group');

@@ -249,7 +249,7 @@ test('a dataset with images/ and masks/ folders is inferred as semantic segmenta
   assert.equal(found, 'semanticSegmentation: 1 image with masks');
 });
 
-test('the job inferred for a segmentation dataset of under 200 images has 2 shards', async (context) => {
+test('task inference lowers the number of data-parallel shards for a small segmentation dataset', async (context) => {
   const folder = await temporaryFolder(context);
   const pair = (i: number) => ({ [`images/${i}.jpg`]: image, [`masks/${i}.png`]: image });
   await writeFiles(folder, Object.assign({}, ...Array.from({ length: 199 }, (_, i) => pair(i))));
@@ -279,7 +279,7 @@ test('the inferred job uses a default pretrained model that matches its task', a
   }
 });
 
-test('the job inferred for a small chat dataset has 4 shards', async (context) => {
+test('task inference lowers the number of data-parallel shards for a small chat dataset', async (context) => {
   const folder = await temporaryFolder(context);
   // A sequence has 512 characters, of which the template takes 120.
   const shardsOf = async (count: number, characters: number) => {
@@ -301,7 +301,7 @@ test('task inference skips an invalid table row', async (context) => {
   await assert.rejects(guessJob(path.join(folder, 'events.csv')), /1 of 1 .*missing \(gone\.mp4/);
 });
 
-test('keypoint detection and instance segmentation are suggested as alternatives to object detection', async (context) => {
+test('task inference offers keypoint detection and instance segmentation if COCO data supports them', async (context) => {
   const folder = await temporaryFolder(context);
   const object = { bbox: [0, 0, 2, 2], keypoints: [1, 1, 2], segmentation: [[0, 0, 2, 0, 1, 2]] };
   const coco = {
@@ -364,7 +364,7 @@ test('task inference suggests text regression as an alternative for a table of s
   assert.match((await guess('unnamed.csv')).doubt ?? '', /"kind"/);
 });
 
-test('task inference warns when two CSV files of bounding boxes are merged', async (context) => {
+test('task inference warns that two CSV files of bounding boxes in one folder will be merged', async (context) => {
   const folder = await temporaryFolder(context);
   const table = (edge: number) => `filename,class,xmin,ymin,xmax,ymax\n1.png,cat,0,0,${edge},3`;
   await writeFiles(folder, { '1.png': image, 'boxes.csv': table(3), 'boxes_backup.csv': table(2) });

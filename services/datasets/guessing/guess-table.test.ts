@@ -74,7 +74,7 @@ test('a table with two texts per row becomes a text pair job', async (context) =
   assert.deepEqual(columns, { text: 'question', textPair: 'sentence', label: 'entails' });
 });
 
-test('unlabeled texts are not included in the reported number of samples', async (context) => {
+test('the sample count that task inference reports excludes unlabeled texts', async (context) => {
   const folder = await temporaryFolder(context);
   const rows = Array.from({ length: 400 }, (_, i) => {
     const label = i % 10 ? [] : [i % 20 ? 'ham' : 'spam'];
@@ -85,7 +85,7 @@ test('unlabeled texts are not included in the reported number of samples', async
   assert.equal(found, '40 texts in 2 classes');
 });
 
-test('task inference chooses single-label classification if two columns could each be the label column', async (context) => {
+test('a multi-label task is not inferred from a table whose label column is ambiguous', async (context) => {
   const rows = (...cells: readonly string[]) => [...cells, ...cells].map((cell, i) => `${i}.png,${cell}`);
   const flags = await guessed(context, 'path,ill,seen', ...rows('1,1', '0,1', '1,0'));
   const cells = await guessed(context, 'path,does,wears', ...rows('a|b,x|y', 'a,x', 'b,y'));
@@ -107,7 +107,7 @@ const tables: readonly (readonly [what: string, header: string, cells: readonly 
 ]; // biome-ignore format: a table
 
 for (const [what, header, cells, task, columns] of tables) {
-  test(`in a table, ${what}`, async (context) => {
+  test(`task inference from a table: ${what}`, async (context) => {
     const rows = [...cells, ...cells].map((row, i) => row.replaceAll('#', String(i)));
     const found = await guessed(context, header, ...rows);
     assert.deepEqual([found.task, found.columns], [task, columns]);

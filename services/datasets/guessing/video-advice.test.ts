@@ -111,7 +111,7 @@ for (const [name, files] of Object.entries(layouts)) {
   });
 }
 
-it('ActivityNet annotations without the key "database" are detected and read', async (context) => {
+it('ActivityNet JSON is recognized even without its usual top-level "database" key', async (context) => {
   const annotations = [{ segment: [1, 4], label: 'wave' }];
   const labels = Object.fromEntries(range(12).map((i) => [`take${i}`, { duration_second: 20, annotations }]));
   const folder = await dataset(context, { ...takes(), 'labels.json': JSON.stringify(labels) });
@@ -138,7 +138,7 @@ it('regression on videos is rejected as unsupported', async (context) => {
 const inFolders = (folders: string[]) =>
   videos(folders.flatMap((folder, f) => range(4).map((i) => `${folder}/v${f}${i}.mp4`)));
 
-it('numbered folders such as P01 and P02 are read as classes only if the --task option is given', async (context) => {
+it('task inference does not assume that numbered folders such as P01 and P02 are classes', async (context) => {
   const parts = ['Anomaly-Videos-Part-1/Abuse', 'Anomaly-Videos-Part-2/Arson', 'Testing_Normal_Videos'];
   for (const folders of [parts, ['nturgbd_rgb_s001', 'nturgbd_rgb_s002'], ['P01', 'P02'], ['00000', '00001']]) {
     const files = inFolders(folders);
@@ -154,7 +154,7 @@ it('numbered folders such as P01 and P02 are read as classes only if the --task 
   }
 });
 
-it('folders named 0 and 1, or class_1 and class_2, are read as classes', async (context) => {
+it('task inference treats video folders named 0 and 1, or class_1 and class_2, as classes', async (context) => {
   for (const folders of [
     ['0', '1'],
     ['class_1', 'class_2'],
@@ -213,7 +213,7 @@ it('clips in tar shards that come from the same video stay in one split', async 
   );
 });
 
-it('adding a unique URL to the metadata of each video clip does not change the test set', async (context) => {
+it('a URL field that is unique to each video clip does not affect the train/test split', async (context) => {
   let count = 0;
   const key = (v: number, c: number) => String(100 + 7 * v + c);
   const testIds = async (fieldsOf: () => object) => [

@@ -27,7 +27,7 @@ test('the near-duplicate search takes evenly spaced samples from each split', ()
   assert.deepEqual(idsOf(sets, limits), ['a0', 'v0', 't0', 'a2', 'a5', 'v1', 'a7']);
 });
 
-test('the near-duplicate search compares fewer samples if the files are large', () => {
+test('the near-duplicate search examines fewer samples as the file size grows', () => {
   const limits = { train: 8, validation: 0, test: 0 };
   const sized = (bytes: number) =>
     idsOf(
@@ -52,7 +52,7 @@ test('the near-duplicate search uses at most 4,000 training samples and 1,000 fr
   );
 });
 
-test('samples selected for the near-duplicate search keep their byte ranges and time ranges', () => {
+test('the near-duplicate search receives the byte range and time range of a sample that is part of a file', () => {
   const pieces = columns('a', [5, 7], { offsets: [0, 5], timeRanges: [1500, 2000, 0, 2 ** 32 - 1] });
   assert.deepEqual(comparedSamples(manifestOf(pieces)), [
     { set: 'train', id: 'a0', path: 'a0.png', timeRange: { start: 1.5, end: 2 }, piece: { offset: 0, bytes: 5 } },
@@ -71,7 +71,7 @@ test('a cached near-duplicate result is reused only for the same dataset', async
   assert.equal(await readSplitCheck(folder, { ...manifest, digest: 'sha256:2' }), null);
 });
 
-test('reading a cached near-duplicate result updates its modification time', async (context) => {
+test('reading a cached near-duplicate result marks it as recently used', async (context) => {
   const folder = await temporaryFolder(context);
   const name = 'lookalikes/sha256-1.json';
   await cacheSplitCheck(folder, manifest, check);

@@ -89,7 +89,7 @@ it('the near-duplicate search finds resized, recompressed and brightened copies,
   assert.deepEqual(likenesses, [...likenesses].sort().reverse());
 });
 
-it('the near-duplicate search compares a bounded number of evenly spaced images', async () => {
+it('the near-duplicate search checks only an evenly spaced subset of a large dataset', async () => {
   const names = await Promise.all(
     Array.from({ length: 9 }, (_, i) => written(`many-${i}.png`, syntheticImage(`many ${i}`).png())),
   );
@@ -107,7 +107,7 @@ it('the near-duplicate search compares a bounded number of evenly spaced images'
   assert.deepEqual(fewer.compared, { train: 1, validation: 1, test: 0 });
 });
 
-it('a near-duplicate search that stops early has checked the same fraction of every split', async () => {
+it('an interrupted near-duplicate search has covered all splits evenly', async () => {
   const names = await Promise.all(
     Array.from({ length: 8 }, (_, i) => written(`${i}.png`, syntheticImage(`${i}`).png())),
   );
@@ -188,7 +188,7 @@ it('the near-duplicate search reports the closest match for each sample, in loca
   }
 });
 
-it('the near-duplicate report counts all matches but lists only 24', async () => {
+it('the near-duplicate report shortens a long list of matches but gives the full count', async () => {
   await writeFile(path.join(folder, 'seven'), '7');
   const ids = [...'abcdefghijklmnopqrstuvwxy'];
   const inSet = (set: SplitName) => (id: string) => ({ set, id, path: 'seven' });

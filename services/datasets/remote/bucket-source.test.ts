@@ -107,7 +107,7 @@ test('tars in the train/ and val/ folders of a bucket are assigned to those spli
   assert.deepEqual((await listed(context, objects, { labels: 'numbers' })).samples.labels, ['1']);
 });
 
-test('tars in a brace pattern are read in name order, and must all exist', async (context) => {
+test('a source such as {a,b}.tar reads the named tars, and fails if one is missing', async (context) => {
   const objects = { 'a.tar': tar, 'b.tar': tar, 'c.tar': tar, 'classes.txt': 'cat\ndog' };
   const { lines } = await listed(context, objects, { source: 's3://data/{c,a}.tar' });
   assert.deepEqual(lines, ['a.tar/a.jpg dog', 'c.tar/a.jpg dog']);
@@ -132,12 +132,12 @@ test('a remote CSV file without a file extension can be read from S3 or over HTT
   }
 });
 
-test('the data.split.group option accepts the value "path" for class folders in a bucket', async (context) => {
+test('class folders in a bucket can be split with the samples grouped by file path', async (context) => {
   const { lines } = await listed(context, { 'cat/1.png': '' }, { split: { ...split, group: 'path' } });
   assert.deepEqual(lines, ['cat/1.png cat']);
 });
 
-test('a tar that changes while it is listed is rejected', async (context) => {
+test('a dataset is rejected if one of its tars changes in the bucket during indexing', async (context) => {
   const endpoint = await smallBucket(
     context,
     { '0.tar': tarFile({ 'a.jpg': 'another', 'a.cls': '1' }) },
@@ -149,7 +149,7 @@ test('a tar that changes while it is listed is rejected', async (context) => {
   });
 });
 
-test("table rows keep their groups and line numbers if an earlier row's file is missing from the bucket", async (context) => {
+test('a missing sample file in a bucket does not shift the data or line numbers of later CSV rows', async (context) => {
   const objects = {
     'a.csv': 'path,label,farm\ngone.png,cat,x\n1.png,cat,y\nin/2.png,dog,z',
     '1.png': 'a',
@@ -216,10 +216,11 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
   ];
 
 for (const [what, objects, spec, code, message] of refusals) {
-  test(`rejected in a bucket: ${what}`, (context) => assert.rejects(listed(context, objects, spec), { code, message }));
+  test(`reading a dataset from a bucket fails for ${what}`, (context) =>
+    assert.rejects(listed(context, objects, spec), { code, message }));
 }
 
-test('an HTTP data source is rejected for class folders, box annotations and tables that contain texts', async (context) => {
+test('class folders, box annotations and text datasets cannot be read over HTTP', async (context) => {
   const address = `${await smallBucket(context, { 'a.csv': 'text,label\nHello,ham' })}/data`;
   const directories = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
   for (const [spec, code, message] of [
@@ -256,7 +257,7 @@ for (const [what, source, objectsWith] of [
   });
 }
 
-test('a tar in a bucket is read again after it is replaced by a tar of the same size', async (context) => {
+test('replacing a tar in a bucket updates the dataset, even if the size is unchanged', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   for (const label of ['cat', 'dog']) {
     const endpoint = await smallBucket(context, { '0.tar': tarFile({ 'a.jpg': '', 'a.cls': '1', 'a.kind': label }) });

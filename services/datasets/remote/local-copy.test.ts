@@ -35,7 +35,7 @@ for (const [title, name, options, isPartial] of [
   ['a fragmented MP4 file', 'a.mp4', ['-movflags', 'frag_keyframe+empty_moov'], false],
   ['a WebM recording without a duration', 'a.mkv', ['-live', '1'], false],
 ] as const) {
-  it(`the duration of a remote video is read ${isPartial ? 'without its frames' : 'from a full copy'} if the video is ${title}`, async (context) => {
+  it(`the duration of ${title} on a server is read ${isPartial ? 'without its frames' : 'from a full copy'}`, async (context) => {
     const file = path.join(await temporaryFolder(context), name);
     const noise = ['-f', 'lavfi', '-i', 'color=gray:s=256x256:r=10:d=9,noise=alls=100:allf=t'];
     await ffmpeg([...noise, '-c:v', 'mjpeg', '-q:v', '1', ...options, file]);

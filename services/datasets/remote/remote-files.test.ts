@@ -7,7 +7,7 @@ import { smallBucket } from './testing/small-bucket.ts';
 
 const stampOf = (content: string): string => createHash('md5').update(content).digest('hex');
 
-test('a remote sample is rejected if its ETag has changed since it was listed', async (context) => {
+test('reading a sample from a bucket fails if the file changed after the dataset was indexed', async (context) => {
   const root = bucketRoot('s3://data', 'data', { endpoint: await smallBucket(context, { 'a.png': 'new' }) });
   const read = async (hasEtags: boolean, listedAs: string) =>
     String(await filesOf(root, hasEtags).read({ path: 'a.png', stamp: stampOf(listedAs) }));

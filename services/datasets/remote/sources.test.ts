@@ -77,7 +77,7 @@ function toldOf({ manifest: { classes, sets } }: IndexedDataset): unknown {
   return [classes, columns];
 }
 
-describe('a bucket', () => {
+describe('a dataset in a bucket', () => {
   it('yields the same samples as a local copy of the folder', async (test) => {
     if (!server) return test.skip(why);
     const found = await indexed('s3://data/sets/one/', server.reader);
@@ -92,14 +92,14 @@ describe('a bucket', () => {
   });
 
   for (const name of Object.keys(asObjects)) {
-    it(`recognizes a table by its file extension: ${name}`, async (test) => {
+    it(`is read as a table if the source is the file ${name}`, async (test) => {
       if (!server) return test.skip(why);
       const { format, manifest } = await indexed(`s3://data/sets/one/${name}`, server.reader);
       assert.deepEqual([format, manifest.classes], ['csv', ['cat', 'odd, one']]);
     });
   }
 
-  it('can hold a CSV dataset and the sample files that the CSV names', async (test) => {
+  it('can consist of a CSV file and the sample files that it names', async (test) => {
     if (!server) return test.skip(why);
     const found = await indexed('s3://data/sets/one/set.csv', server.reader);
     assert.deepEqual([found.format, found.manifest.classes], ['csv', ['cat', 'odd, one']]);
@@ -113,7 +113,7 @@ describe('a bucket', () => {
     });
   });
 
-  it('may lack sample files that the CSV names, up to the limit set by the maxBadSamples option', async (test) => {
+  it('tolerates missing sample files up to the maxBadSamples limit', async (test) => {
     if (!server) return test.skip(why);
     const address = 's3://data/sets/one/gaps.csv';
     const { manifest, missing } = await indexed(address, server.reader, 0.25);
@@ -125,7 +125,7 @@ describe('a bucket', () => {
     await assert.rejects(indexed(address, server.reader, 0.2), { message });
   });
 
-  it('provides presigned URLs that expire after an hour and omit the secret key', async (test) => {
+  it('gives access to its samples through presigned URLs that are valid for an hour', async (test) => {
     if (!server) return test.skip(why);
     const { remote } = await indexed('s3://data/sets/one', server.reader);
     const address = new URL((await remote?.addressOf(`${odd}/more/3.PNG`)) ?? '');
@@ -134,7 +134,7 @@ describe('a bucket', () => {
     assert.ok(!address.href.includes(server.reader.secretAccessKey as string));
   });
 
-  it('is reported with the cause, such as denied access, if listing its files fails', async (test) => {
+  it('fails to load with the cause, such as denied access, if it cannot be listed', async (test) => {
     if (!server) return test.skip(why);
     for (const [source, who, message] of [
       ['s3://data/sets/one', server.stranger, /spec\.data\.source: s3:\/\/data\/sets\/one\/ cannot be read: .*403/],
@@ -147,7 +147,7 @@ describe('a bucket', () => {
   });
 });
 
-describe('a table on a web server', () => {
+describe('a CSV dataset on a web server', () => {
   /** A server of these files by path; it ends with the tests. */
   async function serving(served: Readonly<Record<string, string>>): Promise<string> {
     const web = createServer(({ url = '' }, response) => {
@@ -159,7 +159,7 @@ describe('a table on a web server', () => {
     return `http://127.0.0.1:${(web.address() as AddressInfo).port}`;
   }
 
-  it('resolves sample paths relative to its URL', async () => {
+  it('has its sample paths resolved relative to the URL of the CSV file', async () => {
     const images = Object.fromEntries(Object.entries(files).map(([name, text]) => [`/sets/${name}`, text]));
     const address = await serving({ ...images, '/sets/list.csv': list });
     const found = await indexed(`${address}/sets/list.csv?key=secret`);
@@ -171,7 +171,7 @@ describe('a table on a web server', () => {
     assert.equal(await found.remote?.addressOf('cat/1.png'), `${address}/sets/cat/1.png`);
   });
 
-  it('may be served compressed', async () => {
+  it('can be read from a gzip-compressed response', async () => {
     const web = createServer((_, response) => {
       const packed = gzipSync(list);
       response.writeHead(200, { 'content-encoding': 'gzip', 'content-length': packed.length }).end(packed);
@@ -182,7 +182,7 @@ describe('a table on a web server', () => {
     assert.deepEqual(found.manifest.classes, ['cat', 'odd, one']);
   });
 
-  it('is split by an auto-detected group column in a regression job', async () => {
+  it('keeps related rows in the same split in a regression job', async () => {
     const rows = Array.from({ length: 160 }, (_, i) => `${i}.png,${(7.31 * i) % 50},R${i >> 2}`);
     const address = await serving({ '/list.csv': `path,label,Durchgang\n${rows.join('\n')}\n` });
     const spec = {
@@ -199,7 +199,7 @@ describe('a table on a web server', () => {
   });
 
   for (const location of ['../secret.png', '/etc/passwd', 'http://HOST/x.png', 'a/../../x.png']) {
-    it(`rejects a path outside its folder: ${location}`, async () => {
+    it(`is rejected if a sample path points outside its folder: ${location}`, async () => {
       const address = await serving({ '/list.csv': `${list}${location},cat\n` });
       const message = /list\.csv:12: found .*path inside/;
       await assert.rejects(indexed(`${address}/list.csv`), { code: 'DataInvalid', message });

@@ -80,7 +80,7 @@ async function serving(context: TestContext, givesParts = true) {
   return { address: `http://${host}`, sent };
 }
 
-test('only the headers of tars on a web server are read, and only once', async (context) => {
+test('indexing tars on a web server downloads just their headers and caches the index', async (context) => {
   const folder = await temporaryFolder(context);
   const { address, sent } = await serving(context);
   const source = `${address}/{train-0,train-1,val-0,test-0}.tar`;

@@ -82,7 +82,7 @@ test('an auto-detected group column is ignored if grouping would leave a class o
   assert.deepEqual([wholeBy('classes'), wholeBy('numbers')], [undefined, 'film']);
 });
 
-test('samples with an empty group cell may be in different splits without a leakage warning', () => {
+test('samples that belong to no group cause no warning about leakage between splits', () => {
   const sets = ['train', 'validation', 'test'] as const;
   const warnings = (more: (i: number) => Partial<ListedSample>) => {
     const list = samples(30, (i) => ({ ...((i === 0 || i === 3) && { likelyGroup: 'pair' }), ...more(i) }));
@@ -114,7 +114,7 @@ for (const [other, counts, warning] of [
   });
 }
 
-test('a test set taken from the validation set keeps related samples together', () => {
+test('related samples stay together when part of the validation set becomes the test set', () => {
   const list = samples(120, (i) => ({ set: i < 40 ? 'validation' : 'train', likelyGroup: film(i) }));
   list.groupColumn = 'group';
   const divided = assignSplits(list, { split, of: anySample });
@@ -131,7 +131,7 @@ test('a dataset with only a training set is divided into train, validation and t
   assert.deepEqual([countsOf(sets), warnings], [[12, 4, 4], []]);
 });
 
-test('with stable splitting, adding samples does not move existing ones between validation and test', () => {
+test('with hash-based splitting, new samples do not move old ones between validation and test', () => {
   const setsOf = (count: number) => {
     const list = samples(count, (i) => ({ set: i === 0 ? 'train' : 'validation' }));
     return assignSplits(list, { split: { ...split, isStable: true }, of: anySample }).sets;
@@ -153,7 +153,7 @@ test('a validation set created for action detection includes the rare classes', 
   for (const first of [0, 1, 2]) assert.deepEqual([sets[first], sets[first + 3]].sort(), ['train', 'validation']);
 });
 
-test('questions about the same passage are moved into one split to prevent leakage', () => {
+test('questions about the same passage end up in one split, to prevent leakage', () => {
   const divided = (...questions: readonly (readonly [text: string, set: SplitName])[]) => {
     const list = samples(questions.length, (i) => ({
       group: questions[i]?.[0] as string,
@@ -188,7 +188,7 @@ test('cross-validation rejects a dataset that already has split folders or a spl
   assert.throws(divide, /split column.*; .*without/);
 });
 
-test('cross-validation keeps inferred groups whole if there are enough groups for the folds', () => {
+test('cross-validation keeps related samples in one fold, unless there are more folds than groups', () => {
   const list = samples(32, (i) => ({ likelyGroup: film(i) }));
   list.groupColumn = 'film';
   const whole = assignSplits(list, { split: inFold(2, 4), of: anySample });
@@ -218,7 +218,7 @@ test('images with a rare object class are spread over the cross-validation folds
   for (const count of [1, 2, 3, 4]) assert.deepEqual(plain(count), plain(0));
 });
 
-test('a missing validation or test set for regression is created without stratification', () => {
+test('a regression dataset that lacks a validation or test set gets one automatically', () => {
   const counted = (other: SplitName, dataRules?: 3) => {
     const list = samples(120, (i) => ({ label: String(i), set: i < 80 ? 'train' : other }));
     return countsOf(assignSplits(list, { split, of: anySample, labels: 'numbers', dataRules }).sets);
@@ -228,7 +228,7 @@ test('a missing validation or test set for regression is created without stratif
   assert.deepEqual(counted('validation', 3), [120, 0, 0]);
 });
 
-test('half of the validation videos become the test set if the dataset has none', () => {
+test('a video dataset without a test set uses half of its validation videos for testing', () => {
   const list = samples(6, (i) => {
     const boxes = [{ label: i % 2, edges: [0, 0, 1, 1], isIgnored: false }] as const;
     const regions = packAnnotations({ kind: 'boxes', width: 1, height: 1, boxes });

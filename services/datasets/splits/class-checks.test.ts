@@ -58,7 +58,7 @@ test('each class needs a training sample, and the error lists up to five classes
   );
 });
 
-test('the error for an empty validation split names the folder or the fraction that yielded no samples', () => {
+test('the error for an empty validation set names the configured folder or split fraction', () => {
   const [samples, sets] = [listed(['1', 'a'], ['2', 'b']), ['train', 'test'] as const];
   const folders = { kind: 'explicit', train: 'learn', validation: 'check', test: 'exam' } as const;
   assert.throws(() => requireSamples(samples, { sets, split: folders, dividedBy: 'folders' }), {

@@ -69,20 +69,20 @@ for (const [what, before, after] of [
   ['gives only its own groups in return', 'test:a train:a train:a validation:b', 'test validation train train'],
   ['takes no group if it already has every class', 'train:ab train:a test:b', 'train train test'],
 ] as const) {
-  test(`to contain every class, the training set ${what}`, () => {
+  test(`when sample groups are swapped to get every class into training, the training set ${what}`, () => {
     const { sets, ...groups } = groupsOf(before);
     coverTrainingClasses(sets, groups);
     assert.equal(sets.join(' '), after);
   });
 }
 
-test('a class missing from the validation set is swapped in from training, keeping both split sizes', () => {
+test('a validation set that lacks a class gets it by swapping samples with the training set', () => {
   const { sets, ...groups } = groupsOf('train:a train:b train:b validation:a validation:a train:c');
   coverClasses(sets, groups, { train: 4, validation: 2, test: 0 });
   assert.equal(sets.join(' '), 'train validation train train validation train');
 });
 
-test('a group is not moved to validation if that would remove a class from training', () => {
+test('rebalancing the splits never removes the last samples of a class from the training set', () => {
   const { sets, ...groups } = groupsOf('train:ab train:ac validation:d');
   coverClasses(sets, groups, { train: 2, validation: 1, test: 0 });
   assert.equal(sets.join(' '), 'train train validation');

@@ -89,7 +89,7 @@ test('the number of folds may not exceed the number of samples or groups', () =>
   assert.equal(foldOfEach(together, 2), 'found 1 group for 2 folds; expected more groups');
 });
 
-test('if several classes are too rare for cross-validation, the error names the alphabetically first', () => {
+test('the error about a class too rare for cross-validation does not depend on sample order', () => {
   for (const labels of ['abcde', 'edcba']) {
     assert.throws(() => setsOfAll(lettered(labels), 2), /"a" .*one fold; .*two samples/);
   }

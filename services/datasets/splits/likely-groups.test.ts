@@ -21,7 +21,7 @@ const groupsOf = (samples: SampleList): (string | undefined)[] | null => {
   return groups && Array.from(samples, (sample) => groups.of(sample));
 };
 
-test("a table's group column is ignored unless at least two files have the same value in that column", () => {
+test("a table's group column is ignored if no two files share a group", () => {
   assert.equal(likelyGroups(new SampleList('/', []), {}), null);
   assert.equal(groupsOf(inColumn({ file: '/1', likelyGroup: 'x' }, { file: '/2', likelyGroup: 'y' })), null);
   assert.equal(groupsOf(inColumn({ file: '/1', likelyGroup: 'x' }, { file: '/1', likelyGroup: 'x' })), null);
@@ -30,7 +30,7 @@ test("a table's group column is ignored unless at least two files have the same 
   assert.equal(likelyGroups(shared, {})?.what, 'from the column "group"');
 });
 
-test('clips in a tar are grouped by the source video in their member names', () => {
+test('clips in a tar are grouped by the source video that their file names indicate', () => {
   const names = ['v_Run_g01_c01', 'v_Run_g01_c02', 'v_Run_g02_c01'];
   const clips = names.map((name) => ({ id: `0.tar/${name}.avi`, file: '/0.tar', label: 'a', offset: 0, bytes: 1 }));
   const samples = new SampleList('/', clips);
@@ -41,7 +41,7 @@ test('clips in a tar are grouped by the source video in their member names', () 
   );
 });
 
-test('two groups are merged if both contain clips from the same video file', () => {
+test('clips from one video file end up in one group, even if the table puts them in different groups', () => {
   const timeRange = { start: 0, end: 1 };
   const samples = inColumn(
     { file: '/1', likelyGroup: 'd', timeRange },
@@ -70,7 +70,7 @@ test('clips are grouped by the source video in their file names', () => {
   assert.equal(likelyGroups(files('a.mp4', 'b.mp4'), { sourceOf }), null);
 });
 
-test("regrouping a dataset discards each sample's previous group", () => {
+test("assigning new groups to a dataset's samples replaces all of the old groups", () => {
   const list = inColumn({ file: '/1', group: 'old' }, { file: '/2', group: 'old' });
   const other = regrouped(list, { what: '', of: ({ file }) => (file === '/1' ? 'new' : undefined) });
   assert.deepEqual(
@@ -80,7 +80,7 @@ test("regrouping a dataset discards each sample's previous group", () => {
   assert.deepEqual([other.length, other.at(2)], [2, undefined]);
 });
 
-test('samples with an empty group cell are not grouped with each other', () => {
+test("samples with no value in the table's group column do not form a group of their own", () => {
   assert.equal(groupsOf(inColumn({ file: '/1' }, { file: '/2' })), null);
   const timeRange = { start: 0, end: 1 };
   const samples = inColumn(
@@ -93,7 +93,7 @@ test('samples with an empty group cell are not grouped with each other', () => {
   assert.deepEqual(groupsOf(samples), ['x', 'x', 'x', 'own', 'own']);
 });
 
-test('no groups are inferred from file names that show no source video', () => {
+test('clips are not grouped by source video if their file names do not indicate one', () => {
   const named = inColumn({ file: '/1', group: 'own' }, { file: '/2', group: 'own' });
   assert.equal(likelyGroups(named, { sourceOf: videoOfClip }), null);
 });

@@ -26,7 +26,7 @@ function foldsOfGroups(foldOf: ReadonlyMap<string, number>, size: number): numbe
   return new Set([...foldOf].map(([id, fold]) => `${Math.floor(Number(id) / size)} ${fold}`)).size;
 }
 
-it('cross-validation folds for model selection contain every sample outside the test set', () => {
+it('model selection cross-validates on all training and validation samples', () => {
   const list = listOf();
   const { sets } = assignSplits(list, spec);
   const { foldOf, available, groups } = selectionFolds(list, spec, all);
@@ -37,7 +37,7 @@ it('cross-validation folds for model selection contain every sample outside the 
   assert.deepEqual([available, groups, new Set(foldOf.values()).size], [180, null, 5]);
 });
 
-it('model selection folds exclude a test set that the table defines', () => {
+it('model selection does not use the samples of a predefined test set', () => {
   const list = listOf((index) => ({ set: index < 50 ? 'test' : index < 70 ? 'validation' : 'train' }));
   const ids = [...selectionFolds(list, spec, all).foldOf.keys()].map(Number);
   assert.deepEqual([ids.length, Math.min(...ids)], [150, 50]);
@@ -54,7 +54,7 @@ it('model selection never divides a group of related samples between folds', () 
   }
 });
 
-it('raising the sample limit for model selection keeps all previously chosen samples', () => {
+it('a larger subsample for model selection contains all samples of a smaller one', () => {
   const taken = (samplesMax: number) => [...selectionFolds(listOf(), spec, { folds: 5, samplesMax }).foldOf.keys()];
   const [few, more] = [taken(10), taken(100)];
   const rareIn = (ids: readonly string[]): number => ids.filter((id) => Number(id) % 20 === 0).length;
@@ -74,7 +74,7 @@ it('model selection folds do not stratify regression targets', () => {
   assert.equal(selectionFolds(list, { ...spec, labels: 'numbers' }, { folds: 2, samplesMax: 10 }).foldOf.size, 10);
 });
 
-it('model selection with a sample limit chooses the samples whose IDs have the lowest hashes', () => {
+it('model selection subsamples a dataset deterministically, by the hash of each sample ID', () => {
   const [list, numbers] = [listOf(), { ...spec, labels: 'numbers' } as const];
   const taken = (samplesMax: number) => [...selectionFolds(list, numbers, { folds: 2, samplesMax }).foldOf.keys()];
   const hashed = taken(200).map((id) => `${createHash('sha256').update(`taken ${id}`).digest('hex')} ${id}`);
@@ -87,7 +87,7 @@ it('model selection with a sample limit chooses the samples whose IDs have the l
   );
 });
 
-it('the smallest subsample for model selection has two samples per class, if available', () => {
+it('model selection can subsample a dataset down to just a few samples', () => {
   assert.equal(selectionFolds(listOf(), spec, { folds: 2, samplesMax: 4 }).foldOf.size, 4);
   const three = listOf((index) => ({ set: index < 2 ? 'train' : index < 3 ? 'validation' : 'test' }));
   assert.deepEqual([...selectionFolds(three, spec, { folds: 2, samplesMax: 3 }).foldOf.keys()], ['0', '1', '2']);

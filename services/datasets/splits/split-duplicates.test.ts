@@ -43,7 +43,7 @@ test('cross-validation tests each sample exactly once, even if the dataset has d
   assert.ok(samples.every((_, i) => folds.filter((sets) => sets[i] === 'test').length === 1));
 });
 
-test('duplicates that are already in the same split do not change any split assignment', () => {
+test('deduplicating the splits moves no sample if no duplicate crosses a split boundary', () => {
   const plain = splitOf(samples, {});
   const together = samples.filter((_, i) => plain[i] === 'test').map(({ id }) => [id, 'same'] as const);
   assert.deepEqual(splitOf(samples, {}, new Map(together)), plain);

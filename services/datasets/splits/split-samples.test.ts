@@ -114,7 +114,7 @@ test('splitting 100,000 samples of one class takes at most a few seconds', () =>
   assert.ok(process.cpuUsage(before).user < 8e6, 'microseconds of a processor, which may have others to serve');
 });
 
-test('a stable split keeps each sample in its split when other samples are added or removed', () => {
+test('hash-based splitting keeps each sample in its split when others are added or removed', () => {
   const stable = { ...fractions, isStable: true } as const;
   const all = Array.from({ length: 3000 }, (_, i) => ({
     ...{ id: `${i}`, file: '', label: `${i % 7}` },
@@ -129,7 +129,7 @@ test('a stable split keeps each sample in its split when other samples are added
   }
 });
 
-test('a stable split assigns each sample by the hash of its id or its group', () => {
+test('hash-based splitting assigns a sample by its group name, or by its ID if it has no group', () => {
   const setOf = (name: string): string => {
     const [first = 0] = createHash('sha256').update(name).digest();
     return first < 128 ? 'train' : first < 224 ? 'validation' : 'test';
@@ -145,7 +145,7 @@ test('a stable split assigns each sample by the hash of its id or its group', ()
   );
 });
 
-test('a stratified split tops up the test set if it would have less than half its configured size', () => {
+test('a stratified split adds samples to a test set that would be far too small', () => {
   const tested = (singles: number): number => {
     const samples = Array.from({ length: 8 + singles }, (_, i) => ({ id: `${i}`, label: i < 8 ? 'usual' : `${i}` }));
     return splitSamples(samples, { train: 6, validation: 1, test: 1 }).filter((set) => set === 'test').length;
@@ -162,17 +162,17 @@ function countsIn(set: string, sizes: readonly number[], shares: Fractions): num
   return sizes.map((_, label) => samples.filter((one, i) => one.label === `${label}` && sets[i] === set).length);
 }
 
-test('a stratified train/validation split puts a sample of a rare class into the validation set', () => {
+test('a stratified split includes even a rare class in the validation set', () => {
   const shares = { train: 0.8, validation: 0.2, test: 0 };
   assert.deepEqual(countsIn('validation', [90, 10], shares), [18, 2]);
   assert.equal(countsIn('validation', [90, 2], shares)[1], 1);
 });
 
-test('a stratified split keeps a small test set at its configured size, even if classes are left out', () => {
+test('a stratified split does not enlarge a small test set to fit in every class', () => {
   assert.deepEqual(countsIn('test', [31, 3, 3, 3], { train: 0.65, validation: 0.3, test: 0.05 }), [2, 0, 0, 0]);
 });
 
-test('10 samples split 55/20/25% give 5 training, 2 validation and 3 test samples', () => {
+test('split sizes are rounded so that they add up to the number of samples', () => {
   const counts = ['train', 'validation', 'test'].flatMap((set) =>
     countsIn(set, [10], { train: 11, validation: 4, test: 5 }),
   );

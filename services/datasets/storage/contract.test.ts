@@ -80,7 +80,7 @@ for (const [name, { source = '', task = 'videoClassification', samples, hasTimeR
   });
 }
 
-it('the data.split.folders option accepts subfolders of a dataset in a bucket', async (context) => {
+it('a job can choose which subfolders of a bucket are its train, validation and test sets', async (context) => {
   if (typeof server === 'string') return context.skip(server);
   const source = `${address}/split-folders`;
   const folders = { train: `${source}/test`, validation: `${source}/val`, test: `${source}/train` };
@@ -88,7 +88,7 @@ it('the data.split.folders option accepts subfolders of a dataset in a bucket', 
   assert.match(manifest.sets.train.paths.at(0) ?? '', /^test\//);
 });
 
-it('a table in a bucket cannot refer to local files or to objects outside its dataset', async (context) => {
+it('a CSV dataset in a bucket cannot read local files or objects outside its own folder', async (context) => {
   const inside = range(20).map((i) => `${i}.mp4`);
   const outside = [path.join(folder, 'video.mp4'), `../../..${folder}/video.mp4`, '../secret.mp4'];
   const list = csv(
@@ -104,7 +104,7 @@ it('a table in a bucket cannot refer to local files or to objects outside its da
   assert.ok((await readFile(outside[0] as string)).length > 0);
 });
 
-it('a source missing from its bucket is reported with its URL', async (context) => {
+it("the error for a dataset that does not exist in a bucket gives the dataset's URL", async (context) => {
   const s3 = { endpoint: await smallBucket(context, { 'set/a.mp4': '' }) };
   for (const source of ['s3://data/other', 's3://data/set/list.csv']) {
     const message = `spec.data.source: ${source} does not exist`;

@@ -68,7 +68,7 @@ test('listing the files of a Hub model fails with an access error if the server 
   await assert.rejects(filesOf(await hubWith(context, {}), name, commit), /owner\/net does not exist/);
 });
 
-test('a Hub subfolder is listed by revision name if listing it by commit hash returns 404', async (context) => {
+test('a Hub subfolder can be listed even if the server does not accept a commit hash for it', async (context) => {
   const namesWith = async (folder: object | number) => {
     const hub = await hubWith(context, { [`/tree/${commit}`]: [], '/tree/v1/onnx': folder });
     return (await filesOf(hub, { ...name, file: 'onnx/a.onnx' }, commit)).map((listed) => listed.name);

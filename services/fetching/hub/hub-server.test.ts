@@ -35,7 +35,7 @@ test('the Hub client does not fall back to anonymous access if HF_TOKEN is rejec
   assert.deepEqual((await askedTwice(context, 'Repository not found')).askers, ['Bearer login', 'Bearer login']);
 });
 
-test('a token with a line break is rejected, except in offline mode', async () => {
+test('a Hub access token with a line break is rejected, except in offline mode', async () => {
   assert.equal((await openHub(name, { token: 'a\nb', isOffline: true })).isOffline, true);
   await assert.rejects(openHub(name, { token: 'a\nb' }), { code: 'SettingInvalid' });
 });

@@ -36,7 +36,7 @@ const bytesOf = async (snapshot: Snapshot): Promise<Buffer> =>
   readFile((await snapshot.fetch('model.safetensors'))?.file ?? '');
 
 describe('a Hub model', () => {
-  it('is opened with its commit hash, its license and checksum-verified files', async () => {
+  it('provides its files, commit hash and license once it is opened', async () => {
     const snapshot = await open();
     assert.deepEqual([snapshot.repository, snapshot.commit, snapshot.licence], ['owner/net', hub.commit, 'mit']);
     const file = await snapshot.fetch('config.json');
@@ -63,7 +63,7 @@ describe('a Hub model', () => {
     assert.match(snapshot.warning ?? '', /cached .* commit a{40}: .*ECONNREFUSED/);
   });
 
-  it('resumes an interrupted download, even in the next run', async () => {
+  it('is completed from the partial file that an interrupted download left', async () => {
     hub.breaks = { afterBytes: 100_000, folder: cacheDirectory };
     const limits = { pauseMilliseconds: 1, triesMax: 1 };
     await assert.rejects(bytesOf(await open('hf:owner/net', { limits })), { code: 'SourceNotFound' });
@@ -114,7 +114,7 @@ describe('a Hub model', () => {
     assert.ok(hub.asked.includes(`/api/models/owner/net/tree/${hub.commit}?cursor=1`), hub.asked.join());
   });
 
-  it('waits out a rate limit and reports the wait', async () => {
+  it('loads after a rate limit has passed, and the user is told about the wait', async () => {
     hub.busy.push(1);
     const said: string[] = [];
     const snapshot = await open('hf:owner/net', { fetching: (what) => void said.push(what) });
@@ -199,7 +199,7 @@ it('a config.json downloaded from the Hub is rejected if its Git blob hash is wr
   });
 });
 
-it('a Hub download is announced to the user only for files of 1 MiB or more', async () => {
+it('the user is notified of large Hub downloads, but not of small ones', async () => {
   hub.files = { small: Buffer.alloc(2 ** 20 - 1), large: Buffer.alloc(2 ** 20) };
   const said: string[] = [];
   const snapshot = await open('hf:owner/net', { fetching: (what) => void said.push(what) });

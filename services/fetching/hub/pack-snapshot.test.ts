@@ -32,7 +32,7 @@ test('a Hub model whose cached files are copied to another cache folder opens th
   assert.equal(packed.length, 3, 'one file and two notes');
 });
 
-test('a caller can choose which files of a Hub model are copied to another cache', async (context) => {
+test('copying a Hub model to another cache can be limited to selected files', async (context) => {
   const { endpoint, close } = await smallHub({ 'config.json': Buffer.from('{}'), 'net.onnx': Buffer.from('graph') });
   context.after(close);
   const packed = await packSnapshot('hf:owner/net', {

@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { markUploadComplete, markUploadStarted } from '../upload-markers.ts';
 import { buildOnce, ensureExample } from './ensure-example.ts';
 
-test('an example dataset cannot be used while it is still being uploaded to the cache', async (context) => {
+test('a partly uploaded example dataset cannot be used until the upload is complete', async (context) => {
   const cache = await temporaryFolder(context);
   const make = (work: string): Promise<void> => writeFile(path.join(work, 'list.csv'), 'path,label\n');
   await markUploadStarted(cache, 'cache/examples/letters-v1');

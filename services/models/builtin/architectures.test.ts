@@ -33,7 +33,7 @@ const cases: readonly (readonly [name: string, withoutTop: number, withTop: numb
   ['efficientnetB0', 4_049_571, 5_330_571, 18],
 ];
 
-test('every built-in architecture has an expected parameter count in this test file', () => {
+test('the architecture tests cover every built-in architecture', () => {
   assert.deepEqual(
     cases.map(([name]) => name),
     builtinNames,
@@ -55,7 +55,7 @@ for (const [name, withoutTop, withTop, blocks] of cases) {
   });
 }
 
-test('MobileNetV2 pads odd and even input sizes differently before a stride-2 convolution, as in Keras', () => {
+test('MobileNetV2 pads its strided convolutions as Keras does, for odd and even image sizes', () => {
   const paddingAt = (size: number): unknown =>
     built('mobilenetV2', { height: size, width: 224 }).layers.find(({ path }) => path === 'backbone/block_1_pad')
       ?.config.padding;
@@ -63,7 +63,7 @@ test('MobileNetV2 pads odd and even input sizes differently before a stride-2 co
   assert.deepEqual(paddingAt(225), [[1, 1], [0, 1]]); // biome-ignore format: one pair an axis
 });
 
-test('EfficientNet has an extra Rescaling layer when built for the official Keras weights', () => {
+test('EfficientNet includes the input rescaling that the official Keras weights expect', () => {
   const scales = (published: boolean): unknown[] =>
     built('efficientnetB0', { published })
       .layers.filter(({ kind }) => kind === 'Rescaling')
@@ -145,7 +145,7 @@ test('built-in architectures use the same BatchNorm epsilon and activations as K
   }
 });
 
-test('EfficientNet’s stochastic depth rate rises over its sixteen blocks', () => {
+test('EfficientNet’s stochastic depth rate increases linearly with block depth', () => {
   const withSums = [2, 4, 6, 7, 9, 10, 12, 13, 14];
   assert.deepEqual(
     settingsOf(built('efficientnetB0'), 'Dropout', 'rate'),
@@ -172,7 +172,7 @@ test('InceptionV3’s factorized kernels and concatenated branches are in Keras 
   ]);
 });
 
-test('EfficientNet weights are recognized as the official ones by their input normalization statistics', () => {
+test('the official EfficientNet weights can be told apart from other EfficientNet weights', () => {
   const arePublished = (...variance: number[]) =>
     architectures.efficientnetB0.arePublished(
       new Map([['backbone/normalization/variance', { shape: [3], data: Float32Array.from(variance) }]]),
@@ -181,7 +181,7 @@ test('EfficientNet weights are recognized as the official ones by their input no
   assert.equal(architectures.efficientnetB0.arePublished(new Map()), false);
 });
 
-test('scaled channel counts of convolutions are rounded to a multiple of 8', () => {
+test('a width multiplier gives channel counts that are multiples of 8', () => {
   assert.deepEqual(
     [2, 11, 12, 35, 36].map((wanted) => roundedFilters(wanted)),
     [8, 16, 16, 32, 40],
@@ -211,7 +211,7 @@ for (const [name, count, end] of [
   });
 }
 
-test('MobileNetV2 has the widths and depths of timm', () => {
+test('each MobileNetV2 variant has the same channel and block counts as in timm', () => {
   const sizes = Object.entries(timmMobilenets).map(([name, variant]) => {
     const { layers } = timmMobilenetV2(variant, { height: 32, width: 32 });
     const convolutions = layers.filter(({ path, kind }) => kind === 'Conv2D' && /(Conv1|_project|Conv_1)$/.test(path));
@@ -227,6 +227,6 @@ test('MobileNetV2 has the widths and depths of timm', () => {
   ]);
 });
 
-test('looking up an architecture named "constructor" finds nothing', () => {
+test('an Object.prototype property such as "constructor" is not mistaken for an architecture name', () => {
   assert.equal(architectureOf('constructor'), undefined);
 });

@@ -60,7 +60,7 @@ test("a built-in model loads weights by name and skips the file's classifier", a
   assert.deepEqual(opened.warnings, undefined);
 });
 
-test('a built-in model loads only the backbone weights from a file exported by Thaw', async () => {
+test('a built-in model ignores the head weights in a file that Thaw exported', async () => {
   const weights = new Map(countedWeights(graphOf('mobilenetV2')));
   weights.set('head/output/bias', { shape: [1], data: new Float32Array(1) });
   const opened = await open('mobilenetV2', { source: await writeWeights('thaw.safetensors', weights) });
@@ -77,7 +77,7 @@ test('a built-in model loads weights from a tfjs layers-model', async () => {
   assert.deepEqual([...(await open('mobilenetV2', { source: 'file:tfjs' })).weights], [...weights]);
 });
 
-test('InceptionV3 weights load even if their auto-generated layer names start at another number', async () => {
+test("InceptionV3 weights load even if the file's layer numbering is offset, as in conv2d_94", async () => {
   const weights = countedWeights(graphOf('inceptionV3'));
   const later = (name: string): string =>
     name.replace(/^backbone\/(conv2d|batch_normalization)(?:_(\d+))?\//, (_, base, count = 0) => {
@@ -87,7 +87,7 @@ test('InceptionV3 weights load even if their auto-generated layer names start at
   for (const [name, { data }] of weights) assert.deepEqual(opened.weights.get(name)?.data, data, name);
 });
 
-test('loading the official ImageNet weights adds a second Rescaling layer to EfficientNet', async () => {
+test('EfficientNet adapts its input rescaling when the official ImageNet weights are loaded', async () => {
   const weights = new Map(countedWeights(graphOf('efficientnetB0')));
   const rescalings = async (file: string): Promise<number> => {
     const { graph } = await open('efficientnetB0', { source: await writeWeights(file, weights) });
@@ -116,7 +116,7 @@ async function writeTorch(file: string, names: readonly string[]): Promise<void>
   await writeFile(path.join(folder, file), writeSafetensors(new Map(tensors)));
 }
 
-test('a safetensors file alone is rejected as a model source', async () => {
+test('a safetensors file is rejected as a model source, with advice to name an architecture', async () => {
   await assert.rejects(openModelSource('file:some.safetensors', { baseDirectory: folder }), {
     code: 'NotSupported',
     message: /some\.safetensors: .*builtin:NAME.*model\.weights\.source/,

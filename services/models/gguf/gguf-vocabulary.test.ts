@@ -80,7 +80,7 @@ it('GGUF export derives the token scores of a SentencePiece vocabulary from its 
   assert.match(vocabularyProblem(other) ?? '', /the normalizer Replace/);
 });
 
-it('GGUF export accepts a SentencePiece pre-tokenizer only if it just splits text at spaces', () => {
+it('GGUF export rejects a SentencePiece pre-tokenizer that does more than split at spaces', () => {
   const problemOf = (...pretokenizers: { readonly type: string }[]) =>
     vocabularyProblem({ pre_tokenizer: { type: 'Sequence', pretokenizers }, model: { ...model, byte_fallback: true } });
   const atSpaces = (type: string) => ({ type, pattern: { String: ' ' } });
@@ -98,7 +98,7 @@ it('GGUF export marks <unk> and byte tokens as normal tokens in a byte-level BPE
   assert.deepEqual(vocabularySettings(json, tokenNames(json, 2))['tokenizer.ggml.token_type'], { wholes: [1, 1] });
 });
 
-it('GGUF export marks added whitespace tokens as normal tokens in a SentencePiece vocabulary', () => {
+it('GGUF export does not give special treatment to whitespace tokens added to SentencePiece', () => {
   const added = ['▁▁', '<b>'].map((content, i) => ({ id: 3 + i, content }));
   const json = { model: { ...model, byte_fallback: true }, added_tokens: added };
   assert.deepEqual(vocabularySettings(json, tokenNames(json, 5))['tokenizer.ggml.token_type'], {

@@ -30,12 +30,12 @@ it('quotes in a system message cannot inject instructions into the Ollama Modelf
   for (const system of ['a """\nFROM b', 'Say "yes"']) assert.doesNotMatch(written(turns, system), /^SYSTEM|^FROM b/m);
 });
 
-it('a system message that cannot be quoted is written to the Modelfile as a comment', () => {
+it('a system message whose quotes would break the Ollama Modelfile is written as a comment', () => {
   assert.match(written(turns, 'Say "yes"'), /^# .*system.*: "Say \\"yes\\""$/m);
   for (const system of [undefined, 'Be short.']) assert.doesNotMatch(written(turns, system), /^# .*system/m);
   assert.doesNotMatch(written(turns), /^SYSTEM/m);
 });
 
-it('an Ollama Modelfile keeps a BOS token that is not at the start of the chat template', () => {
+it('an Ollama Modelfile preserves a BOS token in the middle of the chat template', () => {
   assert.match(written(`Hello<s>${turns}`), /eq \$before "" }}{{ "Hello<s><user>" }}/);
 });

@@ -34,7 +34,7 @@ async function hubWith(context: TestContext, files: Record<string, Buffer>) {
   return { ...hub, options: { baseDirectory: folder, cacheDirectory: folder, hub: { endpoint: hub.endpoint } } };
 }
 
-test('a model records its origin: commit, license and the digest of each downloaded file', async (context) => {
+test('a model loaded from the Hub records its commit, license and file checksums', async (context) => {
   const files = swinFiles(2);
   const { options, commit } = await hubWith(context, { ...files, 'README.md': Buffer.from('A network.') });
   const { origin, pretrained, graph, warnings } = await openModelSource('hf:owner/net', options);

@@ -66,7 +66,7 @@ test('a Hub ONNX download includes the image processor config and the external d
   assert.equal(hubOnnxFiles(snapshot, 'hf:owner/net'), null);
 });
 
-test('a missing ONNX file is reported with up to five alternatives', async () => {
+test('the error for a missing ONNX file on the Hub lists other ONNX files in the repository', async () => {
   await assert.rejects(openHubOnnx(listing(...[...'abcdef'].map((name) => `${name}.onnx`)), 'x.onnx', []), {
     code: 'SourceNotFound',
     message: /x\.onnx at commit abc; .* a\.onnx, b\.onnx, c\.onnx, d\.onnx, e\.onnx$/,

@@ -8,7 +8,7 @@ import { chain } from '../../../test/support/layer-cases.ts';
 import { caseValues, layerOutput } from '../../../test/support/layer-gradients.ts';
 import { relativeDistance } from '../../../test/support/tensor-distance.ts';
 
-test('Keras export converts a Conv3D with replicate padding in time to one with "valid" padding', () => {
+test('Keras export moves replicate padding out of a Conv3D layer', () => {
   const settings = { filters: 2, kernel_size: 3, padding: 'same' };
   const graph = layerChain(
     [4, 4, 4, 2],

@@ -370,7 +370,7 @@ test('Keras files with equal weights but different activations have different di
   assert.notEqual(await digestWith('hard_sigmoid'), await digestWith('relu'));
 });
 
-test('the digest of a weights-only file depends on layer names, array names and shapes', async (context) => {
+test('Keras weights files that differ in a layer name, array name or shape have different digests', async (context) => {
   const file = path.join(await temporaryFolder(context), 'm.h5');
   const digests = new Set<string>();
   for (const [layer, array, shape] of [

@@ -55,7 +55,7 @@ test('the HDF5 reader rejects a compressed array that expands to over 100 times 
   await assert.rejects(read(packed(500_000), lengthOf), /zeros: .* 2000000 bytes/);
 });
 
-test('an uncompressed array may not be larger than its file', async () => {
+test('the HDF5 reader rejects an uncompressed array that claims to be larger than the file', async () => {
   const hollow: Write = (file) =>
     file.create_dataset({ name: 'hollow', data: new Float32Array(1), maxshape: [null], chunks: [1] }).resize([20_000]);
   await assert.rejects(
@@ -64,7 +64,7 @@ test('an uncompressed array may not be larger than its file', async () => {
   );
 });
 
-test('an array over 16 MB is read in chunks, with each row at the right offset', async () => {
+test('the HDF5 reader reads a very large array correctly', async () => {
   const width = 2 ** 21 + 1;
   const values = new Float32Array(2 * width).fill(1, 0, width).fill(2, width);
   const { data } = await read(

@@ -92,7 +92,7 @@ test("Keras import replaces an RGB-to-BGR step by reordering the first convoluti
   assert.deepEqual(network.graph.layers[1]?.config.offset, [3, 2, 1]);
 });
 
-test('Keras import rejects a channel permutation that is not followed by a convolution', () => {
+test('Keras import rejects a model that reorders its input channels directly before a Flatten layer', () => {
   const { graph, channelOrders } = read(turned, kerasLayer('Flatten', 'flat', ['__operators__.getitem']));
   assert.throws(() => channelOrders.reduce(withChannelOrder, { graph, weights: new Map() }), {
     code: 'ModelInvalid',
@@ -163,7 +163,7 @@ test('Keras import rejects a Stack that repeats a channel or mixes channels of t
   assert.throws(() => read(other, ...stacked([2, 1, 0], ['input', 'other', 'input'])), { code: 'ModelInvalid' });
 });
 
-test('a Keras Stack operation is rejected unless its inputs are single-channel slices', () => {
+test('Keras import rejects a Stack operation that stacks anything other than individual channels', () => {
   const stack = operation('Stack', 'stack', [tensor('part')]);
   for (const part of [
     operation('GetItem', 'part', tensor('input'), [backwards, 0]),

@@ -31,7 +31,7 @@ for (const [layers, order] of networks) {
   });
 }
 
-test('layers that do not feed the output are omitted and do not affect the layer order', () => {
+test("Keras layer ordering ignores layers that are not connected to the model's output", () => {
   const model = functional([
     kerasInput([4]),
     kerasLayer('ReLU', 'a', ['input']),

@@ -25,7 +25,7 @@ test('tfjs weights are decoded from a Uint8Array or a Buffer, even at an unalign
   }
 });
 
-test('a decoded tensor does not share memory with the source bytes', () => {
+test('decoded tfjs weights do not share memory with the input buffer', () => {
   const bytes = Buffer.from(bytesOf(1));
   const { data } = decodeWeights([float('a', 1)], bytes, 'w').get('a') ?? { data: [] };
   bytes.fill(0);

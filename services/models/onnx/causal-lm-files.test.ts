@@ -45,7 +45,7 @@ test('the ONNX export of a language model adds the transformers.js settings to c
   assert.equal((await told()).use_external_data_format, 2);
 });
 
-test('the ONNX export of GPT-2 includes a second model.onnx without a KV cache', async (context) => {
+test('exporting GPT-2 to ONNX writes one model with a KV cache and one without', async (context) => {
   const gpt2 = { model_type: 'gpt2', n_layer: 1, n_head: 2, n_embd: 8, n_positions: 16 };
   const { out, network, names } = await resultOf(context, gpt2);
   await writeFormats(out, network, { formats: ['onnx'], endedAt: 0 });

@@ -7,7 +7,7 @@ const counting = (...shape: number[]) => ({
   data: Float32Array.from({ length: shape.reduce((a, b) => a * b) }, (_, i) => i),
 });
 
-test('video axes are converted from NTHWC to NTCHW and back', () => {
+test('ONNX export maps video axes between channels-last (NTHWC) and channels-first (NTCHW)', () => {
   const first = byAxis([...'nthwc'], 'first');
   assert.equal(first.join(''), 'ntchw');
   assert.equal(

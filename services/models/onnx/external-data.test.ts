@@ -27,7 +27,7 @@ test('an external data file can be filled exactly to its size limit', () => {
   assert.deepEqual([...external.files.keys()], ['model.onnx_data']);
 });
 
-test('alignment padding counts toward the size limit of an ONNX external data file', () => {
+test('ONNX export starts a new external data file if a tensor would not fit after alignment', () => {
   const external = externalData('model.onnx', 1028 + 1024);
   external.put(new Uint8Array(1028));
   assert.deepEqual(external.put(new Uint8Array(1024)), {

@@ -5,7 +5,7 @@ import { attributeMessage, encoded, type MessageName } from './messages.ts';
 // Thaw's own reader ignores these fields, but runtimes need them. The bytes follow from onnx.proto.
 const hexOf = (message: MessageName, content: object): string => Buffer.from(encoded(message, content)).toString('hex');
 
-test('an ONNX attribute stores its type in protobuf field 20', () => {
+test('an encoded ONNX attribute declares its type, such as float or int', () => {
   const ends = [{ float: 1 }, 1, [1]].map((value) =>
     hexOf('Graph', { node: [{ attribute: [attributeMessage('a', value)] }] }).slice(-6),
   );

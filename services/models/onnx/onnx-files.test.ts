@@ -81,7 +81,7 @@ test('an ONNX export includes a config.json only if the model is compatible with
   }
 });
 
-test('the ONNX export of a very large GPT-2 writes one model.onnx instead of two', () => {
+test('a very large GPT-2 is exported to ONNX only in the variant with a KV cache', () => {
   const filesWith = (tokens: number) => {
     const config = { model_type: 'gpt2', n_layer: 1, n_head: 2, n_embd: 1024, n_positions: 16, vocab_size: tokens };
     const graph = textGraph(transformerFacts(config, 'a test') as TextFacts, { sequenceLength: 4, isPooled: false });

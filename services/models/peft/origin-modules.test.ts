@@ -11,20 +11,20 @@ for (const [type, block] of [
 ] as const) {
   const facts = transformerFacts({ model_type: type, ...sizes }, type) ?? assert.fail(type);
 
-  test(`adapters of ${type} use the module names of transformers 5`, () => {
+  test(`LoRA adapters for a ${type} model are named after the modules in transformers v5`, () => {
     const { moduleOf } = transformersOrigin(facts);
     assert.deepEqual(moduleOf('backbone/block_1_query'), { name: `${block}.attention.q_proj` });
     assert.deepEqual(moduleOf('backbone/block_1_mlp1'), { name: `${block}.mlp.fc1` });
   });
 
-  test(`adapters of ${type} load under the module names of both transformers 4 and 5`, () => {
+  test(`LoRA adapters for a ${type} model load whether they were saved with transformers v4 or v5`, () => {
     const loaded = `${block}.attention.v_proj.lora_A.weight`;
     assert.equal(loadedName(facts, `${type}.encoder.layer.1.attention.attention.value.lora_A.weight`), loaded);
     assert.equal(loadedName(facts, loaded), loaded);
   });
 }
 
-test('PEFT export supports LoRA on the output projections of ViT, but not of DINOv2', () => {
+test('the output projections of ViT map to PEFT module names, while those of DINOv2 have no mapping', () => {
   const modulesOf = (type: string) => {
     const { moduleOf } = transformersOrigin(
       transformerFacts({ model_type: type, ...sizes }, type) ?? assert.fail(type),

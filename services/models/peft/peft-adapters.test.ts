@@ -167,7 +167,7 @@ test('exported PEFT adapters record their base model, revision and task type', a
   });
 });
 
-test('multi-label and regression text tasks get no PEFT files, because no transformers class matches', async (context) => {
+test('no PEFT files are exported for multi-label text classification or text regression', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const rows = Array.from({ length: 60 }, (_, i) => `text ${i},${i % 2}`);
@@ -210,7 +210,7 @@ test('PEFT import rejects adapters whose initialization changed the base model, 
   for (const init of [true, false, 'gaussian', 'eva', 'orthogonal']) await read({ init_lora_weights: init });
 });
 
-test('modules named conv1 and layer1.conv1 keep their different LoRA scales through PEFT export and import', async (context) => {
+test('PEFT export and import preserve per-module LoRA scales when one module name ends with another', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
   const network = await prepared(folder, { model: { head: [{ globalAveragePooling: {} }] } });

@@ -32,7 +32,7 @@ const moduleOf: OriginModuleOf = (path) => {
 };
 const layers = ['query', 'key', 'value', 'output'];
 
-test('query and value LoRA adapters round-trip through PEFT as one adapter on the fused QKV module', () => {
+test('PEFT export merges query and value adapters into one fused QKV adapter, and import splits it', () => {
   const adapters = ['query', 'value', 'output'].map((layer) => ({ layer, rank: 2, scale: 1.5 }));
   const weights = weightsOf(adapters);
   const modules = toPeftModules(adapters, weights, moduleOf) ?? [];
@@ -47,7 +47,7 @@ test('query and value LoRA adapters round-trip through PEFT as one adapter on th
   assert.deepEqual(read, { adapters, weights });
 });
 
-test('PEFT import splits an all-zero LoRA adapter on a fused QKV module into three adapters', () => {
+test('PEFT import splits an untrained fused QKV adapter into query, key and value adapters', () => {
   const untrained = { name: 'attention', rank: 3, scale: 1, down: drawn('a', 3, 4) };
   const up = { shape: [15, 3], data: new Float32Array(45) };
   const { adapters, weights } = fromPeftModules(new Map([['attention', { ...untrained, up }]]), layers, moduleOf);

@@ -116,7 +116,7 @@ test('a language model with RoPE can be exported to ONNX but not to SavedModel',
   });
 });
 
-test('only a causal text generation model with a dynamic sequence length gets a KV cache', () => {
+test('export adds a KV cache to GPT-2 for text generation, but not to classifiers or BERT', () => {
   const gpt2 = { ...configs[0] };
   const short = textGraph(transformerFacts({ ...gpt2, n_positions: 3 }, 'a test') as TextFacts, {
     sequenceLength: 3,

@@ -18,7 +18,7 @@ for (const [format, write, run] of [
   ['ONNX', (program: Program) => onnxFile(program, {}), runOnnx],
   ['SavedModel', savedModelFile, runSavedModel],
 ] as const) {
-  test(`one ${format} file accepts sequences shorter and longer than in training`, async () => {
+  test(`a text model exported to ${format} accepts sequence lengths other than the training length`, async () => {
     const file = Buffer.concat(write(modelProgram(tinyCausalLm(8), 'prepared')));
     for (const places of [3, 16]) {
       const tokens = { shape: [2, places], data: Float32Array.from({ length: 2 * places }, (_, i) => (7 * i) % 10) };

@@ -101,7 +101,7 @@ test('an exported detector decodes boxes relative to their grid cells, as fracti
   near(upright.boxes, [...atHeight(0.25), ...atHeight(0.75)]);
 });
 
-test('an exported instance segmentation model outputs decoded boxes and the raw head output', () => {
+test("an exported instance segmentation model outputs boxes, scores and its head's raw tensor", () => {
   const bias = Float32Array.from({ length: 85 }, (_, i) => (i === 0 ? 1 : i < 5 ? Math.log(1 / 32) : i));
   const weights: Tensor[] = [
     { shape: [1, 1, 3, 85], data: new Float32Array(3 * 85) },
@@ -114,7 +114,7 @@ test('an exported instance segmentation model outputs decoded boxes and the raw 
   near(found.output, [...bias]);
 });
 
-test('an exported keypoint model outputs decoded boxes and the raw head output', () => {
+test("an exported keypoint model outputs boxes, scores and its head's raw tensor", () => {
   const skeleton = { names: ['nose', 'tail'], mirrored: [0, 1], sigmas: [0.1, 0.1], links: [] };
   const bias = Float32Array.from({ length: 15 }, (_, i) => (i === 0 ? 4 : i < 5 ? Math.log(1 / 32) : i));
   const weights = [
@@ -139,7 +139,7 @@ test('an action detection model cannot be traced for ONNX or SavedModel export',
   assert.throws(() => answers({ task: 'actionDetection' }, [['Flatten']], []), { code: 'NotSupported' });
 });
 
-test('an exported text model marks padding tokens (attention_mask 0) with the token ID -1', () => {
+test('an exported text model uses attention_mask to identify padding tokens', () => {
   const { inputs, enter } = textInputs(4);
   const ops = recordingOps(startRecording({ input: inputs[0] }));
   const program = { dynamicAxes: new Map([[samples, 'batch']]), inputs, outputs: { y: enter(ops) } };
@@ -157,7 +157,7 @@ test('an exported text model has a dynamic sequence length unless a layer such a
   assert.equal(withDynamicLength(chain('x', [['ReLU']], [6]).graph), null);
 });
 
-test("export traces a text model with a prime sequence length below the model's maximum length", () => {
+test('the dummy input for tracing a text model has a prime length that the model supports', () => {
   const primeFor = (places: number) => {
     const steps: Step[] = [
       ['Embedding', { input_dim: 8, output_dim: 4 }],

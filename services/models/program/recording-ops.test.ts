@@ -64,7 +64,7 @@ test('export tracing omits no-ops, such as a cast to the same type', () => {
   assert.equal(ops.transpose(ops.transpose(x, [1, 2, 0]), [2, 0, 1]), x);
 });
 
-test('a causal mask is the only constant of shape [sequence length, sequence length] that can be exported', () => {
+test('export supports a causal attention mask, but rejects other constant masks', () => {
   const matrix = (at: (row: number, column: number) => number): number[] =>
     Array.from({ length: tokens * tokens }, (_, i) => at(Math.floor(i / tokens), i % tokens));
   const [later, earlier] = [

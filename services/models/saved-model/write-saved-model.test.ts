@@ -57,7 +57,7 @@ for (const [what, model] of Object.entries<() => Model>({
   texts: () => tinyCausalLm(8),
   images: () => ({ ...images, ...caseValues(images), task: 'regression', preprocessing, temperature: 1 }),
 })) {
-  test(`each SavedModel node of a model for ${what} has a valid name and consistent dtypes`, () => {
+  test(`a SavedModel that processes ${what} has valid node names and consistent dtypes`, () => {
     const types = new Map<string, unknown>();
     for (const node of messagesOf(first(metaGraphOf(model())(2))(1))) {
       const [[name = ''], [op = ''], inputs] = [textsOf(node(1)), textsOf(node(2)), textsOf(node(3))];

@@ -31,7 +31,7 @@ test('the backbone of the example MobileNetV2 ends before its pretrained classif
   assert.equal(graph.layers.find(({ path }) => path === 'backbone/out_relu')?.outputShape.join(), '3,3,1280');
 });
 
-test('MobileNetV2 has 20 unfreezable blocks, of which 16 are named block_1 to block_16', () => {
+test('the example MobileNetV2 is divided into named blocks for gradual unfreezing', () => {
   const bottlenecks = Array.from({ length: 16 }, (_, i) => `block_${i + 1}`);
   assert.deepEqual(
     blocksOf(graph).map(({ name }) => name),
@@ -39,13 +39,13 @@ test('MobileNetV2 has 20 unfreezable blocks, of which 16 are named block_1 to bl
   );
 });
 
-test('every layer with weights is in exactly one block', () => {
+test('every backbone layer with weights belongs to exactly one MobileNetV2 block', () => {
   const inBlocks = blocksOf(graph).flatMap(({ layers }) => layers);
   const weighted = graph.layers.filter(({ path, weights }) => path.startsWith('backbone/') && weights.length > 0);
   assert.deepEqual([...inBlocks].sort(), weighted.map(({ path }) => path).sort());
 });
 
-test('unfreezing the last two blocks of MobileNetV2 trains only the layers after block 15', () => {
+test('unfreezing the last two blocks of MobileNetV2 leaves the earlier blocks frozen', () => {
   const { tensors } = selectTrainable(graph, ['last(2)', 'head/**']);
   const { boundary } = partitionFor(
     graph,

@@ -17,7 +17,7 @@ before(async () => {
   source = await openModelSource('file:.', { baseDirectory: folder });
 });
 
-test('an image model is not inflated to 3D if the samples are images rather than clips', () => {
+test('a 2D model is left unchanged for an image dataset', () => {
   assert.equal(inflateForClips(source, { cut: tinyModelCut, sampleShape: [24, 24, 3] }), source);
 });
 

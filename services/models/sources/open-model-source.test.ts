@@ -70,7 +70,7 @@ test('a tfjs layers-model exported by Thaw restores its classes and backbone out
   assert.match(warnings?.join('\n') ?? '', /^.*training-only .*flip.*\n.*not pinned/);
 });
 
-test('a trained model folder is loaded from model.json if present, and otherwise from graph.json', async (context) => {
+test("a model saved in Thaw's native format loads from its graph.json and model.safetensors", async (context) => {
   const baseDirectory = await temporaryFolder(context);
   const graph = layerChain([4, 4, 3], ['conv', 'Conv2D', { filters: 2, kernel_size: 1 }], ['last', 'ReLU']);
   const weights = randomWeights(graph);
@@ -89,7 +89,7 @@ test('a trained model folder is loaded from model.json if present, and otherwise
   assert.equal(await open(), null);
 });
 
-test('a trained text model without a config.json is rejected', async (context) => {
+test('loading a text model that Thaw saved fails if its config.json is missing', async (context) => {
   const baseDirectory = await temporaryFolder(context);
   const { graph } = chain('x', [['Embedding', { input_dim: 10, output_dim: 4 }]], [6]);
   await writeFiles(baseDirectory, { 'model/graph.json': JSON.stringify(graph), 'model/model.safetensors': '' });
@@ -99,7 +99,7 @@ test('a trained text model without a config.json is rejected', async (context) =
   });
 });
 
-test('copying a trained model folder includes only the files needed to load the model', async (context) => {
+test('the files needed to reload a trained model exclude its report and its ONNX export', async (context) => {
   const folder = await temporaryFolder(context);
   const wanted = ['chat_template.jinja', 'config.json', 'model.safetensors', 'vocab.txt'].map(
     (name) => `net/model/${name}`,

@@ -19,7 +19,7 @@ test("a pretrained head for the same task is reused, in the job's class order", 
   assert.notEqual(digest, source.digest);
 });
 
-test('the pretrained head is dropped for another task, other classes or extra head layers', () => {
+test('a pretrained head is not reused if the job has a different task, class list or head architecture', () => {
   for (const other of [{ labels: 'answers' }, { classes: ['O', 'B-LOC', 'I-LOC'] }, { hasOwnLayers: true }] as const)
     assert.equal(withPretrainedHead(source, { ...learned, ...other }), source);
 });

@@ -7,11 +7,11 @@ const source = { ...builtinTopology('vgg16', [64, 64, 3]), weights: new Map(), d
 const head = (isOfTokens: boolean) => (isOfTokens ? [] : [{ dropout: { rate: 0.5 } }]);
 const wishes = { stride: 8, microBatch: 1, layers: [], head };
 
-test("a dense prediction head that needs stride 8 is attached to VGG16's last stride-8 layer", () => {
+test('a dense prediction head is attached to the last VGG16 layer with the resolution it needs', () => {
   const { defaultCut, usualHead } = withGrid(source, wishes);
   assert.deepEqual([defaultCut, usualHead], ['block4_conv3', head(false)]);
 });
 
-test('a backbone is rejected if all its feature maps are coarser than the dense prediction head needs', () => {
+test('a dense prediction head is rejected if no backbone layer has a high enough resolution', () => {
   assert.throws(() => withGrid(source, { ...wishes, stride: 0.5 }), { code: 'HeadMismatch' });
 });

@@ -41,7 +41,7 @@ test('a backbone-only checkpoint loads although its tensor names lack the model 
   assert.equal(warnings, undefined);
 });
 
-test('a transformers model needs its image processor config', async (context) => {
+test('a transformers image model is rejected if its preprocessor_config.json is missing', async (context) => {
   await assert.rejects(openModelSource('file:.', { baseDirectory: await folderOf(context, siglip, new Map()) }), {
     code: 'NotSupported',
     message: /preprocessor_config\.json: .*not found/,

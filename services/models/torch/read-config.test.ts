@@ -52,7 +52,7 @@ test("preprocessing fields missing from a timm config get timm's defaults", () =
   assert.deepEqual(readTorchConfig(short, 'm').processor, { size: 224, preprocessing });
 });
 
-test('a ResNet config with a hidden size of 11 gives a bottleneck of 2 channels (11 / 4, rounded down)', () => {
+test("a ResNet's bottleneck width is a quarter of its hidden size, rounded down", () => {
   const { build } = readTorchConfig({ ...ofTransformers, depths: [1, 1, 1, 1], hidden_sizes: [11, 16, 24, 32] }, 'm');
   const narrow = build({ height: 32, width: 32 }).graph.layers.find(({ path }) => path.endsWith('conv2_block1_1_conv'));
   assert.equal(narrow?.config.filters, 2);

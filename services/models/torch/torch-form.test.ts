@@ -30,7 +30,7 @@ it('a timm export sets img_size if the weights depend on the image size', () => 
   assert.deepEqual(config, { architecture: 'vit_tiny_patch16_224', model_args: { img_size: [64, 96] } });
 });
 
-it('a model whose layers match no timm or transformers architecture gets no config for that library', () => {
+it('no timm or transformers config is generated for a model that the library cannot build', () => {
   assert.equal(timmForm(mobilenetV2(size)), null);
   assert.equal(timmForm(timmGraph('resnet18')({ ...size, classes: undefined })), null);
   assert.equal(transformersClassForm(timmGraph('resnet18d')(size)), null);

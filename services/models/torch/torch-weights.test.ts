@@ -31,7 +31,7 @@ test("loading PyTorch weights ignores tensors that are known to be unused, such 
   assert.equal(readTorchWeights({ ...built, unused: /^pooler\./ }, tensors, 'it').size, built.stored.size);
 });
 
-test('loading Swin for a small image keeps the center of the relative position bias table', () => {
+test('Swin weights load at a smaller image size by center-cropping the relative position bias', () => {
   const tensors = new Map(syntheticTensors(swin({ height: 12, width: 12 })));
   const name = [...tensors.keys()].find((one) => one.endsWith('bias_table')) as string;
   tensors.set(name, { shape: [25, 1], data: Float32Array.from({ length: 25 }, (_, i) => i) });

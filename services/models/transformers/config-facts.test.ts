@@ -54,7 +54,7 @@ test('BERT uses a second token type for text pairs only if type_vocab_size is at
   assert.deepEqual(types(3), [3, true]);
 });
 
-test('each family applies dropout where transformers does, at the rates in its config', () => {
+test('models such as BERT and GPT-2 take their dropout rates from the transformers config', () => {
   const rates = { hidden_dropout_prob: 0.2, attention_probs_dropout_prob: 0.3, drop_path_rate: 0.4, patch_size: 8 };
   const distilbert = {
     model_type: 'distilbert',

@@ -34,7 +34,7 @@ async function opened(context: TestContext, { config, tensors = {}, ...options }
   return openModelSource('file:.', { baseDirectory: folder, ...options });
 }
 
-test('a BERT without pooler weights gets a new pooler layer in its default head', async (context) => {
+test('a BERT checkpoint without a pooler gets a newly initialized one for fine-tuning', async (context) => {
   const { graph, preprocessing, usualHead, ownHead } = await opened(context, {});
   assert.deepEqual([inputShapeOf(graph), preprocessing, ownHead], [[128], { tokens: 128 }, undefined]);
   assert.deepEqual(usualHead, [{ dense: { units: 2, activation: 'tanh', useBias: true } }]);
@@ -89,7 +89,7 @@ test('a loaded text model reports its weight digest, dropout rate and EOS token'
   assert.deepEqual([digest, dropout?.mixed, tokenizer?.endId], [digestOfModel(graph, weights), 0.25, 7]);
 });
 
-test('a BERT trained without token type embeddings is exported with all-zero token type embeddings', () => {
+test('BERT export fills in zeros for token type embeddings that the trained model does not have', () => {
   const facts = transformerFacts(bert, 'a test') as TextFacts;
   const written = (separator?: number) => {
     const graph = textGraph(facts, { sequenceLength: 8, isPooled: false, separator });

@@ -57,7 +57,7 @@ it('each pooling mode is recognized in both the pooling_mode and the pooling_mod
   }
 });
 
-it('the pooling config is downloaded from its subfolder on the Hub', async (context) => {
+it('the pooling config of a sentence-transformers model is downloaded from the Hub', async (context) => {
   const hub = await smallHub(asFiles(usual));
   context.after(hub.close);
   const cacheDirectory = await temporaryFolder(context);

@@ -48,7 +48,7 @@ test('the tokenizer comes from tokenizer.json, or is built from vocab.txt', asyn
   await assert.rejects(found(context, { 'tokenizer.json': '{}' }), missing('tokenizer_config\\.json'));
 });
 
-test('chat_template.jinja is merged into a tokenizer config that has no chat template', async (context) => {
+test('a tokenizer without a chat template in its config gets the one from chat_template.jinja', async (context) => {
   const files = { 'tokenizer.json': '{}', 'chat_template.jinja': 'new' };
   const templateOf = async (config: object): Promise<unknown> => {
     const { tokenizer } = await found(context, { ...files, 'tokenizer_config.json': JSON.stringify(config) });
@@ -58,7 +58,7 @@ test('chat_template.jinja is merged into a tokenizer config that has no chat tem
   assert.deepEqual(await templateOf({ chat_template: 'old' }), { chat_template: 'old' });
 });
 
-test("the EOS token is the first valid ID in the config's eos_token_id", () => {
+test("the EOS token is the first non-negative integer in the config's eos_token_id", () => {
   const ids = [0, [-1, 7, 8], null, 1.5].map((eos_token_id) => eosTokenIdIn({ eos_token_id }));
   assert.deepEqual(ids, [{ endId: 0 }, { endId: 7 }, {}, {}]);
 });

@@ -38,7 +38,7 @@ it('the operator keeps the final status of an ended job after the coordinator di
   }
 });
 
-it("the operator discards a coordinator's Waiting status when that coordinator disconnects", async (context) => {
+it('the operator stops reporting a job as waiting for data once its coordinator disconnects', async (context) => {
   const { link, news } = await hungUpAfter(context, { state: 'Waiting', reason: 'NotUploaded', message: 'photos' });
   await once(news, 'changed');
   assert.deepEqual(link.facts(), { reported: null, isReachable: false });

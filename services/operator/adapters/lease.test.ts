@@ -51,7 +51,7 @@ describe('the operator that holds the leader lease', () => {
     assert.equal(await secondsHeld(refused), 20, 'no refusal but a conflict ends it early');
   });
 
-  it('gives up the lease 20 s after the last successful renewal if later renewal requests hang', async () => {
+  it('gives up the lease if its renewal requests hang', async () => {
     const hangs = (second: number) => (second < 40 ? Promise.resolve() : new Promise<void>(() => undefined));
     assert.equal(await secondsHeld(hangs), 60, 'the last renewal was after 40 s, and others wait for 30 s');
   });
@@ -111,7 +111,7 @@ describe('acquiring the leader lease', () => {
     );
   });
 
-  it('writes nothing while the lease cannot be read', async () => {
+  it('does not overwrite a lease that the operator is forbidden to read', async () => {
     const { api, take, ending } = aLeaseOf('another');
     api.refuses = (request) => (request.startsWith('/') ? new ApiRefusal(403, 'Forbidden', 'forbidden') : null);
     const taking = take();

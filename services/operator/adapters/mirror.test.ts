@@ -119,7 +119,7 @@ const quietly = (api: object, labelSelector?: string) =>
     signal: controller.signal,
   });
 
-it('the object cache includes its label selector in both list and watch requests', async () => {
+it("the operator's Kubernetes object cache applies its label selector to list and watch requests", async () => {
   const asked: string[] = [];
   const api = {
     async get(path: string) {
@@ -140,7 +140,7 @@ it('the object cache includes its label selector in both list and watch requests
   ]);
 });
 
-it("the object cache's periodic relist does not replace objects with older versions", async (context) => {
+it("a periodic refresh of the operator's object cache does not overwrite newer objects", async (context) => {
   let now = 0;
   context.mock.method(performance, 'now', () => now);
   const lists = [
@@ -164,7 +164,7 @@ it("the object cache's periodic relist does not replace objects with older versi
   assert.deepEqual(held, ['a 1, b 2', 'a 1, b 2', 'a 12, c 13', 'a 2']);
 });
 
-it("the object cache's retry delay doubles up to 30 s, and resets after a successful list request", async (context) => {
+it("the operator's object cache retries failed API requests with exponential backoff", async (context) => {
   context.mock.method(Math, 'random', () => 1);
   context.mock.timers.enable({ apis: ['setTimeout'] });
   // A function that was imported by its name is replaced, and put back, only by this call.

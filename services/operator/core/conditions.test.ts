@@ -130,7 +130,7 @@ describeCondition('SlowExchange', [
   ['whose gradient exchange is slow', { says: { slowExchange } }, 'True ExchangeDominates'],
 ]);
 
-it('only a training job with a slow gradient exchange has the condition SlowExchange', () => {
+it('the SlowExchange condition is absent if gradient exchange is fast or the job is not training', () => {
   for (const facts of [{}, { ...suspended, says: { slowExchange } }, { says: { slowExchange, state: 'Succeeded' } }]) {
     assert.ok(reconcile(someFacts(facts)).status.conditions.every(({ type }) => type !== 'SlowExchange'));
   }

@@ -10,14 +10,14 @@ const resting = { replicas: { broker: 0, coordinator: 0, trainer: 0 }, pods: [],
 const pause = '{"stage":0,"epochs":1,"comparedBy":"loss"}';
 const foreign = (changes: SomeFacts) => reconcile(someFacts({ isForeign: true, says: null, ...changes }));
 
-it("a job's credentials Secret is renewed only while the job has no pods", () => {
+it("a job's credentials are not rotated while any of its pods exist", () => {
   assert.equal(reconcile({ ...someFacts(resting), deployments: new Map() }).needsCredentials, true);
   assert.equal(reconcile(someFacts(resting)).needsCredentials, true);
   assert.equal(reconcile(someFacts({ ...resting, pods: [aPod('broker')] })).needsCredentials, false);
   assert.equal(reconcile(someFacts()).needsCredentials, false);
 });
 
-it('a job started by another operator is restarted with new credentials', () => {
+it('an operator that takes over a running job restarts it with new credentials', () => {
   const steps: readonly SomeFacts[] = [
     {},
     { replicas: { trainer: 0 }, pods: [aPod('broker'), aPod('coordinator')] },
@@ -34,7 +34,7 @@ it('a job started by another operator is restarted with new credentials', () => 
   assert.deepEqual(seen, ['0 1 1 false', '0 0 1 false', '0 0 0 false', '0 0 0 false', '0 1 1 true']);
 });
 
-it('a suspended, paused or cancelled job from another operator stays stopped', () => {
+it('a new operator does not restart a job that is suspended, paused or cancelled', () => {
   const status = { ...reconcile(someFacts()).status, paused: { at: pause, isTrained: false } };
   const jobs = {
     Suspended: aJob({ suspend: true }),
@@ -48,11 +48,11 @@ it('a suspended, paused or cancelled job from another operator stays stopped', (
   }
 });
 
-it('a job whose Deployments were deleted gets a new Secret before the Deployments are recreated', () => {
+it('a job gets new credentials if its Deployments have to be recreated', () => {
   assert.equal(reconcile({ ...someFacts({ says: null }), deployments: new Map() }).needsCredentials, true);
 });
 
-it('the operator does not take over a finished job from another operator', () => {
+it('a new operator leaves a finished job untouched', () => {
   const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));
   assert.equal(foreign({ job: aJob({}, status) }).takesOver, false);
 });

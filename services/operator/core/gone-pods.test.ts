@@ -73,12 +73,12 @@ for (const [what, gone, reason] of cases) {
   });
 }
 
-it('a pod stuck in Terminating is not yet considered lost 20 seconds after its grace period', () => {
+it('a pod that is only slightly past its termination grace period is not considered lost', () => {
   const { pods, gone } = partitionByLiveness([pod('trainer', running, at(-20)), pod('trainer', running, at(20))], now);
   assert.deepEqual([pods.length, gone.length], [2, 0]);
 });
 
-describe('a job whose broker is lost with its node', () => {
+describe('a job whose broker runs on a failed node', () => {
   const { gone } = partitionByLiveness([pod('broker', running, at(-40))], now);
   const next = aPod('broker', { isReady: false, isRunning: false });
 
@@ -90,7 +90,7 @@ describe('a job whose broker is lost with its node', () => {
     assert.deepEqual(replicas, { broker: 1, coordinator: 1, trainer: 2 });
   });
 
-  it('does not fail, however often its trainers restart with BrokerLost', () => {
+  it('does not fail while its trainers keep restarting because the broker is unreachable', () => {
     const problem = { reason: 'BrokerLost', message: 'not reachable for 600 s' };
     const trainer = aPod('trainer', {
       isReady: false,
@@ -114,7 +114,7 @@ describe('trainers that are evicted one after the other', () => {
   const stateWith = (gone: SomeFacts['gone'], pods = [aPod('coordinator')]) =>
     reconcile(someFacts({ gone: gone ?? [], pods, says: { trainersReady: 0, state: 'Gathering' } })).status.state;
 
-  it('fail the job after seven evictions in a row for exceeding a resource limit soon after startup', () => {
+  it('fail their job if they keep exceeding a resource limit soon after startup', () => {
     assert.equal(stateWith(evicted(overLimit, 7)), 'Failed');
     assert.equal(stateWith(evicted(overLimit, 6)), 'Gathering');
     assert.equal(stateWith(evicted(overLimit, 7), [aPod('trainer')]), 'Gathering', 'another one is at work');
@@ -153,7 +153,7 @@ it('a pod stuck in Terminating is considered lost 30 seconds after its grace per
   assert.deepEqual(lost, [0, 1]);
 });
 
-it('terminated pods are sorted newest first, by their last reported timestamp', () => {
+it("the operator lists a job's terminated pods newest first", () => {
   const evicted = ended('Evicted', 'no room');
   const terminated = { exitCode: 1, finishedAt: at(-10) };
   const pods = [
@@ -185,7 +185,7 @@ it('a pod on an unresponsive node is reported as NodeLost', () => {
   ]);
 });
 
-it('a pod that failed with OutOfcpu is not reported as exceeding its own resource limit', () => {
+it('a pod rejected because its node is out of CPU is not reported as exceeding its own limit', () => {
   const pods = ['Evicted', 'OutOfcpu'].map((reason) => pod('trainer', ended(reason, 'usage exceeds the limit')));
   assert.deepEqual(
     partitionByLiveness(pods, now).gone.map(({ isOverLimit }) => isOverLimit),

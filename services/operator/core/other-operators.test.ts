@@ -26,7 +26,7 @@ for (const [what, other, isLeft] of [
   });
 }
 
-it('an operator does not mistake its own Deployment for another operator in its namespace', () => {
+it('an operator does not mistake itself for a competing operator', () => {
   assert.equal(isLeftToOther('team', 'team', [operator('team', {})]), false);
 });
 

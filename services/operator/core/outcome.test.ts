@@ -26,14 +26,14 @@ for (const [what, reason, isEnd] of [
   });
 }
 
-it('a JobInvalid error fails the job only if it comes from the current coordinator', () => {
+it('a JobInvalid error from a trainer or a replaced coordinator does not fail the job', () => {
   assert.equal(endWith('JobInvalid', { isRunning: true }), null, 'started again');
   assert.equal(endWith('JobInvalid', { isDeleting: true }), null, 'replaced');
   assert.equal(endWith('JobInvalid', {}, { says: {} }), null, 'another one answers');
   assert.equal(endWith('JobInvalid', { role: 'trainer' }), null, 'a trainer');
 });
 
-it('a job with no ready trainer fails after a trainer crashes at startup seven times in a row', () => {
+it('a job fails if a trainer keeps crashing at startup and no other trainer is ready', () => {
   const failing = { role: 'trainer', isReady: false, restarts: 6, exitedSoonAfterStart: true } as const;
   const ended = (pod: Partial<PodFacts>, reason = 'EngineUnavailable', trainersReady = 0): string | null => {
     const problem = { reason, message: 'no library' };
@@ -54,7 +54,7 @@ it('a job with no ready trainer fails after a trainer crashes at startup seven t
   }
 });
 
-it('a Failed condition with status False does not end a job', () => {
+it('a job is not treated as failed just because its status lists the condition Failed=False', () => {
   const job = aJob({}, { conditions: [{ type: 'Failed', status: 'False' }] } as never);
   assert.equal(outcomeOf(someFacts({ job })), null);
 });
@@ -66,7 +66,7 @@ it('a job fails as soon as it reaches activeDeadlineSeconds', () => {
   assertMatches(after(150)?.message, /activeDeadlineSeconds.*100/);
 });
 
-it('a cancelled job ends immediately if it has no coordinator to save a checkpoint', () => {
+it('a cancelled job ends immediately if its coordinator is not running', () => {
   const job = annotated({ [annotations.cancelled]: '' });
   const [without, withOne] = [0, 1].map((coordinator) => outcomeOf(someFacts({ job, replicas: { coordinator } })));
   assertMatches([without, withOne], [{ type: 'Failed', reason: 'Cancelled', message: /user/ }, null]);
@@ -81,7 +81,7 @@ it('a job fails when seven trainers in a row are evicted for exceeding their res
   assert.equal(endAfter(...six, aGonePod('trainer'), over), undefined);
 });
 
-it('a cancelled or failed job reports the original cancellation or failure message', () => {
+it('a job that has been cancelled or has failed reports why', () => {
   const job = annotated({ [annotations.cancelled]: 'enough' });
   assert.equal(outcomeOf(someFacts({ job, replicas: { coordinator: 0 } }))?.message, 'enough');
   const end = { type: 'Failed', reason: 'NonFinite', message: 'the loss is NaN' };

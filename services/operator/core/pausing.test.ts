@@ -28,7 +28,7 @@ describe('a trial of a sweep', () => {
     assert.deepEqual([status.state, status.paused, replicas.coordinator], ['Paused', pausing.status.paused, 0]);
   });
 
-  it('omits the score from its paused status if it has no validation result', () => {
+  it('reports no score if it is paused without a validation result', () => {
     const unjudged = { ...says, standing: { ...standing, hasValue: false } };
     const { status } = reconcile(someFacts({ job: aTrial(pauseAt(3)), says: unjudged }));
     assert.deepEqual(status.paused, { at: pauseAt(3), isTrained: false });
@@ -38,7 +38,7 @@ describe('a trial of a sweep', () => {
     ['to a later epoch', pauseAt(9)],
     ['to its end', null],
   ] as const) {
-    it(`resumes and trains ${what} when the sweep unpauses it`, () => {
+    it(`continues training ${what} when the sweep unpauses it`, () => {
       const { status, replicas } = reconcile(someFacts({ ...noPods, job: aTrial(next, pausing.status) }));
       assert.deepEqual([status.paused, replicas.coordinator], [undefined, 1]);
       const resumed = reconcile(someFacts({ job: aTrial(next), says: { ...says, standing: null } }));
@@ -46,7 +46,7 @@ describe('a trial of a sweep', () => {
     });
   }
 
-  it('tells the coordinator through THAW_JOB_OVERRIDES at which epoch to pause next', () => {
+  it('passes the epoch of its next pause on to its coordinator', () => {
     const name = 'THAW_JOB_OVERRIDES';
     const container = { name: 'coordinator', env: [{ name, value: `{"pause":${pauseAt(3)}}` }] };
     const held = { spec: { template: { spec: { containers: [container] } } } } as unknown as Deployment;

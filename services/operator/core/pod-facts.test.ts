@@ -41,7 +41,7 @@ describe('the reported reason why a pod is not running', () => {
     assert.deepEqual(problem(unscheduled(message, 'SchedulingGated')), { reason: 'WaitingForQuota', message });
   });
 
-  it('names the memory request setting of the job if no node has enough memory for a trainer', () => {
+  it("points to the job's memory request if no node has enough memory for a trainer", () => {
     const trainer = { ...metadata, labels: { [labels.role]: 'trainer' } };
     const status = unscheduled('0/1 nodes are available: 1 Insufficient memory.');
     const containers = [{ name: 'trainer', resources: { requests: { cpu: '1', memory: '2Gi' } } }];
@@ -55,7 +55,7 @@ describe('the reported reason why a pod is not running', () => {
     assert.match(found?.message ?? '', /memory\.; .*memory: 2Gi.*spec\.trainers\.resources\.requests\.memory /);
   });
 
-  it('names the missing PersistentVolumeClaim if the user supplied that claim', () => {
+  it('names a user-supplied PersistentVolumeClaim that does not exist', () => {
     const lacking = (claimName: string) => {
       const status = unscheduled(`0/1 nodes are available: persistentvolumeclaim "${claimName}" not found. not found`);
       const spec = { volumes: [{ persistentVolumeClaim: { claimName } }] };
@@ -78,26 +78,26 @@ describe('the reported reason why a pod is not running', () => {
     });
   });
 
-  it("is the kubelet's image pull error", () => {
+  it("is the kubelet's error if the image cannot be pulled", () => {
     const [reason, message] = ['ErrImageNeverPull', 'Container image "thaw:none" is not present'];
     const containerStatuses = [aSidecar, waitingFor(reason, message)];
     assert.deepEqual(problem({ containerStatuses }), { reason, message });
   });
 
-  it('is the code and message of the Thaw error in the log', () => {
+  it('is the error that Thaw logged before the container exited', () => {
     const log = '{"level":30}\nerror [SourceNotFound] spec.data.source: file:nowhere does not exist\n{"level":30}';
     const message = 'spec.data.source: file:nowhere does not exist';
     assert.deepEqual(problem(ended(1, log)), { reason: 'SourceNotFound', message });
   });
 
-  it('is the last log lines if the container exited without a Thaw error', () => {
+  it('shows the end of the log if the container exited without logging an error code', () => {
     assertMatches(problem(ended(3, 'one\ntwo')), {
       reason: 'ContainerFailed',
       message: /code 3: one \/ two$/,
     });
   });
 
-  it("omits Thaw's routine log entries", () => {
+  it('leaves out info-level log lines', () => {
     const log =
       'rm":1,"msg":"plan"}\nKilled\n{"level":30,"msg":"directive"}\n{"level":40,"msg":"no \\"room\\""}\n{"level":30,"msg":"cut o';
     assertMatches(problem(ended(137, log))?.message, /code 137: Killed \/ no "room"$/);
@@ -147,7 +147,7 @@ it('the error for a quota that requires resource limits names the job fields tha
   );
 });
 
-it('a container exit counts as an early exit if the container ran for less than ten minutes', () => {
+it('a container that exits within ten minutes is classified as having stopped at startup', () => {
   const factsAfter = (finishedAt: string) => {
     const terminated = { exitCode: 0, startedAt: '2026-01-01T00:00:00Z', finishedAt };
     const containerStatuses = [{ name: 'coordinator', restartCount: 2, lastState: { terminated } }];
@@ -159,13 +159,13 @@ it('a container exit counts as an early exit if the container ran for less than 
   assert.deepEqual(factsAfter('2026-01-01T00:10:00Z'), [7000, 2, false]);
 });
 
-it("a pod's error message keeps all its lines, and is truncated to 1000 characters", () => {
+it("a pod's error message may span several lines but is limited to 1000 characters", () => {
   assert.equal(problem(ended(1, 'error [JobInvalid] one\ntwo\n'))?.message, 'one\ntwo');
   assert.equal(problem(unscheduled('x'.repeat(1000)))?.message, 'x'.repeat(1000));
   assert.equal(problem(unscheduled('x'.repeat(1001)))?.message, `${'x'.repeat(999)}…`);
 });
 
-it('a Deployment is reported as PodsRefused only if its ReplicaFailure condition is True', () => {
+it('a Deployment that cannot create its pods is reported with the reason PodsRefused', () => {
   const refusal = (type: string, status: string) => {
     const conditions = [{ type, status, message: 'a webhook says no' }];
     return deploymentFacts({ apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: {}, status: { conditions } })
@@ -185,7 +185,7 @@ it('no problem is reported for a starting pod or a restarted sidecar', () => {
   assert.equal(problem({ containerStatuses: [sidecar, { name: 'coordinator', restartCount: 0 }] }), null);
 });
 
-it('a pod that is already scheduled does not count as waiting for the workspace volume', () => {
+it('a pod that has been assigned a node is not reported as waiting for its PersistentVolumeClaim', () => {
   const spec = { nodeName: 'node-7', volumes: [{ persistentVolumeClaim: { claimName: 'thaw' } }] };
   assert.equal(podFacts({ apiVersion: 'v1', kind: 'Pod', metadata, spec }).awaitsWorkspace, false);
 });
@@ -204,7 +204,7 @@ it('the message for an unschedulable pod suggests only the fixes that apply to t
   );
 });
 
-it('a Pending pod is reported as WaitingForVolume if PodReadyToStartContainers is still False after 20 s', () => {
+it('a pod whose sandbox is slow to become ready is reported as WaitingForVolume', () => {
   const reason = (sandbox: string, now: number) => {
     const conditions = [{ type: 'PodReadyToStartContainers', status: sandbox }];
     const status = { phase: 'Pending', startTime: '1970-01-01T00:00:00Z', conditions };
@@ -221,7 +221,7 @@ it("a failed pod's message shows the last three log lines, without TensorFlow's 
   assertMatches(problem(ended(3, log))?.message, /code 3: two \/ three \/ four$/);
 });
 
-it("a pod's readiness depends only on its Ready condition", () => {
+it('a pod counts as ready if its Ready condition is True', () => {
   const isReady = (status: string) => {
     const conditions = [
       { type: 'PodScheduled', status: 'True' },

@@ -167,7 +167,7 @@ describe('the Kueue quota of a job', () => {
   }
 });
 
-describe('a Kueue-managed job that requests more trainers', () => {
+describe('a Kueue-managed job that needs more quota', () => {
   const cases: readonly [what: string, situation: Situation, scale: number | null, pods: number, said: RegExp][] = [
     [
       'keeps training while it requests quota',
@@ -216,20 +216,20 @@ describe('a Kueue-managed job that requests more trainers', () => {
     });
   }
 
-  it('is suspended if an eviction leaves quota for fewer than trainers.min', () => {
+  it('is suspended if Kueue takes back so much quota that fewer than trainers.min can run', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4, min: 3 } });
     assert.deepEqual(decided({ replicas: 4, working: 4, more: [evicted], facts: { job } }).request, {
       kind: 'suspend',
     });
   });
 
-  it('scales down and keeps training if an eviction leaves quota for trainers.min', () => {
+  it('scales down and keeps training if the remaining quota still covers trainers.min', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4, min: 2 } });
     const { request } = decided({ replicas: 4, working: 4, more: [evicted], facts: { job } });
     assert.deepEqual(request, { kind: 'scale', replicas: 2 });
   });
 
-  it('autoscales beyond its current quota only if Kueue allows the job to grow', () => {
+  it('is autoscaled up only if Kueue allows the job to grow', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, autoscale: {} } });
     const says = { advice: { trainers: 4 } as CoordinatorStatus['advice'] };
     const rescale = (canGrow: boolean) => decided({ replicas: 2, first: { canGrow }, says, facts: { job } }).rescale;

@@ -43,7 +43,7 @@ describe('a job in a Kueue queue', () => {
     assert.deepEqual([needsObjects, replicas], [true, { broker: 1, coordinator: 1, trainer: 0 }]);
   });
 
-  it('runs all its trainers once the queue label is removed, regardless of its Workload', () => {
+  it('is no longer limited by Kueue once its queue label is removed', () => {
     for (const workload of [{}, { ...admitted, trainers: 1 }]) {
       const { status, request } = decided(inQueue(workload, null));
       assert.deepEqual([status.state, status.trainers.readyOfWanted, request], ['Training', '2/2', null]);

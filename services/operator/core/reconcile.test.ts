@@ -19,7 +19,7 @@ function after(facts: Facts, changes: SomeFacts, seconds: number): Facts {
 }
 
 describe('a starting job', () => {
-  it('gets its workspace volume only after the broker is running and the coordinator pod is waiting', () => {
+  it('does not get its workspace volume until its broker is running and its coordinator needs it', () => {
     const needs = (isRunning: boolean, awaitsWorkspace: boolean, job = aJob()): boolean => {
       const pods = [aPod('broker', { isRunning }), aPod('coordinator', { isRunning: false, awaitsWorkspace })];
       return reconcile(someFacts({ job, pods, says: null })).needsWorkspace;
@@ -57,7 +57,7 @@ describe('a starting job', () => {
     assert.equal(blocked({ says: { state: 'Gathering', trainersReady: 0 } }), 'False Gathering');
   });
 
-  it('still reports that its dataset is not uploaded while the coordinator restarts', () => {
+  it('shows a missing dataset upload as the reason while its coordinator keeps restarting', () => {
     const again = (reason: string): string => {
       const pod = aPod('coordinator', { isReady: false, restarts: 2, problem: { reason, message: 'why' } });
       return condition(reconcile(someFacts({ says: null, pods: [aPod('broker'), pod] })).status, 'Running');
@@ -109,7 +109,7 @@ describe('a job with the same name as a deleted job', () => {
   });
 });
 
-describe('unschedulable trainers', () => {
+describe('Pending trainer pods', () => {
   const problem = { reason: 'Unschedulable', message: '1 Insufficient cpu' };
   const pending = aPod('trainer', { isReady: false, isRunning: false, problem });
   const placed = aPod('trainer', { isReady: false });
@@ -121,13 +121,13 @@ describe('unschedulable trainers', () => {
   };
   const one = { kind: 'scale', replicas: 1 };
 
-  it('stay Pending while training starts with the trainers that were scheduled', () => {
+  it('do not prevent the scheduled trainers from starting to train', () => {
     assert.deepEqual(asked([placed, pending]), [one, 2]);
     assert.deepEqual(asked([placed, pending], { trainersAsked: 1 }), [null, 2]);
     assert.deepEqual(asked([placed, pending], { trainersAsked: 1, state: 'Training' }), [{ ...one, replicas: 2 }, 2]);
   });
 
-  it('do not delay the start of training while they wait for quota', () => {
+  it('do not hold up the other trainers while waiting for quota', () => {
     const held = { ...pending, problem: { reason: 'WaitingForQuota', message: 'Scheduling is blocked' } };
     assert.deepEqual(asked([placed, held]), [one, 2]);
   });
@@ -142,7 +142,7 @@ describe('unschedulable trainers', () => {
 });
 
 describe('trainer scaling', () => {
-  it('sends the new count to the coordinator and adds pods immediately', () => {
+  it("adds pods immediately when the job's replica count is raised", () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4 } });
     const { request, replicas, status } = reconcile(someFacts({ job }));
     assert.deepEqual(request, { kind: 'scale', replicas: 4 });
@@ -165,7 +165,7 @@ describe('trainer scaling', () => {
     assert.equal(replicas({ says: { trainersAsked: 1, trainersWanted: 1, trainersReady: 1 }, pods }), 1);
   });
 
-  it('reduces the trainer pods to the maximum that the coordinator allows', () => {
+  it('removes the pods that exceed the number of trainers the job can use', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 3 } });
     const pods = [aPod('coordinator'), aPod('trainer'), aPod('trainer', { isReady: false })];
     const says = { trainersAsked: 3, trainersMax: 1, trainersWanted: 1, trainersReady: 1 };
@@ -202,8 +202,8 @@ describe('trainer scaling', () => {
   });
 });
 
-describe('an unreachable coordinator', () => {
-  it('leaves the trainer count unchanged and sets Running to Unknown', () => {
+describe('a job whose coordinator is unreachable', () => {
+  it('keeps its trainers and has its Running condition set to Unknown', () => {
     const gone = { ...someFacts(), coordinator: { ...someFacts().coordinator, isReachable: false } };
     const { replicas, status } = reconcile({ ...gone, pods: gone.pods.filter(({ role }) => role === 'trainer') });
     assert.equal(replicas.trainer, 2);
@@ -211,7 +211,7 @@ describe('an unreachable coordinator', () => {
     assert.equal(status.state, 'Unreachable');
   });
 
-  it('sets the state of a previously running job to Unreachable', () => {
+  it('is reported as Unreachable if it was running before', () => {
     const { status } = reconcile(after(someFacts(), { says: null }, 1));
     assert.deepEqual([status.state, condition(status, 'Running')], ['Unreachable', 'Unknown CoordinatorUnreachable']);
   });
@@ -239,7 +239,7 @@ describe('suspending a job', () => {
     );
   });
 
-  it('stops the coordinator immediately if the job has never run', () => {
+  it('does not wait for a checkpoint if training has not started yet', () => {
     const { replicas } = reconcile(
       someFacts({ job, says: null, pods: [aPod('coordinator')], replicas: { trainer: 0 } }),
     );
@@ -284,14 +284,14 @@ describe('a job that ends', () => {
     assert.deepEqual(reconcile(later).replicas, { trainer: 0, coordinator: 0, broker: 1 });
   });
 
-  it('is deleted after ttlSecondsAfterFinished, and only when every pod is gone', () => {
+  it('is deleted once ttlSecondsAfterFinished has passed and its pods are gone', () => {
     const job = aJob({ ttlSecondsAfterFinished: 100 });
     const over = (seconds: number, pods = [] as Facts['pods']) =>
       reconcile(after(someFacts({ job, says }), { job, says: null, pods }, seconds)).isExpired;
     assert.deepEqual([over(99), over(100), over(100, [aPod('broker')])], [false, true, false]);
   });
 
-  it('fails with DeadlineExceeded based on its active time, excluding suspensions', () => {
+  it('does not count time spent suspended toward activeDeadlineSeconds', () => {
     const job = aJob({ activeDeadlineSeconds: 100 });
     const ran = after(someFacts({ job }), { job: aJob({ activeDeadlineSeconds: 100, suspend: true }) }, 60);
     const paused = { ...ran, pods: [], deployments: new Map() };

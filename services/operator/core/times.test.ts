@@ -113,7 +113,7 @@ test("a job's status omits the estimated remaining time if it rounds to zero sec
   assert.deepEqual(left, [undefined, '1s']);
 });
 
-test("a job's Running condition gets a new lastTransitionTime when the job starts cancelling", () => {
+test('cancelling a job updates the reason and lastTransitionTime of its Running condition', () => {
   const conditions = conditionsOf(someFacts({ now: startedAt, says: { state: 'Gathering' } }), null);
   const job = annotated({ 'thaw.dev/cancelled': '' }, aJob({}, { conditions } as never));
   const [running] = conditionsOf(someFacts({ job, now: startedAt + 500 * second }), null);

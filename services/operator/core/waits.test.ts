@@ -24,14 +24,14 @@ it("a job's status does not report an unreachable broker while the broker pod is
   assert.equal(decided('BrokerUnreachable', false)[1], 'Preparing');
 });
 
-it("a job's status does not report an unreachable broker just after the broker pod became ready", () => {
+it('a broker whose pod has just become ready gets a grace period before it is reported as unreachable', () => {
   const facts = someFacts({ replicas: { trainer: 0 } });
   const pods = [aPod('coordinator', { isReady: false }), aPod('broker', { readyAt: facts.now - 2000 })];
   const coordinator = { reported: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
   assert.equal(reconcile({ ...facts, pods, coordinator }).status.reason, undefined);
 });
 
-it("a job's status reports an unreachable broker once the broker pod has been ready for ten seconds", () => {
+it("a job's status reports a broker that is still unreachable ten seconds after its pod became ready", () => {
   const facts = someFacts({ replicas: { trainer: 0 } });
   const coordinator = { reported: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
   const reasonAfter = (milliseconds: number) =>

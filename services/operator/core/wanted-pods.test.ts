@@ -39,7 +39,7 @@ it('a starting job waits only for the trainers that fit in the resource quota', 
   );
 });
 
-it('suspending a job that has no coordinator pod scales the broker to zero at once', () => {
+it('suspending a job stops its broker at once if no coordinator pod is running', () => {
   const job = aJob({ suspend: true }, reconcile(someFacts()).status);
   const facts = someFacts({ job, pods: [aPod('broker')], says: null, replicas: { coordinator: 0, trainer: 0 } });
   assert.equal(wantedPods(facts, null).replicas.broker, 0);
@@ -54,7 +54,7 @@ it('a finished job gets no new Kubernetes objects and is not autoscaled', () => 
   assert.equal(reconcile(someFacts({ says, pods: [] })).isDone, false);
 });
 
-it('a cancelled job gets no workspace volume, and a finished job without a TTL is never deleted', () => {
+it('the operator neither creates a workspace for a cancelled job nor deletes a finished job without a TTL', () => {
   const pods = [aPod('broker'), aPod('coordinator', { awaitsWorkspace: true })];
   assert.equal(reconcile(someFacts({ job: cancelled, pods })).needsWorkspace, false);
   const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));

@@ -119,7 +119,7 @@ describe('a Kueue Workload', () => {
     ]);
   });
 
-  it('loses its admission and quota reservation when the operator releases it after an eviction', () => {
+  it('is no longer admitted once the operator has released its quota after an eviction', () => {
     const admission = { podSetAssignments: [{ name: 'trainer', count: 2 }] };
     const conditions = [reserved, is('Admitted'), is('Evicted', 'Preempted', 'for b'), is('PodsReady')];
     const { status } = withQuotaReleased({ ...aWorkload(), status: { conditions, admission } }, now);
@@ -202,17 +202,17 @@ describe('an extra Workload for more trainers', () => {
     it(what, () => assert.equal(queueFacts(urgent, first, [one])?.additions[0]?.isElsewhere, isElsewhere));
   }
 
-  it("is not allowed if a Kueue admission check assigned the job's trainers to specific nodes", () => {
+  it("is not allowed if Kueue has already pinned the job's trainers to specific nodes", () => {
     const canGrow = (workload: Workload) => queueFacts(urgent, workload)?.workload?.canGrow;
     assert.deepEqual([canGrow(first), canGrow(placed(first, 'spot', booked))], [true, false]);
     assert.equal(canGrow(placed(first, 'spot', [{ name: 'broker', annotations: { booking: 'one' } }])), true);
   });
 
-  it("causes no resource flavor mismatch while the job's original Workload is still pending", () => {
+  it("is not flagged as having the wrong resource flavor while the job's first Workload is pending", () => {
     assert.equal(queueFacts(urgent, aWorkload(), [placed(addition, 'spot')])?.additions[0]?.isElsewhere, false);
   });
 
-  it("is still tracked after the job's queue label is removed", () => {
+  it("stays associated with its job after the job's queue label is removed", () => {
     assert.equal(queueFacts(aJob(), undefined, [addition])?.additions.length, 1);
   });
 });

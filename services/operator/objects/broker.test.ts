@@ -58,7 +58,7 @@ it("a broker inherits its coordinator's scheduling settings and pull secrets, bu
   assert.deepEqual(podOf(undefined).containers[0]?.resources.limits, {});
 });
 
-it('a broker pod sets no runAsUser or fsGroup if podUsers is cluster', () => {
+it('a broker pod sets no runAsUser or fsGroup if the operator is set to let the cluster assign user IDs', () => {
   assert.equal(podOf(undefined).securityContext.fsGroup, 65_532);
   const { runAsUser, fsGroup } = podOf(undefined, { podUsers: 'cluster' }).securityContext;
   assert.deepEqual([runAsUser, fsGroup], [undefined, undefined]);

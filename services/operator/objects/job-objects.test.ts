@@ -111,7 +111,7 @@ test('a coordinator is configured with its job file, workspace, credentials and 
   assert.equal(coordinatorAddress(job), 'digits-0a1b2-coordinator.team.svc:7000');
 });
 
-test('a coordinator pod gets the configured resources and tolerations, and tolerates a lost node for 30 s', () => {
+test('a coordinator pod gets the configured resources and tolerations on top of the defaults', () => {
   const coordinator = { resources: { requests: { memory: '1Gi' }, limits: { cpu: 2 } }, tolerations: [{ key: 'own' }] };
   const { spec, container } = coordinatorOf({ coordinator });
   assert.deepEqual(
@@ -127,7 +127,7 @@ test('a coordinator pod gets the configured resources and tolerations, and toler
   assert.deepEqual(readable, ['job', 'certificates']);
 });
 
-test("a sweep trial's pause annotation is passed to the coordinator in an environment variable", () => {
+test("a sweep's request to pause a trial reaches the trial's coordinator in an environment variable", () => {
   const { job, deployment } = coordinatorOf();
   assert.equal(overridesTemplate(job, deployment), null);
   assert.equal(overridesTemplate(job, undefined), null);

@@ -108,7 +108,7 @@ describe("a trainer's disk request, limit and cache budget", () => {
   ];
   for (const [what, sizing, expected] of cases) it(what, () => assert.deepEqual(sized(sizing).disk, expected));
 
-  it('an invalid value for the operator setting trainerDiskMax is rejected', () => {
+  it('cannot be configured with a malformed trainerDiskMax setting', () => {
     assert.throws(() => settingsWith({ trainerDiskMax: '8GB' }), { code: 'SettingInvalid', message: /trainerDiskMax/ });
   });
 });

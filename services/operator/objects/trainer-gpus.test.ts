@@ -44,7 +44,7 @@ it('only GPU trainers tolerate the taint of GPU nodes', () => {
   assert.deepEqual(tolerated(0), [spot]);
 });
 
-it('a trainer keeps its GPU limit if the pod template sets runtimeClassName', () => {
+it("setting runtimeClassName in the pod template does not remove a trainer's GPU resource limit", () => {
   const spec = podSpec({ template: { spec: { runtimeClassName: 'nvidia' } } });
   assert.deepEqual([spec.runtimeClassName, spec.containers[0].resources.limits], ['nvidia', limits]);
 });

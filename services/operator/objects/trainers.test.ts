@@ -25,7 +25,7 @@ it('trainers mount the shared feature cache folder, but not the rest of the work
   assert.deepEqual(sharing('file:cache/team', 'ReadWriteOnce', 'own'), { mount, isBeside: false });
 });
 
-it('a shared cache folder named "..data" is mounted from the workspace, not mistaken for a parent path', () => {
+it('a shared cache folder whose name starts with two dots is mounted like any other workspace subfolder', () => {
   assert.deepEqual(sharing('file:..data').mount, {
     name: 'features',
     mountPath: '/workspace/..data',

@@ -67,7 +67,7 @@ it('the operator keeps the last status of a disconnected coordinator and reconne
   assert.deepEqual(again, { reported, isReachable: true });
 });
 
-it('the operator sends a scale, suspend or cancel request only once per coordinator state', async (context) => {
+it("the operator does not repeat a scale, suspend or cancel request until the coordinator's state changes", async (context) => {
   const { job, coordinator, links, heard } = await aLink(context);
   const askedTwice = async (what: Parameters<typeof links.send>[1]): Promise<string[]> => {
     await links.send(job, what);
@@ -87,7 +87,7 @@ it('the operator sends a scale, suspend or cancel request only once per coordina
   assert.deepEqual(await askedTwice({ kind: 'resume' }), []);
 });
 
-it('the operator reports a silent new coordinator as connecting for the first three seconds', async (context) => {
+it('the operator treats a new coordinator as still connecting until it responds or three seconds pass', async (context) => {
   let now = 5000;
   context.mock.method(performance, 'now', () => now);
   const { job, key, links, heard } = await aLink(context);

@@ -22,7 +22,7 @@ it("the operator replaces a job's Secret by deleting and recreating it", async (
   await assert.rejects(writeCredentials(keeping, aJob(), { key, now }), /digits-0a1b2-credentials .*finalizer/);
 });
 
-it("a job's Deployments are annotated with the fingerprint of the operator key", async () => {
+it("a job's Deployments are annotated with the fingerprint of the operator's master key", async () => {
   const made: KubernetesObject[] = [];
   const api = { create: async (object: KubernetesObject) => made.push(object) > 0 } as unknown as KubernetesApi;
   await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'thaw-system'), key });

@@ -72,7 +72,7 @@ function aPod(job: FineTuneJob, role: PodRole, more: Partial<Pod> = {}): Pod {
   return { apiVersion: 'v1', kind: 'Pod', metadata: metaOf(job, role, `${role}-pod`), status, ...more };
 }
 
-it("the operator creates a new job's Secret, Deployments and workspace volume in order", async (context) => {
+it("the operator creates a new job's Secret first, then its Deployments, then its workspace volume", async (context) => {
   const { api, job, start, untilReplicas, deployment, current } = await aCluster(context);
   const coordinator = await scriptedCoordinator(context, job);
   await start();
@@ -152,7 +152,7 @@ it('a recreated job does not start until the pods of the deleted job have termin
   assert.match(conditionOf(current() ?? job, 'Running')?.message ?? '', /terminating: trainer-pod$/);
 });
 
-it('a queued job has no objects until Kueue admits it, and then gets pods on the assigned nodes', async (context) => {
+it('a queued job gets its Deployments only after Kueue admits it, and runs on the assigned nodes', async (context) => {
   const { api, job, start, current, untilReplicas, deployment } = await aCluster(context);
   api.change(job, { metadata: inQueue });
   const flavor = { apiVersion: 'any', kind: 'ResourceFlavor', metadata: { name: 'spot', namespace: '' } };
@@ -167,7 +167,7 @@ it('a queued job has no objects until Kueue admits it, and then gets pods on the
   assert.deepEqual([pool('coordinator'), pool('broker')], ['spot', undefined]);
 });
 
-it('a job with credentials from another operator key is stopped and restarted with new credentials', async (context) => {
+it('a job whose credentials come from a different master key is restarted with new credentials', async (context) => {
   const { api, job, start, untilReplicas, deployment, replicas } = await aCluster(context);
   await makeObjects(api, job, { settings, key: operatorKey(Buffer.alloc(32, 2)) });
   for (const one of api.all('Deployment')) api.change(one, { spec: { replicas: 1 } });

@@ -41,7 +41,7 @@ it('a stale watch cache does not make the operator create or suspend a scheduled
   assert.equal(api.all<FineTuneJob>('FineTuneJob')[0]?.spec.suspend, true);
 });
 
-it('a recurring job deletes only its own oldest runs, regardless of list order', async () => {
+it('a recurring job deletes its oldest finished run, but never a run of another job', async () => {
   const own = ['digits-251231-020000', 'digits-251229-020000', 'digits-251230-020000'].map((name) => anEndedRun(name));
   const foreign = anEndedRun('digits-251201-020000', { ...job, metadata: { ...job.metadata, uid: 'another' } });
   const { names, look } = aCluster(...own, foreign);

@@ -86,7 +86,7 @@ test("a Kubernetes API path is built from an object's kind, namespace and name",
   assert.throws(() => pathOf('Node', null), /kind Node/);
 });
 
-test("a request rejected by the API server changes only the reason and message in the job's status", async () => {
+test("the operator adds an API server rejection to the job's status and preserves the rest of the status", async () => {
   const { written, writer } = aWriter();
   const before = statusOf(someFacts({ says: { state: 'Gathering' } }), null);
   await writer.refused(aJob({}, before), { reason: 'Forbidden', message: 'no' }, new Date(0));

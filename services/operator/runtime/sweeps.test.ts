@@ -109,7 +109,7 @@ it('the operator ignores a sweep that is being deleted or belongs to another ope
   assert.deepEqual([deleted.api.writes, foreign.api.writes], [[], []]);
 });
 
-it('a sweep retries a rejected trial job after two seconds, and clears its error on success', async (context) => {
+it("a sweep tries again to create a trial's job two seconds after the API server rejected it", async (context) => {
   const { api, time, loop, status } = aCluster(context);
   api.refuses = (request) => (request === 'create FineTuneJob' ? new ApiRefusal(403, '', 'a webhook says no') : null);
   await api.until(() => status()?.reason === 'Refused');
@@ -124,7 +124,7 @@ it('a sweep retries a rejected trial job after two seconds, and clears its error
   assert.notEqual(status()?.reason, 'Refused');
 });
 
-it('a sweep emits an event when it starts training, but not while its trial is pending', async (context) => {
+it('a sweep emits no event until one of its trials starts training', async (context) => {
   const { api, status } = aCluster(context);
   const told = () => api.all<KubernetesObject & { reason: string }>('Event').map(({ reason }) => reason);
   await api.until(() => api.all('FineTuneJob').length > 0);

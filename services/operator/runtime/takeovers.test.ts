@@ -43,7 +43,7 @@ it('taking over a job adds a network policy that lets the new operator reach the
   assert.deepEqual(made, ['digits-0a1b2-coordinator-from-one']);
 });
 
-it('an operator takes a job back from another operator only after the job is unchanged for five minutes', async () => {
+it('an operator may take a job back from another operator once the job has had no updates for five minutes', async () => {
   const { operator, time } = aCluster();
   const [one, two] = [operator('one'), operator('two')];
   await one.begin(job);
@@ -59,7 +59,7 @@ it('an operator takes a job back from another operator only after the job is unc
   assert.deepEqual([lostAfter(400), lostAfter(299), lostAfter(1), one.isForeign(later)], [true, true, false, true]);
 });
 
-it("an operator's record that another operator took over a job can be cleared", async () => {
+it('an operator no longer treats a job as taken over after dropping its in-memory state for that job', async () => {
   const { operator } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -70,7 +70,7 @@ it("an operator's record that another operator took over a job can be cleared", 
   assert.equal(one.isLost(job), false);
 });
 
-it('an operator that loses a long-running job to another operator does not take the job back at once', async () => {
+it('an operator recognizes that another operator took over a job, even after managing the job for a long time', async () => {
   const { operator, time } = aCluster();
   const one = operator('one');
   await one.begin(job);
@@ -82,7 +82,7 @@ it('an operator that loses a long-running job to another operator does not take 
   assert.equal(one.isLost(job), true);
 });
 
-it("an operator must take over a job if one of the job's Deployments does not name that operator", async () => {
+it("a job does not count as an operator's own until that operator has claimed all of its Deployments", async () => {
   const { operator, held } = aCluster();
   const one = operator('one');
   await one.finish(job);

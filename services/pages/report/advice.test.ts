@@ -224,7 +224,7 @@ test('the advice for an unconverged head is more epochs rather than more samples
   assert.deepEqual(adviceFor(ofHead, stagesOf(sloped(3, 2, { accuracy: 0.92 })))?.set, ['epochs=30']);
 });
 
-test('after a rollback, the report suggests augmentation if the model overfitted, or else a lower learning rate', () => {
+test('after a rollback, the report suggests augmentation if the model overfitted, and a lower learning rate if not', () => {
   const after = (loss: number) =>
     adviceFor(withStages({}, {}), stagesOf(sloped(1, 1), { ...sloped(1, loss), rolledBack: { toEpoch: 10 } }));
   assert.match(after(0.5)?.set?.join() ?? '', /^data.augment/);

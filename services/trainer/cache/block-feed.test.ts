@@ -11,7 +11,7 @@ const onGpu = { blocksAhead: 3, positionOf };
 const never = () => new Promise<never>(() => {});
 
 for (const stage of ['atEarly', 'atPixels'] as const) {
-  test(`a GPU trainer loads four batches at once, while a CPU trainer loads one (stage ${stage})`, async (context) => {
+  test(`a GPU trainer loads four batches at once, while a CPU trainer loads one (cache level: ${stage})`, async (context) => {
     const { aTrainer } = await aMachine(context);
     for (const [setup, expected] of [
       [onGpu, 4],
@@ -27,7 +27,7 @@ for (const stage of ['atEarly', 'atPixels'] as const) {
     }
   });
 
-  test(`prefetching yields the same features without loading a batch twice (stage ${stage})`, async (context) => {
+  test(`a trainer gets the same features from the same reads with and without prefetching (cache level: ${stage})`, async (context) => {
     const { aTrainer } = await aMachine(context);
     const [gpu, cpu] = [aTrainer({ ...onGpu, diskBytes: 0, bad: 5 }), aTrainer({ diskBytes: 0, bad: 5 })];
     assert.deepEqual(await gpu[stage].epoch(...range(30)), await cpu[stage].epoch(...range(30)));

@@ -50,7 +50,7 @@ test('a sample has the same features in any batch and with any cache size', asyn
   await fc.assert(property, { seed: 1, numRuns: 50 });
 });
 
-test('without a feature cache, each sample is still read only once per epoch', async () => {
+test('each sample is read only once per epoch, even without a feature cache', async () => {
   const { source, work } = aTrainer(0);
   const all = first(4096);
   const step = (number: number) => all.filter(({ index }) => index % 32 === number);
@@ -59,14 +59,14 @@ test('without a feature cache, each sample is still read only once per epoch', a
   assert.ok(work.blocks < (2.3 * all.length) / blockSize, `${work.blocks} blocks`);
 });
 
-test('feature extraction fills its batches to about 90% on a dataset of 20,000 samples', () => {
+test('feature extraction batches are on average about 90% full for a large dataset', () => {
   const all = first(20_000);
   const blocks = packBlocks(all, { blockSize, positionOf });
   assert.equal(new Set(blocks.flat()).size, all.length);
   assert.ok(all.length / (blocks.length * blockSize) > 0.89, `${blocks.length} blocks`);
 });
 
-test("a sample's position in a feature extraction batch does not depend on its file's modification time", () => {
+test("changing a file's modification time does not move its sample within a feature extraction batch", () => {
   assert.equal(new Set(first(50).map(positionsOf({ ids, contents: ids.map(() => 'same') }))).size, 1);
   const modifiedAt = (time: string) => first(50).map(positionsOf({ ids, stamps: ids.map(() => time) }));
   assert.deepEqual(modifiedAt('1'), modifiedAt('2'));

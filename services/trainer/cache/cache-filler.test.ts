@@ -33,7 +33,7 @@ for (const [engine, setup] of [
   ['CPU', {}],
   ['GPU', { positionOf, blocksAhead: 3 }],
 ] as const) {
-  test(`feature extraction on a ${engine} combines small groups of samples into full batches`, async (context) => {
+  test(`feature extraction on a ${engine} runs full batches even if samples are assigned a few at a time`, async (context) => {
     const { atEarly, loaded } = await (await aCluster(context))(setup);
     await atEarly.source.beginSharing(range(0, 15));
     for (let at = 0; at < 15; at += 3)
@@ -53,7 +53,7 @@ test("a trainer that takes over a lost trainer's feature extraction skips the fe
   assert.deepEqual(next.loaded, ['4,5,6,7']);
 });
 
-test('feature extraction uploads features from the local disk cache instead of recomputing them', async (context) => {
+test('a trainer copies features from its disk cache to the shared cache instead of recomputing them', async (context) => {
   const [onHost, root] = [await aCluster(context), await temporaryFolder(context)];
   await (await onHost({ root, sharedRoot: '' })).atEarly.fill(0, 1);
   const { atEarly, loaded } = await onHost({ root });
@@ -96,7 +96,7 @@ test('filling the cache skips features that another trainer stores in the meanti
   assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7']);
 });
 
-test("feature extraction caches an early layer's output even if a deeper layer's output is already cached", async (context) => {
+test("a missing early-layer output is added to the shared cache even if a deeper layer's output is cached", async (context) => {
   const onHost = await aCluster(context);
   await (await onHost()).atLateOnly.fill(0, 1, 2);
   const { atLate, store } = await onHost();
@@ -111,14 +111,14 @@ for (const [rows, room] of [
   [7, 'stage'],
   [3, 'none'],
 ] as const) {
-  test(`a shared cache of ${rows} entries reports how much of a job with two 4-entry stages fits: "${room}"`, async (context) => {
+  test(`the shared cache reports whether a whole job, one stage or nothing fits (capacity ${rows}: "${room}")`, async (context) => {
     const { atLate, store } = await (await aCluster(context, roomFor(rows)))();
     await atLate.source.beginSharing(range(0, 4));
     assert.equal(store.sharedRoom, room);
   });
 }
 
-test('caching evaluation features does not take the disk space reserved for training features', async (context) => {
+test('disk space reserved for training features is not used to cache evaluation features', async (context) => {
   const { atEarly, store } = await (await aCluster(context))({ memoryBytes: 0 });
   await store.reserve([{ level: early, refs: refs(0) }], [], 'training');
   await atEarly.fill(1);

@@ -7,7 +7,7 @@ const all = [0, 1, 2, 3, 4, 5, 6, 7];
 const earlyRows = all.map((index) => 2 * (index + 10));
 
 for (const same of [{ writer: 'this' }, { check: 'job' }]) {
-  test(`a trainer reuses cached features without verifying them if they have its own ${Object.keys(same)} ID`, async (context) => {
+  test(`a trainer skips verifying cached features that are tagged with the same ${Object.keys(same)} ID as the trainer`, async (context) => {
     const { aTrainer } = await aMachine(context);
     await aTrainer(same).atEarly.fill(...all);
     const { atEarly, loaded } = aTrainer(same);
@@ -35,7 +35,7 @@ test("a trainer reuses another process's cached features after recomputing one b
   );
 });
 
-test("a trainer computes its own features if another process's cached features are not bitwise identical", async (context) => {
+test("a trainer does not reuse another process's cached features if they differ from its own results", async (context) => {
   const { aTrainer } = await aMachine(context);
   await aTrainer().atEarly.fill(...all);
   for (const [error, computed] of [
@@ -52,7 +52,7 @@ test("a trainer computes its own features if another process's cached features a
   }
 });
 
-test('if one process cached wrong features, only those features are recomputed', async (context) => {
+test('a trainer recomputes only those cached features that came from a process with different numerical results', async (context) => {
   const { aTrainer } = await aMachine(context);
   await aTrainer().atEarly.fill(0, 1, 2, 3);
   await aTrainer({ drift: () => 1 }).atEarly.fill(4, 5, 6, 7);
@@ -61,7 +61,7 @@ test('if one process cached wrong features, only those features are recomputed',
 });
 
 for (const error of [0, 1]) {
-  test(`a trainer resumes the forward pass from a cached layer output only if it is correct (error: ${error})`, async (context) => {
+  test(`a trainer builds on a cached layer output only if that output is correct (injected error: ${error})`, async (context) => {
     const { aTrainer } = await aMachine(context);
     await aTrainer({ drift: () => error }).atEarly.fill(...all);
     const { atLateOnly, counts } = aTrainer();
@@ -73,7 +73,7 @@ for (const error of [0, 1]) {
   });
 }
 
-test('a trainer verifies cached features on samples that it has already downloaded, where possible', async (context) => {
+test('to spot-check cached features, a trainer prefers to recompute samples that it has already downloaded', async (context) => {
   const { aTrainer } = await aMachine(context);
   const onGpu = { positionOf, drift: (position: number) => position };
   await aTrainer(onGpu).atEarly.fill(...all);
@@ -82,7 +82,7 @@ test('a trainer verifies cached features on samples that it has already download
   assert.deepEqual(loaded, ['7,5,0,2']);
 });
 
-test("another trainer's cached features stay unverified if every sample to compare is unreadable or corrupt", async (context) => {
+test('a check of cached features is inconclusive if no sample can be both read and compared', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   await aTrainer().atEarly.fill(0, 1);
   await damage(early, 1);

@@ -7,7 +7,7 @@ import { plainSampleKey } from './sample-key.ts';
 const level = { key: 'a'.repeat(64), name: 'pooled', rowBytes: 8 };
 const [one, other, third] = ['1', '2', '3'].map(plainSampleKey) as [string, string, string];
 
-it('embeddings cached by another process are used only after one is recomputed and is bitwise identical', async (context) => {
+it("another process's cached embeddings are trusted only after recomputing one of them gives an exact match", async (context) => {
   const folder = await temporaryFolder(context);
   await (await embeddingCache(folder, level)).keep(
     new Map([[one, Float32Array.of(1, 2)]]).set(other, Float32Array.of(3, 4)),

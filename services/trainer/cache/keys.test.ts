@@ -144,7 +144,7 @@ test('a failed prefetch rejects the request for that batch, but not requests for
   assert.equal(await ahead.take([ref(1, { view: 1 })]), block);
 });
 
-test('takeCounts returns the cache counters and resets them', () => {
+test('collecting the feature cache counters resets them to zero', () => {
   const counts = noFeatureCounts();
   addComputed(counts, 'pixels', 3);
   addComputed(counts, 'a', 4);
@@ -155,7 +155,7 @@ test('takeCounts returns the cache counters and resets them', () => {
   assert.deepEqual([samplesComputed(counts), counts.misses], [0, 0]);
 });
 
-test('each test-time crop has its own cache key, independent of the split', () => {
+test('different test-time crops of a sample have different cache keys', () => {
   const keyOf = sampleKeys({ manifest, data: { augment: [] }, seed: 1 });
   const framings = [{ moment: 0 }, { crop: 0 }, { moment: 0, crop: 0 }, { moment: 1 }];
   const keys = framings.map((framing) => keyOf(ref(0, { set: 'validation', framing })));

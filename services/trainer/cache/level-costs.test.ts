@@ -35,14 +35,14 @@ for (const [what, given, samples, seconds] of cases) {
   });
 }
 
-test('a layer whose cache is slower than recomputing does not reduce the reported time saved', () => {
+test('the reported time saved by the feature cache ignores a layer that is slower to read than to recompute', () => {
   const costs: CostsByLevel = new Map();
   Object.assign(costsOf(costs, level), { fromInput: second, served: 2 });
   Object.assign(costsOf(costs, { key: 'b' }), { served: 1, readSeconds: 100 });
   assert.deepEqual(savingsOf(costs), { samples: 3, seconds: 2 });
 });
 
-test('the time saved by the feature cache is reported as the increase since the previous report', () => {
+test('each report of the time saved by the feature cache covers only the period since the last report', () => {
   const counts = noFeatureCounts();
   const after = (changes: Partial<LevelCosts>): number[] => {
     Object.assign(costsOf(counts.costs, level), changes);

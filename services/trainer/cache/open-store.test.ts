@@ -80,7 +80,7 @@ for (const [what, opening, rows] of [
   });
 }
 
-test('GPU trainers tag cached features with the same ID only if their determinism check results are equal', () => {
+test('GPU trainers that compute different numerical results tag their cached features with different IDs', () => {
   const [first, same, other] = ['a', 'a', 'b'].map((digest) => originOf(['probe', digest], null));
   assert.deepEqual(first, same);
   assert.ok(first?.check !== other?.check && first?.machine !== other?.machine);

@@ -10,7 +10,7 @@ for (const [what, disk] of [
   ['features', 'used'],
   ['pixels', 'none'],
 ] as const) {
-  test(`the cache-full message for ${what} matches its golden text (disk cache: ${disk})`, () => {
+  test(`the message that ${what} do not fit in the cache has the expected wording (disk cache: ${disk})`, () => {
     golden(`${what}, disk ${disk}`, fitText({ ...sizes, what, disk }));
   });
 }

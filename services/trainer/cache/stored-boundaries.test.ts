@@ -14,7 +14,7 @@ test('feature computation starts from the deepest layer whose output is cached',
   assert.deepEqual(Object.fromEntries(counts.computed), { pixels: 5, early: 2 });
 });
 
-test("a sample is not prefetched if its features can be computed from an earlier layer's cached output", async (context) => {
+test("a sample's file is not prefetched if an intermediate layer's output for that sample is cached", async (context) => {
   const { atEarly, atLate, loaded } = (await aMachine(context)).aTrainer();
   await atEarly.fill(0, 1);
   await atLate.source.prepare(refs(5), refs(0, 6, 1));
@@ -42,7 +42,7 @@ test('one corrupt cache entry causes only that sample to be decoded again', asyn
   assert.deepEqual(Object.fromEntries(counts.computed), { pixels: 4, early: 2 });
 });
 
-test('recomputing a corrupt cache entry keeps every sample at its position in the batch', async (context) => {
+test('a corrupt cache entry is recomputed with identical values, even if results depend on batch position', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
   const { atEarly, atLate, loaded } = aTrainer({ memoryBytes: 0, positionOf, drift: (place) => place / 16 });
   const all = [0, 1, 2, 3, 4, 5, 6, 7];
@@ -75,13 +75,13 @@ const ten = [...Array(10).keys()];
 const superseded = async (): Promise<void> => assert.fail('superseded');
 
 for (const stage of ['atEarly', 'atPixels'] as const) {
-  test(`filling the cache tells the data loader which samples to prefetch next (stage ${stage})`, async (context) => {
+  test(`filling the cache tells the data loader which samples to prefetch next (cache level: ${stage})`, async (context) => {
     const trainer = (await aMachine(context)).aTrainer();
     await trainer[stage].fill(...ten, 10, 11);
     assert.deepEqual(trainer.announced, ['4,5,6,7,8,9,10,11', '8,9,10,11', '']);
   });
 
-  test(`a canceled cache fill stops after its current batch and keeps its results (stage ${stage})`, async (context) => {
+  test(`a canceled cache fill stops after its current batch and keeps its results (cache level: ${stage})`, async (context) => {
     const sharedRoot = await temporaryFolder(context);
     const trainer = (await aMachine(context)).aTrainer({ sharedRoot, checkCanceled: superseded });
     await assert.rejects(trainer[stage].fill(...ten), /superseded/);
@@ -90,7 +90,7 @@ for (const stage of ['atEarly', 'atPixels'] as const) {
     assert.ok(Number(trainer.store.tiers[1]?.bytesWritten) > 0);
   });
 
-  test(`filling the cache pauses while the shared cache applies backpressure (stage ${stage})`, async (context) => {
+  test(`filling the cache pauses while the shared cache applies backpressure (cache level: ${stage})`, async (context) => {
     const trainer = (await aMachine(context)).aTrainer({ sharedRoot: await temporaryFolder(context) });
     const { mock } = context.mock.method(
       trainer.store.tiers[1] ?? assert.fail(),

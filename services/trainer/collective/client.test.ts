@@ -44,7 +44,7 @@ test('opening the collective client again cancels an open() that is still pendin
   await collective.close();
 });
 
-test('reopening the collective client fails with BrokerLost if the broker was lost during close()', {
+test('an all-reduce client that lost its broker while closing fails with BrokerLost when it is opened again', {
   timeout: 30_000,
 }, async (context) => {
   const { port1, port2 } = new MessageChannel();
@@ -101,7 +101,7 @@ test('the collective client ignores all-reduce results from other steps or from 
   assert.equal(collective.gradientAt(0).length, layout.length);
 });
 
-test("a lost broker fails the collective client's current all-reduce and all later ones", async (context) => {
+test('after the broker connection is lost, the current all-reduce and all later ones fail', async (context) => {
   const { collective, post, open, exchange } = played(context);
   const failure = { code: 'BrokerLost', message: 'the broker is gone' };
   await open(1);
@@ -118,7 +118,7 @@ test("a collective server failure rejects the client's pending open()", async (c
   await assert.rejects(collective.open(opening), { code: 'SetupMissing' });
 });
 
-test('closing during a pending open() also sends a close message to the collective server', async (context) => {
+test('closing an all-reduce client that is still opening cancels the opening and notifies the server', async (context) => {
   const { collective, port2, post } = played(context);
   const givenUp = assert.rejects(collective.open(opening), {
     code: 'Cancelled',
@@ -159,7 +159,7 @@ test('the message that starts an all-reduce lists only the shards that have grad
   assert.deepEqual(begun, { kind: 'begin', opening: 1, step: 9, gradients: [1, 0], shards: [4, 6] });
 });
 
-test('a gradient buffer keeps its contents when the collective client is reopened', async (context) => {
+test('a gradient buffer keeps its contents when the all-reduce is set up again for a new trainer group', async (context) => {
   const { collective, open } = played(context);
   const size = { length: layout.length, shards: 3 };
   collective.reserve(size, 1);

@@ -91,7 +91,7 @@ test('a read of shared-memory gradients is refused if the step, stage or trainer
   reader.close();
 });
 
-test('one shared-memory message lets a peer read the later gradient chunks of the same buffer too', {
+test('a peer can read further gradient chunks from shared memory without a message for each chunk', {
   skip,
 }, () => {
   const memory = someMemory();

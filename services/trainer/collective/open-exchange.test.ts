@@ -109,7 +109,7 @@ function aGeneration(
   return { ...broker, all, step };
 }
 
-test('an all-reduce through shared memory gives the same sums with fewer messages', (context) => {
+test('an all-reduce gives the same sums with shared memory as without it, and sends fewer messages', (context) => {
   const expected = [...reduce(layout, [0, 1, 2].map(gradientOf), { step: 1, weight: 3 }).sums];
   const [apart = 0, together = 0] = [null, machineMemory()].map((near) => {
     const { all, step } = aGeneration(context, 3, { near });
@@ -198,7 +198,7 @@ test('chunks passed through shared memory count toward the bytes sent and receiv
   assert.deepEqual(done.bytes, { sent: bytes, received: bytes });
 });
 
-test('a step with all-zero gradients reports zero time for the reduction', (context) => {
+test('an all-reduce reports no time spent on summing if all gradients are zero', (context) => {
   const { all, step, deliver } = aGeneration(context, 2);
   step(1);
   for (const { begin, announcement } of all) begin(2, { announcement: { ...announcement, maxima: Uint32Array.of(0) } });

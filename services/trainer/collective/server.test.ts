@@ -117,7 +117,7 @@ test('the collective server reports which peers its all-reduces are waiting for'
   assert.deepEqual(said, ['1 notAFrame', ...waiting]);
 });
 
-test('a protocol violation in one collective fails all collectives on the same server', async (context) => {
+test('a protocol violation by one trainer fails the all-reduce for all trainers that share its comms thread', async (context) => {
   const { first, second, pong, hear } = await aHost(context);
   await first.open(3);
   const failure = { code: 'ProtocolViolation', message: /^the incarnation of trainer-2 is "odd"/ };
@@ -130,7 +130,7 @@ for (const [what, changes, machine] of [
   ['its machine ID by default', {}, machineMemory()?.machine ?? 0n],
   ['no machine ID if shared memory is disabled', { isMemoryShared: false }, 0n],
 ] as const) {
-  test(`a newly opened collective reports ${what}`, async (context) => {
+  test(`an all-reduce member announces ${what}`, async (context) => {
     const { first } = await aHost(context, changes);
     const [[opened]] = await Promise.all([once(first.port1, 'message'), first.open(3)]);
     assert.deepEqual(opened, { kind: 'opened', opening: 1, machine });

@@ -17,7 +17,7 @@ const size = { length: 1001, shards: 3 };
 const windows = windowsIn(allocate(size, null));
 
 for (const reached of [7, 2, 0]) {
-  test(`the seven all-reduce buffers do not overlap if ${reached} of them are in WebAssembly memory`, () => {
+  test(`all-reduce buffers never overlap (buffers that fit in WebAssembly memory: ${reached})`, () => {
     const reachableBytes = windows.byteOffset + windows.length + reached * pageBytes;
     const memory = allocate(size, null, { reachableBytes });
     const shared = [0, 1].flatMap((step) =>

@@ -38,7 +38,7 @@ test('a single-member all-reduce gives the same integer sums as a multi-member a
   await collective.close();
 });
 
-test('a single member sums the sample counts, weights, losses and statistics of its shards', async () => {
+test('an all-reduce with one trainer sums the sample counts, weights, losses and statistics of all shards', async () => {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(2, 'alone');
   await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards: 2 });
@@ -54,7 +54,7 @@ test('a single member sums the sample counts, weights, losses and statistics of 
   await collective.close();
 });
 
-test('a single-member all-reduce sums gradients from caller-allocated arrays as well as its own buffers', async () => {
+test('an all-reduce with one trainer accepts gradients in ordinary arrays as well as in all-reduce buffers', async () => {
   const collective = singleMemberCollective();
   const generation = singleMemberGeneration(4, 'alone');
   await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards: 4 });
@@ -129,7 +129,7 @@ test('an all-reduce reports the index of the tensor whose gradient contains NaN'
   await collective.close();
 });
 
-test('open() with an invalid member ID fails with the reason', async () => {
+test('setting up a one-trainer all-reduce with a malformed member ID fails with an error that quotes the ID', async () => {
   const generation = { ...singleMemberGeneration(1, 'alone'), members: [{ incarnation: 'odd', name: 'alone' }] };
   const opening = singleMemberCollective().open({
     generation,

@@ -9,7 +9,7 @@ const certificates = { ca: 'ca', cert: 'cert', key: 'key' };
 const places = { coordinator: 'coordinator:1', listen: 'trainer:2', cacheDirectory: '/cache' };
 const options = { ...identity, ...places, certificates, token: 'token', launched: true } as CommsOptions;
 
-test("the blob exchange uses the trainer's cache folder and the job's credentials", () => {
+test("blob transfers between trainers use the trainer's cache folder and the job's credentials", () => {
   const { cache, ...found } = exchangeOptions(options, 'uid');
   assert.deepEqual(found, { ...identity, listen: 'trainer:2', access: { job: 'uid', certificates, token: 'token' } });
   assert.equal(cache.fileOf('sha256:00'), '/cache/blobs/sha256-00');

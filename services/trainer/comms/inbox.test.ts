@@ -84,7 +84,7 @@ for (const [what, message, error] of interruptions) {
   });
 }
 
-test("a coordinator command that was already delivered does not cancel the trainer's next operation", async () => {
+test("a coordinator command stops interrupting the trainer's work once the trainer has read the command", async () => {
   const inbox = createInbox();
   inbox.receive({ kind: 'directive', directive });
   assert.equal(await inbox.nextDirective(), directive);
@@ -121,7 +121,7 @@ test('after several fatal errors, the inbox rejects later calls with the first e
   await assert.rejects(inbox.nextDirective(), gone);
 });
 
-test("the inbox delivers the coordinator's welcome message to both early and late callers", async () => {
+test("a trainer gets the coordinator's welcome message whether it asks before or after the message arrives", async () => {
   const inbox = createInbox();
   const welcome = { term: 1 } as Welcome__Output;
   const early = inbox.welcome();
@@ -131,7 +131,7 @@ test("the inbox delivers the coordinator's welcome message to both early and lat
   assert.deepEqual(await Promise.all([early, late]), [welcome, welcome]);
 });
 
-test("a fatal error still rejects the inbox's pending operations after another operation has finished", async () => {
+test("a fatal error rejects all of a trainer's pending operations, even if others finished earlier", async () => {
   const inbox = createInbox();
   await assert.rejects(inbox.interruptible(Promise.reject(gone)), gone);
   const endless = [0, 1].map(() => inbox.interruptible(new Promise(() => {})));

@@ -77,7 +77,7 @@ test('a sample is downloaded from its URL, or through the coordinator if the URL
   assert.deepEqual(unreachable, []);
 });
 
-test('if a sample server is unreachable from the start, samples come through the coordinator for a minute', async (context) => {
+test('a trainer that has never reached the sample server uses the coordinator, and retries after a minute', async (context) => {
   const { read, unreachable, asked } = await samplesAt(context, [{ url: '/cut' }, { url: '/cut' }, {}]);
   let now = Math.ceil(performance.now());
   context.mock.method(performance, 'now', () => now);
@@ -89,7 +89,7 @@ test('if a sample server is unreachable from the start, samples come through the
   assert.deepEqual(asked.sort(), ['addresses 0,1', 'addresses 2', 'addresses 2', 'bytes 0', 'bytes 1', 'bytes 2']);
 });
 
-test('samples are not rerouted through the coordinator if a server that worked earlier has an outage', async (context) => {
+test('a trainer does not switch to the coordinator for samples during an outage of a previously working server', async (context) => {
   const { read, asked } = await samplesAt(context, [{}, { url: '/cut' }]);
   assert.deepEqual([await read(0), await read(1), await read(0)], [['abcdef'], ['BucketUnavailable'], ['abcdef']]);
   assert.deepEqual(asked, ['addresses 0', 'addresses 1', 'addresses 0']);

@@ -74,7 +74,7 @@ for (const code of [status.UNAUTHENTICATED, status.PERMISSION_DENIED]) {
 }
 
 for (const ending of ['end', 'error', 'a second']) {
-  test(`a stream to the coordinator does not reconnect after close() (stream ends after: ${ending})`, async (context) => {
+  test(`a closed stream to the coordinator never reconnects (closing completes after: ${ending})`, async (context) => {
     const { world, stream, pass } = aStream(context, true);
     const closing = stream.close();
     pass(900);

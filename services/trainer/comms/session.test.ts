@@ -90,7 +90,7 @@ it('a repeated coordinator command that is already complete is answered with the
   assert.equal(last?.report?.term, 2);
 });
 
-it("a trainer does not answer a new coordinator command with the previous command's result", () => {
+it("a trainer does not resend an old command's result when the coordinator sends a new command", () => {
   const { session, open, directive, sent } = aSession();
   open();
   directive(1, 4);
@@ -128,7 +128,7 @@ const refusals = [
 ];
 
 for (const { code, error } of refusals) {
-  it(`a refusal with the code ${code} ends the session with that code and its reason`, () => {
+  it(`a trainer that the coordinator refuses with ${code} fails with that code and the coordinator's reason`, () => {
     const { session, open, fatal } = aSession();
     open();
     session.received({ body: 'refusal', refusal: { code, message: 'found 9' } } as CoordinatorMessage__Output);

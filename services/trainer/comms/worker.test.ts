@@ -172,7 +172,7 @@ async function collectivesStart({ link }: Welcomed, context: TestContext): Promi
 }
 
 // Starting a thread takes longer than all that is asked of it here, so that one serves for all.
-test('the comms thread', async (context) => {
+test("a trainer's communication thread", async (context) => {
   const comms = await welcomed(context);
   await context.test('forwards each coordinator command to the trainer and cancels work for older commands', () =>
     directivesCome(comms),
@@ -180,11 +180,11 @@ test('the comms thread', async (context) => {
   await context.test('downloads and uploads blobs', () => blobsPass(comms));
   await context.test('downloads samples and serves download metrics', () => metricsCount(comms));
   await context.test("sends the trainer's progress as heartbeats", () => heartbeatsTell(comms));
-  await context.test('accepts a request to leave gracefully only once the trainer is ready', () =>
+  await context.test('lets the trainer leave gracefully only after the trainer has reported ready', () =>
     leavingIsHeard(comms),
   );
-  await context.test("treats the coordinator's refusal as a fatal error", () => refusalIsFatal(comms));
-  await context.test("notifies each collective if the broker's max_payload is too small", (own) =>
+  await context.test('fails with a fatal error if the coordinator refuses the trainer', () => refusalIsFatal(comms));
+  await context.test("reports a setup error if the broker's max_payload is too small for the all-reduce", (own) =>
     collectivesStart(comms, own),
   );
   comms.link.send({ goodbye: { appliedStep: 10 } });

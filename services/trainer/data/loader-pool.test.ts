@@ -74,7 +74,7 @@ for (const kind of ['images', 'videos'] as const) {
   }
 }
 
-test('loading continues while the calling thread is blocked', async (context) => {
+test('the data loader keeps loading samples while the calling thread is blocked', async (context) => {
   const { options } = await aDataset(context, 'videos');
   const loading = loaderPool({ ...options, cacheDirectory: options.root }).loadBlock(refs(0));
   const wasProbed = () => existsSync(path.join(options.root, durationFolder));
@@ -121,7 +121,7 @@ test('a crashed loader thread fails the pending batch and all later batches', as
   await assert.rejects(loadBlock(refs(0)), reason);
 });
 
-test('samples are spread over all loader threads even if every index is a multiple of the thread count', () => {
+test('samples are spread over all loader threads even if their indices are evenly spaced', () => {
   for (const stride of [1, 2, 8, 16]) {
     const samples = refs(...Array.from({ length: 64 }, (_, i) => stride * i));
     assert.equal(new Set(samples.map((ref) => threadOf(ref, 8))).size, 8);

@@ -111,7 +111,7 @@ test('a trainer deletes its own scratch folder and those of dead trainers on its
   assert.deepEqual((await readdir(scratch)).sort(), others.sort());
 });
 
-test('a trainer does not download a split that is empty or has no content hashes', async (context) => {
+test('a trainer starts no downloads for a missing split that is empty or has no content hashes', async (context) => {
   const { open, sets } = await aHost(context, { here: ['train'] });
   Object.assign(sets, { validation: { ...sets.validation, ids: [] }, test: { ...sets.test, contents: undefined } });
   assert.equal((await open()).requestDownloads, undefined);

@@ -15,7 +15,7 @@ function aSet(identity: { contents: string[] } | { stamps: string[] }) {
   return { sets: { train, validation: none, test: none } };
 }
 
-test('fileOf returns the path of a file that matches the manifest, and rejects a changed file', async (context) => {
+test("the sample reader returns a file's path only while the file's content matches the manifest", async (context) => {
   const root = await folderWith(context, { 'a.mp4': 'hello' });
   const samples = localSamples({ manifest: aSet({ contents: [contentOf(Buffer.from('hello'))] }), root });
   assert.equal(await samples.fileOf(place), path.join(root, 'a.mp4'));

@@ -64,7 +64,7 @@ for (const [what, refs] of [
   ['augmented views', viewsOf(0)],
   ['test views', framings.map((framing) => framedRef({ set: 'test', index: 0, view: 0 }, framing))],
 ] as const) {
-  test(`one ffmpeg run decodes all ${what} of a video, even if they span three batches`, async (context) => {
+  test(`one ffmpeg run decodes all ${what} of a video, even if they are in different batches`, async (context) => {
     const source = await aSource(context);
     const { mock } = context.mock.method(DecodingShell.prototype, 'run');
     const separate = await inTurn(blocksOf(source, refs, false));

@@ -27,7 +27,7 @@ const labels = Array.from({ length: samples }, (_, text): Mask => {
   return { kind: 'mask', width: positions, height: 1, classes };
 });
 
-test('a large GPU tensor is split by rows into chunks of at most 2^28 elements, or else single rows', () => {
+test('a large GPU tensor is split into chunks of whole rows, with at most 2^28 elements where possible', () => {
   for (const [rows, columns, expected] of [
     [2048, 49_152, 2048],
     [8192, 262_144, 1024],

@@ -86,7 +86,7 @@ function computed(model: EngineModel): number[] {
   return found;
 }
 
-test("a model's outputs reflect every weight update, without leaking tensors", () => {
+test("a model's outputs reflect every update of its weights", () => {
   const before = engine.memory();
   const model = engine.loadModel(graph, weights, toInput);
   assertNear(computed(model), [6, 6, -1]);
@@ -99,7 +99,7 @@ test("a model's outputs reflect every weight update, without leaking tensors", (
   assert.deepEqual(engine.memory(), before);
 });
 
-test("a loaded model's weights can be reused with a different architecture or input preprocessing", () => {
+test('a loaded model can run with another activation or input preprocessing without reloading its weights', () => {
   const model = engine.loadModel(graph, weights, toInput);
   const halved: ToInput = (ops, rows) =>
     ops.tensor(

@@ -54,7 +54,7 @@ function run(graph: Graph, factor: (path: string) => number) {
   return { asked, at: (path: string) => [...(outputs.get(`backbone/${path}`)?.dataSync() ?? [])] };
 }
 
-test('each model family applies dropout at the same layers as transformers', () => {
+test('each model family applies dropout at the same layers as Hugging Face Transformers', () => {
   const vectors = `[1,${positions},${width}]`;
   const shares = `[1,${heads},${positions},${positions}]`;
   const blocks = (...of: string[]): string[] => [0, 1].flatMap((block) => of.map((one) => `block_${block}_${one}`));

@@ -56,7 +56,7 @@ test('batch norm statistics exclude the unreadable samples of a batch', () => {
   model.dispose();
 });
 
-test('batch norm statistics ignore sample weights, except that zero-weight samples are excluded', () => {
+test('batch norm statistics count every sample with a non-zero loss weight equally', () => {
   const model = engine.loadModel(graph, weights, toInput);
   const program = model.stageProgram({
     ...{ trainable: ['backbone/output/bias'], statistics, seed: 1, blockSize: 4, microBatch: 4 },

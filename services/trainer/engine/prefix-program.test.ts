@@ -69,7 +69,7 @@ test('one forward pass extracts features at several layers, bitwise identical to
   assert.equal(tensors(), before);
 });
 
-test('features cannot be extracted between a convolution and the batch norm that is fused with it', async () => {
+test('feature extraction cannot stop at a convolution that is fused with the following batch norm', async () => {
   const { model } = await theModel();
   const whole = partitionOf(['head/**']);
   const atConvolution = partitionFor(graph, ['backbone/block3_bn/gamma']);

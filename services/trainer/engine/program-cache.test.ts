@@ -43,7 +43,7 @@ test('a compiled program that is in use when the weights change is freed only af
   assert.equal(open('stage', ['frozen']).number, 2);
 });
 
-test('two concurrent callers get separate compiled programs', () => {
+test('the program cache never hands out a compiled program that is already in use', () => {
   const { freed, open } = aShelf();
   const first = open('stage', []);
   const second = open('stage', []);

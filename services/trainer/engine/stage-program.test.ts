@@ -164,7 +164,7 @@ for (const { name, graph } of unsuitable) {
   });
 }
 
-test('a model that concatenates the features of two video windows gives the expected loss and gradient', () => {
+test('the loss and gradient are correct for a model that joins consecutive video clips along the time axis', () => {
   const graph = layerChain(
     [3],
     ['time_line', 'JoinWindows', { windows: 2 }],
@@ -231,7 +231,7 @@ test('sample weights scale the training loss but not the per-sample evaluation l
   );
 });
 
-test('a model with a 2D output grid learns a class per cell', (context) => {
+test('the segmentation loss is the cross-entropy averaged over all cells of the output grid', (context) => {
   const graph = layerChain([2, 3, 2], ['output', 'Conv2D', { filters: 2, kernel_size: [1, 1], activation: 'softmax' }]);
   const program = passingOn(context, graph, 'semanticSegmentation', 1);
   const features = Float32Array.from({ length: 12 }, (_, i) => (i % 2) * Math.log(3));

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import { describeEngine } from './describe-engine.ts';
 
-test('the cpu engine reports a single-threaded CPU device and no GPU problem', async () => {
+test('the JavaScript backend describes its device as a single-threaded CPU', async () => {
   const { engineClass, withoutGpu } = await describeEngine('cpu');
   const { engine, device, threads, gpu } = engineClass;
   assert.deepEqual([engine, device, threads, gpu, withoutGpu], ['cpu', 'CPU', 1, '', null]);

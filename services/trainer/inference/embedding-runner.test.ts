@@ -140,7 +140,7 @@ test("a video embedding's cache key is a hash of the video's content, unless the
   assert.notEqual(await keyOf(archive), key);
 });
 
-test('a non-finite embedding is not returned', async () => {
+test('an image whose embedding contains NaN is reported as unreadable', async () => {
   const nothing = { shape: [6], data: new Float32Array(6).fill(Number.NaN) };
   const weights = new Map([...ofImages.weights, ['backbone/block1_bn/beta', nothing]]);
   const graph = upToEmbedding(smallGraph(), 'backbone/block1_bn');
@@ -166,7 +166,7 @@ for (const [change, same] of [
   ['trimmed', 'Abc'],
   ['lowered', 'abc'],
 ] as const) {
-  test(`a model that expects ${change ?? 'unchanged'} text embeds " Abc " as "${same}"`, async () => {
+  test(`the text " Abc " gets the embedding of "${same}" if the model's input is configured as ${change ?? 'unchanged'}`, async () => {
     const [expected] = await (await openEmbedder(ofTexts)).embed([Buffer.from(same)]);
     const { embed } = await openEmbedder(placed(ofTexts, { texts: change }));
     assert.deepEqual(await embed([Buffer.from(' Abc ')]), [expected]);
@@ -194,7 +194,7 @@ const positionEngine: typeof createEngine = async (options) => {
   };
 };
 
-test('on a GPU, embedding puts an image at the same index in the batch as training does', async (context) => {
+test('on a GPU, an image has the same batch position during embedding as during training', async (context) => {
   const model = { ...ofImages, cacheDirectory: await temporaryFolder(context) };
   const images = await Promise.all([...'abcdefghijkla'].map(image));
   const train = { ids: [], paths: [], labels: [], byteLengths: [], contents: images.map(contentOf) };

@@ -65,7 +65,7 @@ test('an undecodable sample is reported, has no features, and is not counted', {
   assert.equal(computed, 2);
 });
 
-test('features sampled at all positions of a feature map have the same mean as the whole map', {
+test('features extracted at each cell of a feature map average to the globally pooled features', {
   skip,
 }, async (context) => {
   const cacheDirectory = await temporaryFolder(context);

@@ -88,7 +88,7 @@ test('a chat prompt uses the chat template, and the next turn reuses the KV cach
   assert.deepEqual([second.given, second.givenTokens, second.sparedTokens], [';u:So;a:', 21, 13]);
 });
 
-test('a chat that exceeds the context window drops its oldest turns only with the mayForget option', async (context) => {
+test('a chat can be allowed to drop its oldest turns to fit the context window', async (context) => {
   const write = await saying(context, 'abcdef', { end: null });
   const turns = ['Hello', 'Yes', 'So'].map((content, i) => ({ role: i === 1 ? 'assistant' : 'user', content }));
   const forgetting = await write(turns, { mayForget: true });

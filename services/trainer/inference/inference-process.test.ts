@@ -36,7 +36,7 @@ function aModel(changes: Partial<InferenceModel> = {}): InferenceModel {
 
 const file = (): string => path.join(result.images, 'circle', '000.png');
 
-it('the inference process answers requests and exits afterward', async () => {
+it('the inference process answers prediction requests and exits when the caller is done', async () => {
   const before = await children();
   const started = async () => (await children()).filter((pid) => !before.includes(pid));
   const probabilities = await withInference(aModel(), {}, async ({ engineClass, predict }) => {
@@ -65,8 +65,8 @@ for (const engine of ['tensorflow', 'wasm'] as const) {
   });
 }
 
-describe('withInference throws', () => {
-  it("the callback's error, after terminating the process", async (context) => {
+describe('error handling for the inference process', () => {
+  it('an error in the calling code is rethrown unchanged', async (context) => {
     scriptedModels(context);
     await assert.rejects(
       withInference(aModel(), {}, () => Promise.reject(new Error('mine'))),
@@ -74,7 +74,7 @@ describe('withInference throws', () => {
     );
   });
 
-  it("the inference process's error, with its code", async () => {
+  it('an error inside the process reaches the caller with its error code', async () => {
     const gone = { ids: ['gone'], files: ['/no/such/gone.png'], labels: [0] };
     await assert.rejects(
       withInference(aModel(), {}, ({ evaluate }) => evaluate(gone, () => {})),
@@ -82,7 +82,7 @@ describe('withInference throws', () => {
     );
   });
 
-  it('an error with the exit code and last output lines if the process exits unexpectedly', async () => {
+  it('an unexpected exit is reported with the exit code and the last lines of output', async () => {
     const env = { NODE_OPTIONS: '--require /no/such/module.cjs' };
     await assert.rejects(
       withInference(aModel(), env, () => Promise.resolve()),

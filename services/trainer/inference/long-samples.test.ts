@@ -130,7 +130,7 @@ test('each window of a long video is decoded from its own time range', async ({ 
   );
 });
 
-test("warming up a model for long videos runs the model's head exactly once", ({ mock }) => {
+test("warming up a model for long videos takes a single forward pass through the model's head", ({ mock }) => {
   const { network } = networkOf(8);
   const { mock: heads } = mock.method(network.program(), 'outputs');
   assert.equal(prepareLong(network, windowing), 1);

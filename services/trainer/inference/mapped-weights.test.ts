@@ -56,7 +56,9 @@ async function computedWith(weights: Weights) {
   return found;
 }
 
-test('memory-mapped transposed matrices give the same predictions as copies', { skip }, async (context) => {
+test('weights stored transposed give the same predictions whether memory-mapped or read into memory', {
+  skip,
+}, async (context) => {
   const { weights, files } = mappedWeights({ graph, weights: await ofResult(context) });
   assert.deepEqual([mappedIn(weights).length, files.length], [4, 1], 'the table and three wide matrices');
   const [found, expected] = [await computedWith(weights), await computedWith(made)];
@@ -65,14 +67,14 @@ test('memory-mapped transposed matrices give the same predictions as copies', { 
   assert.ok(found.logits.every((logit, i) => Math.abs(logit - (expected.logits[i] as number)) < 1e-5));
 });
 
-test('with the isExact option, memory-mapped and in-memory weights give bitwise identical outputs', {
+test('memory-mapping weights leaves the outputs bitwise identical if exact outputs are requested', {
   skip,
 }, async (context) => {
   const { weights } = mappedWeights({ graph, weights: await ofResult(context), isExact: true });
   assert.deepEqual((await computedWith(weights)).outputs, (await computedWith(made)).outputs);
 });
 
-test('transposed weights are memory-mapped only on a CPU, which needs AVX-512 if the isExact option is set', async (context) => {
+test('the hardware determines whether weights that are stored transposed get memory-mapped', async (context) => {
   const weights = await ofResult(context);
   const count = (isExact: boolean, ...processor: string[]): number =>
     mappedIn(mappedWeights({ graph, weights, isExact }, { processor }).weights).length;
@@ -106,7 +108,7 @@ for (const [type, layouts, isTransposed] of [
   ['F32', ['channelsLast'], undefined],
 ] as const) {
   const how = isTransposed === undefined ? 'copied' : 'mapped, each file once';
-  test(`${type} matrices stored ${layouts.join() || 'row-major'} are ${how}`, ({ mock }) => {
+  test(`when a model loads, ${type} weight matrices stored ${layouts.join() || 'row-major'} are ${how}`, ({ mock }) => {
     const file = { descriptor: 9, size: 128, mtimeMs: 0, what: 'the model' };
     const location = { file, range: [64, 66], shape: [1], layouts } as const;
     const lying = largeTensor([1], { type, location, origin: 'there' }, () => assert.fail('it is read'));

@@ -181,7 +181,7 @@ const costs: readonly (readonly [what: string, milliseconds: Readonly<Record<num
 ];
 
 for (const [what, milliseconds, expected] of costs) {
-  it(`low-latency inference selects the batch sizes ${expected.join(', ')} for ${what}`, (context) => {
+  it(`timing ${what} selects the inference batch sizes ${expected.join(', ')}`, (context) => {
     const known = new Set<number>();
     let used = 0;
     context.mock.method(process, 'cpuUsage', () => ({ user: 500 * used, system: 500 * used }));

@@ -60,7 +60,7 @@ for (const [what, range, expected] of [
   });
 }
 
-test('the LR range test fails on a non-finite first step, even with onNonFinite: skipStep', async () => {
+test('the LR range test fails on NaN in its first step, even if the job is set to skip NaN steps', async () => {
   const weights = new Map([
     ...prepared.weights,
     ['head/output/bias', { shape: [3], data: Float32Array.of(0, Number.NaN, 0) }],

@@ -8,7 +8,7 @@ import type { SizedModels } from './sized-models.ts';
 
 const networksThat = (opensFiles: boolean) => ({ usual: { reader: { opensFiles } } }) as SizedModels;
 
-test("a decoder receives a sample's file path if it can open files, and the sample's bytes otherwise", async (context) => {
+test("a decoder that can open files receives a sample's path, and other decoders receive the bytes", async (context) => {
   const folder = await folderWith(context, { sample: 'abcdef' });
   const file = path.join(folder, 'sample');
   const piece = { file, offset: 2, bytes: 3 };

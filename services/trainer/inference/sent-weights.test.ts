@@ -10,7 +10,7 @@ import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { asReceived, asSent, descriptorsOf } from './sent-weights.ts';
 
-test('large tensors go to the inference process by file reference, and small tensors by value', async (context) => {
+test('a large tensor is passed to the inference process as a file location instead of being copied', async (context) => {
   const file = path.join(await temporaryFolder(context), 'model.safetensors');
   const large = { shape: [2, smallFloatsMax], data: Float32Array.from({ length: 2 * smallFloatsMax }, (_, i) => i) };
   const small = { shape: [1], data: Float32Array.of(7) };
@@ -28,7 +28,7 @@ test('large tensors go to the inference process by file reference, and small ten
   assert.deepEqual(asReceived(asSent(weights.get('small') as Tensor, descriptors)), small);
 });
 
-test('the inference process inherits one file descriptor per weights file', () => {
+test('tensors from the same weights file share one file descriptor in the inference process', () => {
   const lyingIn = (descriptor?: number): Tensor => {
     const location = descriptor && ({ file: { descriptor } } as TensorLocation);
     return largeTensor([1], { type: 'F16', ...(location && { location }) }, () => Float32Array.of(7));

@@ -31,7 +31,7 @@ test('a text gets the same prediction in a batch as alone, and an overlong text 
   assert.equal(new Set(found.map((one) => outputsOf(one).join())).size, 4);
 });
 
-test('low-latency predictions match regular predictions within 1e-5', { skip }, async () => {
+test('predictions stay the same within 1e-5 when the batch size is tuned for low latency', { skip }, async () => {
   const many = [...samples, ...Array.from({ length: 8 }, (_, i) => Buffer.from(`text ${i}`))];
   const expected = (await runner.predict(many)).flatMap(outputsOf);
   assert.ok([32, 8, 1].includes(await runner.prepare()));
@@ -65,7 +65,7 @@ test('the evaluation loss on texts of different lengths matches the loss compute
   );
 });
 
-test('evaluation reports an empty text once as a bad sample', { skip }, async () => {
+test('evaluation reports an empty text as a bad sample', { skip }, async () => {
   await writeFiles(folder, { empty: '', short: 'short' });
   const ids = ['empty', 'short'];
   const notices: Notice[] = [];

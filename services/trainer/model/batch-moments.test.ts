@@ -4,7 +4,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import { createEngine } from '../engine/create-engine.ts';
 import { batchMoments } from './batch-moments.ts';
 
-test("batchMoments gives each channel's mean and biased variance over the unmasked rows", async () => {
+test("batch norm computes each channel's mean and biased variance without the masked samples", async () => {
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   const rows = [[[1, 10], [3, 10]], [[99, 99], [-7, 99]], [[5, 30], [7, 30]]]; // biome-ignore format: a table
   const found = tf.tidy(() => {

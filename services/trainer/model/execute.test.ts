@@ -107,7 +107,7 @@ test('after batch norm folding, inference needs only the folded weights and give
   assert.deepEqual(kept, [graph.output]);
 });
 
-test('batch norm folding processes a large model about four million weights at a time', () => {
+test("batch norm folding processes a large model's layers in groups of limited size", () => {
   const [folded] = whole as [Operation];
   const groupsOf = (...millions: number[]): number => {
     const operations = millions.map((size) => {

@@ -28,7 +28,7 @@ async function connected(context: TestContext) {
   return { connection: await connecting, broker, hear, lost, hello };
 }
 
-test('a client sends CONNECT once, with verbose and echo turned off', async (context) => {
+test('the NATS client sends its name and credentials once per connection', async (context) => {
   const { broker, hear, hello } = await connected(context);
   const [, fields = '{}'] = /^CONNECT (.+)\r\nPING\r\n$/.exec(hello) ?? [];
   const { name, user, pass, verbose, echo } = JSON.parse(fields);
@@ -110,7 +110,7 @@ test('a reset NATS connection is reported as a retryable error', async (context)
   assert.deepEqual([(await lost).code, (await lost).data.fatal], ['BrokerLost', undefined]);
 });
 
-test('connecting fails with a fatal error if the NATS server presents a trainer certificate', async (context) => {
+test("the NATS client refuses a server that identifies itself with a trainer's TLS certificate", async (context) => {
   const validity = { from: new Date(), days: 1 };
   const authority = await makeAuthority(validity);
   const keys = await makeCertificate(authority, { role: 'trainer', job: null }, validity);

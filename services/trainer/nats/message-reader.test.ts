@@ -26,7 +26,7 @@ test('NATS messages and control lines parse the same however the bytes are split
   for (const pieceBytes of [1e6, 5000, 7, 5]) assert.deepEqual(read(text, pieceBytes), expected);
 });
 
-test('an oversized payload and an unterminated line are rejected', () => {
+test('the NATS parser rejects a payload or protocol line that exceeds its size limit', () => {
   assert.deepEqual(read('MSG a 1 3\r\nabc\r\n', 99, 3), ['1: abc']);
   assert.throws(() => read('MSG a 1 4\r\nabcd\r\n', 99, 3), { code: 'BrokerLost', message: /limit is 3/ });
   assert.throws(() => read('MSG a 1 x\r\n', 99), { code: 'BrokerLost' });

@@ -33,7 +33,9 @@ it('the NATS client reconnects after an authentication timeout', { skip }, async
   assert.deepEqual(lost, []);
 });
 
-it('the client gives a slow broker a longer timeout with each attempt', { skip }, async (context) => {
+it('the NATS client lengthens its connection timeout on each retry until a slow broker responds', {
+  skip,
+}, async (context) => {
   const server = await startNatsServer(file as string, []);
   const { port, connections } = await holdingWire(context, Number(new URL(server.url).port), 400);
   const client = await connectNats({

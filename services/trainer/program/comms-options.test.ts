@@ -6,7 +6,7 @@ import { readEnvironment } from './environment.ts';
 
 const read = (env: NodeJS.ProcessEnv) => readEnvironment({ THAW_COORDINATOR: 'a:1', ...env });
 
-test("a trainer's launched option is true only if the local launcher or Kubernetes started the trainer", async () => {
+test('a trainer detects from its environment whether it was started automatically or by hand', async () => {
   for (const [env, launched] of [
     [{}, false],
     [{ THAW_LAUNCHED: '1' }, true],

@@ -39,7 +39,7 @@ test('on a cluster, a finished trainer waits a limited time for its pod to be de
   }
 });
 
-test('a finished trainer exits on SIGTERM or SIGINT instead of waiting for pod deletion', async (context) => {
+test('a trainer pod that is idle after a successful job exits with status 0 on SIGTERM or SIGINT', async (context) => {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     const { own, happened } = ended(context, 'Succeeded', { isReplaced: true });
     await happened();
@@ -50,7 +50,7 @@ test('a finished trainer exits on SIGTERM or SIGINT instead of waiting for pod d
   assert.deepEqual(await happened(), [['closed'], ['exit', 0]]);
 });
 
-test('a failure is reported to the user and the coordinator, with stage, step and tensor if known', async (context) => {
+test('a failing trainer reports its error on stderr and to the coordinator', async (context) => {
   const moment = { stage: 0, step: 12, tensor: 'head/kernel' };
   for (const [thrown, code, known] of [
     [new ThawError('DataInvalid', 'why', { data: { ...moment, other: 1 } }), 'DataInvalid', moment],

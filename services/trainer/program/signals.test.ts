@@ -8,7 +8,7 @@ import { exitOnEarlySigterm, leaveOnSignal } from './signals.ts';
 const alone = { launched: false, graceSeconds: 30 };
 const leaving = (reason: string) => [['send', { goodbye: { appliedStep: 7, reason } }], ['closed'], ['exit', 143]];
 
-test('SIGTERM makes a trainer pod exit immediately only while the trainer is still starting', async () => {
+test('a trainer pod that is still starting exits immediately on SIGTERM', async () => {
   for (const [isReplaced, hasStarted, expected] of [
     [true, false, [['exit', 143]]],
     [true, true, []],
@@ -63,7 +63,7 @@ test('on SIGINT, a trainer shuts down without waiting if the coordinator is unre
   }
 });
 
-test('a trainer exits when stdin closes only if a launcher started it', async (context) => {
+test('a trainer started by the local launcher shuts down when its stdin closes', async (context) => {
   for (const [launched, expected] of [
     [true, leaving('the launcher is gone')],
     [false, []],

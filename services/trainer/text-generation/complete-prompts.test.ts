@@ -55,7 +55,7 @@ it('prompt completion stops as soon as it is canceled', async () => {
   await assert.rejects(completePrompts(counting, { ...threePrompts, checkCanceled }), /superseded/);
 });
 
-it("completions are sampled with the job's seed and the prompt's index, at temperature 0.8 and top-p 0.95", async () => {
+it("a prompt's sampled completion is reproducible from the job's seed and the prompt's index", async () => {
   const logits = Float32Array.from({ length: 10 }, (_, token) => -token / 3);
   const model = { ...counting, generator: () => ({ read: () => logits, restart() {}, dispose() {} }) };
   const asked = { ...threePrompts, seed: 7, rank: 1, members: 2, settings: { tokens: 60 } };

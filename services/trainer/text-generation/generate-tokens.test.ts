@@ -25,7 +25,7 @@ function counting(sequenceLength: number) {
 
 const greedy = (tokens: number) => ({ tokens, temperature: 0, topP: 1, stream: keyedStream(1, 'generate') });
 
-test('generation never feeds the same token position to the model twice', () => {
+test('generation processes the prompt once, and then only the newest token in each step', () => {
   const { did, model } = counting(100);
   assert.deepEqual([...generateTokens(model, [3, 4], greedy(3))], [5, 6, 7]);
   assert.deepEqual(did, ['open 5', '3 4', '5', '6', 'close']);
@@ -37,7 +37,7 @@ test('when the context window is full, generation continues from the most recent
   assert.deepEqual(did, ['open 4', '1 2 3', '4', 'restart', '3 4 5', '6', 'close']);
 });
 
-test('the KV cache is not reallocated for a text of similar length to the previous text', () => {
+test('the KV cache is reallocated when a new text no longer fits, not for every text', () => {
   const { did, model } = counting(300);
   const keeping = withKvCache(model, { isChat: false });
   for (const sequenceLength of [5, 128, 129, 299]) keeping.generator({ sequenceLength }).read([1, 2]);

@@ -20,7 +20,7 @@ for (const [what, choice, expected] of [
   ['is greedier at a low temperature', { temperature: 0.5, topP: 1 }, [0.0068, 0.6849, 0.0616, 0.2466]],
   ['picks the most probable token at temperature 0', { temperature: 0, topP: 1 }, [0, 1, 0, 0]],
 ] as const) {
-  it(`sampling ${what}`, () => {
+  it(`next-token sampling ${what}`, () => {
     for (const [token, share] of shares(choice).entries()) {
       const wanted = expected[token] as number;
       assert.ok(Math.abs(share - wanted) < 0.025, `token ${token}: ${share}, expected ${wanted}`);

@@ -91,7 +91,7 @@ test('a trainer reports feature cache statistics separately for each epoch', { s
   assert.deepEqual(last?.bytes, { memory: second.memoryBytes, written: first.writtenBytes });
 });
 
-test('training is bitwise identical after a halt, a restore or a canceled epoch', {
+test('an epoch that is paused, canceled or restored from a checkpoint ends like an uninterrupted epoch', {
   skip,
 }, async (context) => {
   const { ask, direct, requestHalt, sent } = await aTrainer(context);
@@ -118,7 +118,7 @@ test('training is bitwise identical after a halt, a restore or a canceled epoch'
   assert.equal(sent.filter(({ report }) => report).length, reports + 1, 'what was overtaken is never reported');
 });
 
-test('a trainer evaluates its share of a split with the current or restored weights', {
+test('a trainer evaluates its assigned samples with its latest weights, or with a checkpoint on request', {
   skip,
 }, async (context) => {
   const job = { ...prepared.job, data: { ...prepared.job.data, testViews: { clips: 1, crops: 2 } } };
@@ -209,7 +209,7 @@ test("training is bitwise identical to a single trainer's when a second trainer 
   for (const { ask } of [first, joining]) await ask({ finish: { outcome: 'Succeeded', reason: '' } });
 });
 
-test('a job is rejected if its graph has another version or its weights have the wrong shape', async (context) => {
+test('a trainer rejects a model with an unknown format version or wrongly shaped weights', async (context) => {
   const name = 'head/output/bias';
   const withBias = (length: number) => new Map([...prepared.weights, [name, { shape: [length], data: new Float32Array(length) }]]); // biome-ignore format: one line of thought
   const refused = [
@@ -227,7 +227,7 @@ function servedWith(changes: Partial<PreparedJob>): Promise<ServedJob> {
   return servedJob({ ...prepared, ...changes }, path.join(folder, 'blobs'));
 }
 
-test('gradients precomputed during a pause do not affect training after a checkpoint is restored', {
+test("a paused trainer's leftover gradients do not affect training after a checkpoint is restored", {
   skip,
 }, async (context) => {
   const { ask, requestHalt, board } = await aTrainer(context);
@@ -280,7 +280,9 @@ test("a trainer applies the job's gradientPrecision and emaDecay settings", {
   assert.notDeepEqual(averaged.parts, plain.parts);
 });
 
-test('batch norm statistics are adapted only before the first step of a stage', { skip }, async (context) => {
+test('batch norm statistics are re-estimated once at the start of a stage, not in every epoch', {
+  skip,
+}, async (context) => {
   const stages = prepared.job.stages.slice(0, 1).map((stage) => ({ ...stage, batchNorm: 'adapt' as const }));
   const { ask, board } = await aTrainer(context, {}, await servedWith({ job: { ...prepared.job, stages } }));
   const preparedFor = async (work: Parameters<typeof ask>[0]): Promise<number> => {

@@ -71,7 +71,7 @@ async function checked(name: Name, questions = 2): Promise<ExportCheck> {
 
 describe('llama.cpp', { skip, concurrency: 4 }, () => {
   for (const name of names) {
-    it(`generates the same tokens as Thaw with ${name}`, async (context) => {
+    it(`generates the same tokens as Thaw from an exported ${name} model`, async (context) => {
       const check = await checked(name);
       context.diagnostic(JSON.stringify(check));
       assert.ok(check.outcome === 'same' && check.tokens > 8, JSON.stringify(check));
@@ -88,7 +88,7 @@ describe('the export check on a tampered GGUF file', { skip, concurrency: 4 }, (
     ['tokenizer', 'Llama that merges all words', ['smaug-bpe', 'llama-bpe']],
     ['weights', 'Qwen3', [base(1000), base(1100)]],
   ] as const) {
-    it(`names the modified ${fault} as the cause of the output mismatch`, async () => {
+    it(`identifies a change to the ${fault} as the reason why llama.cpp and Thaw disagree`, async () => {
       const check = await withReplaced(fileOf(name), change, () => checked(name, 1));
       assert.equal(check.outcome === 'differs' && check.differences[0]?.fault, fault, JSON.stringify(check));
     });

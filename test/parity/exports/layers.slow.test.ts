@@ -63,7 +63,7 @@ describe('exported layers', { skip }, async () => {
   const inputs = cases.map((one) => caseValues(one).input).map(({ shape, data }) => ({ shape, data: [...data] }));
   await writeFile(path.join(folder, 'inputs.json'), JSON.stringify(inputs));
   for (const [name, python] of Object.entries(pythons)) {
-    it(`match Thaw in ${name}`, async () => {
+    it(`give the same outputs in the ${name} runtime as in Thaw`, async () => {
       const said = await python.run(path.join(import.meta.dirname, 'layers.py'), [name, folder]);
       const found = JSON.parse(said) as number[][];
       for (const [i, one] of cases.entries()) {

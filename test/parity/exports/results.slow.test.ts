@@ -60,7 +60,7 @@ describe('exported models', { skip }, async () => {
     }),
   );
   for (const [program, python] of Object.entries(pythons)) {
-    it(`match thaw predict in ${program}`, async () => {
+    it(`give the same predictions in the ${program} runtime as with thaw predict`, async () => {
       const found = await exportedPredictions(program as Program, python, results.map(({ asked }) => asked)); // biome-ignore format: one line
       for (const [i, { name, expected }] of results.entries()) {
         const distance = predictionDistance(found[i], expected);

@@ -98,7 +98,7 @@ describe('exported text models', { skip }, async () => {
     }
   }
   for (const [name, python] of Object.entries(pythons)) {
-    it(`match Thaw's outputs at different sequence lengths in ${name}`, async () => {
+    it(`give the same outputs in the ${name} runtime as in Thaw, at several sequence lengths`, async () => {
       const script = path.join(import.meta.dirname, '..', '..', 'support', 'exported.py');
       const found = JSON.parse(await python.run(script, [name, JSON.stringify(requests)])) as Answers;
       for (const [i, { answer, facts, weights }] of prepared.entries()) {

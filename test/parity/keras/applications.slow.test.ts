@@ -72,13 +72,13 @@ for (const one of cases) {
       weights: { source: `file:${file}` },
     });
 
-  describe(`${name} and keras.applications`, { skip }, () => {
+  describe(`the built-in model ${name}`, { skip }, () => {
     let source: ModelSource;
     before(async () => {
       source = await open('weights.safetensors');
     });
 
-    it('have the same layers', async () => {
+    it('has the same layers as its keras.applications counterpart', async () => {
       const { graph, weights } = source;
       const keras = await readJson<{ parameters: number; layers: KerasLayer[] }>(
         path.join(folder, name, 'layers.json'),
@@ -91,7 +91,7 @@ for (const one of cases) {
       assert.equal(elementsOf([...weights.values()]) + counters, keras.parameters);
     });
 
-    it(`have the same outputs at every block, within ${tolerance} standard deviations`, async (context) => {
+    it(`matches the output of keras.applications at every block, within a relative error of ${tolerance}`, async (context) => {
       const cuts = comparedLayers(source.graph);
       const keras = await tensorsOf(name, 'outputs');
       assert.ok(cuts.length >= 5 && cuts.length === keras.size, `${cuts.length} of ${keras.size} outputs`);
@@ -115,7 +115,7 @@ for (const one of cases) {
       );
     });
 
-    it('get the same weights from a file that Keras wrote', async () => {
+    it('loads unchanged weights from a file that Keras saved', async () => {
       const fromKeras = await open('keras.weights.h5');
       assert.equal(fromKeras.digest, source.digest);
     });

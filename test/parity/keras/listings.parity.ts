@@ -41,7 +41,7 @@ for (const { example, hidden } of [
   { example: 'skin-lesions', hidden: 128 },
 ]) {
   const folder = await temporaryFolder({ after });
-  describe(`examples/${example}.yaml and Keras`, () => {
+  describe(`training examples/${example}.yaml`, () => {
     let losses: readonly number[] = [];
     let start: Weights = new Map();
     let end: Weights = new Map();
@@ -60,7 +60,7 @@ for (const { example, hidden } of [
       await python.run(path.join(import.meta.dirname, 'listings.py'), [path.join(folder, 'request.json'), folder]);
     });
 
-    it(`have the same loss in each of ${steps} steps, within ${lossTolerance}`, async (context) => {
+    it(`gives the same loss in Thaw as in Keras at each of ${steps} steps, within ${lossTolerance}`, async (context) => {
       const keras = JSON.parse(await readFile(path.join(folder, 'losses.json'), 'utf8')) as number[];
       assert.equal(losses.length, steps);
       assert.equal(keras.length, steps);
@@ -70,7 +70,7 @@ for (const { example, hidden } of [
       assert.ok(Math.max(...apart) <= lossTolerance, `${apart}`);
     });
 
-    it(`have the same weight updates, within ${weightTolerance} (relative norm)`, async (context) => {
+    it(`gives the same weight updates in Thaw as in Keras, within a relative error of ${weightTolerance}`, async (context) => {
       const keras = readFloatTensors(await readFile(path.join(folder, 'end.safetensors')), 'end.safetensors');
       const names = [...keras.keys()].sort();
       assert.deepEqual(names, [...start.keys()].filter((name) => name.startsWith('head/')).sort());

@@ -90,7 +90,7 @@ const kinds = {
   ...{ mse: true, mae: true, huber: true },
 } satisfies Readonly<Record<ClassLoss['kind'], true>>;
 
-it('the recorded Keras results cover every kind of loss, and soft targets', () => {
+it('the test cases that compare losses with Keras include every kind of loss, as well as soft targets', () => {
   assert.deepEqual(new Set(losses.cases.map(({ loss }) => loss.kind)), new Set(Object.keys(kinds)));
   assert.ok(samples >= 4 && losses.targets.some((share) => share > 0 && share < 1));
 });

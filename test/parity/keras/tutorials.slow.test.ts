@@ -48,12 +48,12 @@ function answersOf({ graph, weights }: ModelSource): Float32Array {
   });
 }
 
-describe('a model saved as in a tutorial', { skip }, () => {
+describe('a model built and saved the way Keras tutorials do it', { skip }, () => {
   for (const name of [
     ...['mobilenet_v2', 'resnet50', 'vgg16', 'densenet', 'efficientnet', 'xception'],
     ...['from-scratch', 'computed'],
   ]) {
-    it(`predicts as in Keras: ${name}`, async () => {
+    it(`gives the same predictions in Thaw as in Keras: ${name}`, async () => {
       const source = await openModelSource(`file:${name}.keras`, { baseDirectory: folder });
       const expected = (said.answers[name] ?? []).flat();
       const found = answersOf(source);

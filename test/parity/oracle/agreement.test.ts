@@ -47,7 +47,7 @@ function onTheKink(): {
   return { options: { weights, trainable }, unit: { shard: 0, layer, index, distance } };
 }
 
-test('the gradient check accepts a ReLU derivative of either 0 or 1 for an input near zero', () => {
+test('comparing gradients with the reference allows a ReLU derivative of 0 or 1 at an input near zero', () => {
   const { options, unit } = onTheKink();
   const plain = oracleGradients(network, [shard], options).gradients;
   const { gradients: found } = oracleGradients(network, [shard], { ...options, rectifierInput: mirrored([unit]) });

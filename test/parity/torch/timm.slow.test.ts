@@ -28,7 +28,7 @@ describe('timm and transformers image models', { skip: await skipWithoutTensorfl
     });
   }
 
-  it('all have recorded reference logits', () => {
+  it('each have logits recorded from the original library to test against', () => {
     assert.deepEqual([...timmArchitectures.keys(), ...compared].filter((name) => !recorded.has(name)), []); // biome-ignore format: one line
   });
 });

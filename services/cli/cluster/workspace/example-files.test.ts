@@ -6,7 +6,7 @@ import { aTinyJob } from '../../../../test/support/fixtures/tiny-job.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';
 import { examplesOf } from './example-files.ts';
 
-it('an upload includes the example datasets and weights that a job uses, but skips the MNIST example', async (context) => {
+it("an upload includes a job's example datasets and weights, unless they ship in the container image", async (context) => {
   const cwd = await temporaryFolder(context);
   const [list, weights] = ['examples/licences-v1/licences.csv', 'examples/vgg16-imagenet-v1/vgg16.safetensors'];
   await writeFiles(cwd, { [list]: 'path,family\n', [weights]: '' });

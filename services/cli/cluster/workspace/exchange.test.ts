@@ -182,7 +182,7 @@ it('an upload restarts from the beginning if the partial remote file is larger t
   assert.ok(bytes.equals(await readFile(path.join(pod.root, 'data/in/large.bin'))));
 });
 
-it('a dataset stays marked as uploading after a failed upload, until a later upload completes', async (context) => {
+it('a failed upload leaves the dataset marked as incomplete until a later upload succeeds', async (context) => {
   const contents = { 'data/1.png': Buffer.from('one'), 'data/2.png': Buffer.from('two') };
   const [first, last] = (await filesIn(await temporaryFolder(context), contents)) as [FileToSend, FileToSend];
   const pod = await served(context);
@@ -193,7 +193,7 @@ it('a dataset stays marked as uploading after a failed upload, until a later upl
   assert.equal(await isNoted(), false);
 });
 
-it('an upload to the folder "root" rejects a path in the sibling folder "root-2"', async (context) => {
+it('an upload cannot escape its target folder into a sibling folder with the same name prefix', async (context) => {
   const folder = await temporaryFolder(context);
   const [file] = await filesIn(folder, { '1.png': Buffer.from('one') });
   const pod = await served(context, path.join(folder, 'root'));
@@ -202,7 +202,7 @@ it('an upload to the folder "root" rejects a path in the sibling folder "root-2"
   });
 });
 
-it('uploading images and texts with --delete removes old remote images and texts, but keeps videos', async (context) => {
+it('an upload with --delete removes stale remote files only of the media types being uploaded', async (context) => {
   const pod = await served(context);
   await writeFiles(pod.root, { 'data/old.png': '', 'data/old.txt': '', 'data/old.mp4': '' });
   const contents = { 'data/1.png': Buffer.from('one'), 'data/2.txt': Buffer.from('two') };

@@ -51,7 +51,7 @@ it('the upload of a dataset with one folder per class includes only the images',
   ]);
 });
 
-it('the upload includes the files that a CSV file or a model.json references', async (context) => {
+it('an upload includes the images listed in a CSV dataset and the weight files of a TF.js model', async (context) => {
   const list = 'path,label\npictures/1.png,a\npictures/2.png,b\n';
   const modelJson = JSON.stringify({
     modelTopology: {},
@@ -163,7 +163,7 @@ it('a symlinked data folder is uploaded under the name of the symlink', async (c
 });
 
 for (const source of ['file:/mnt/pictures', 'file:../pictures', 'file:a/../../pictures', 'file:..']) {
-  it(`the source ${source} is rejected because it is outside the job folder`, () => {
+  it(`the upload rejects the data source ${source}, which is outside the job folder`, () => {
     assert.throws(() => fileSources(parsed({ data: { source } })), {
       code: 'JobInvalid',
       message: /^job\.yaml:\d+:\d+: spec\.data\.source: file:.* outside .*`ln -s /,
@@ -171,7 +171,7 @@ for (const source of ['file:/mnt/pictures', 'file:../pictures', 'file:a/../../pi
   });
 }
 
-it("a job's source path that starts with jobs/ is treated as a path on the cluster, not a local path", () => {
+it("a model source under jobs/ refers to another job's output on the cluster, not to a local file", () => {
   const sources = fileSources(parsed({ model: { source: 'file:jobs/team/digits' }, data: { source: 'file:data' } }));
   assert.deepEqual(sources.map(isInClusterFolder), [true, false]);
 });

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { digestsOfExisting } from './local-digests.ts';
 
-test('the check for already uploaded files computes a checksum only if the file sizes match', async (context) => {
+test('an upload does not checksum a remote file whose size already differs from the local file', async (context) => {
   const root = await folderWith(context, { 'a/1': 'one', 'a/2': 'other', 'a/4': 'four' });
   const offered = ['a/1', 'a/2', 'a/3', 'a', 'a/4'].map((file, i) => ({
     path: file,

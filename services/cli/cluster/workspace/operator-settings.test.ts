@@ -20,7 +20,7 @@ it('the CLI asks for --image if it finds the settings of several operators on th
   await assert.rejects(image('ops', 'lab'), { code: 'SetupMissing', message: /--image IMAGE$/ });
 });
 
-it("the workspace pod's CPU architecture comes from the operator's settings, not from the local machine", async () => {
+it("the CLI reads the cluster's CPU architecture from the operator's ConfigMap", async () => {
   const architecture = async (data: object | null): Promise<string | null> => {
     const { kubectl } = fakeKubectl({
       'get configmap thaw-operator': data ? { data } : denied,
@@ -34,7 +34,7 @@ it("the workspace pod's CPU architecture comes from the operator's settings, not
   assert.equal(await architecture(null), null);
 });
 
-it('the CLI prefers the settings of an operator in the current namespace to the cluster-wide settings', async () => {
+it("the CLI uses the settings of the current namespace's operator, or else of the cluster-wide operator", async () => {
   const get = 'get configmap thaw-operator --output=json';
   const ofCluster = { [`${get} --namespace=thaw-system`]: settingsIn('thaw-system') };
   for (const [answers, expected] of [
@@ -46,7 +46,7 @@ it('the CLI prefers the settings of an operator in the current namespace to the 
   }
 });
 
-it("the --image option does not override a trainer image that is set in the operator's ConfigMap", async () => {
+it('--image replaces the main container image, but not a separately configured trainer image', async () => {
   for (const [trainerImage, expected] of [
     ['', 'mine'],
     ['trainer:7', 'trainer:7'],
@@ -82,7 +82,7 @@ it('the CLI assumes plain Kubernetes if its request to detect OpenShift is forbi
   }
 });
 
-it("the CLI does not need to detect OpenShift if the operator's settings include the podUsers option", async () => {
+it("the CLI skips OpenShift detection if the operator's settings say who assigns pod user IDs", async () => {
   assert.equal(await usersAfter(unreachable, { podUsers: 'cluster' }), 'cluster');
   assert.equal(await usersAfter('', { podUsers: '' }), 'cluster');
 });

@@ -128,7 +128,7 @@ const refusals: readonly (readonly [string, KubectlResponses, string, RegExp])[]
 ];
 
 for (const [what, answers, code, message] of refusals) {
-  test(`opening the workspace fails for ${what}, and its pod is deleted`, async (context) => {
+  test(`the CLI reports an error and deletes its helper pod for PVC access, given ${what}`, async (context) => {
     const { use, isPodDeleted } = await aCluster(context, answers);
     await assert.rejects(
       use(async () => assert.fail('it was opened')),
@@ -138,7 +138,7 @@ for (const [what, answers, code, message] of refusals) {
   });
 }
 
-test('opening the workspace waits for a pod in ImagePullBackOff, and prints the reason', async (context) => {
+test('the CLI prints the reason and keeps waiting while its helper pod is in ImagePullBackOff', async (context) => {
   const pods = [waitingPod('ImagePullBackOff'), workspaceResponses['get pod thaw-workspace']];
   const { use, world } = await aCluster(context, { 'get pod thaw-workspace': pods });
   assert.equal(await use(async ({ namespace }) => namespace), 'team');
@@ -204,7 +204,7 @@ for (const [what, isThere, image, expected] of [
   });
 }
 
-test('deleting a workspace folder that holds no job output is refused', async (context) => {
+test('deleting a job output on the cluster refuses to remove other folders, such as a dataset', async (context) => {
   const { root, use } = await aCluster(context);
   await writeFiles(root, { 'pets/1.png': 'one' });
   await assert.rejects(

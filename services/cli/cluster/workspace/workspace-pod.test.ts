@@ -13,7 +13,7 @@ it('the workspace pod has an affinity to other pods that mount the same workspac
   assert.deepEqual(spec?.affinity, workspaceAffinity('results'));
 });
 
-it("the workspace pod selects nodes by the image's CPU architecture, if it is known", () => {
+it('the workspace pod gets a node selector for the CPU architecture of its container image', () => {
   assert.deepEqual(podFor('arm64').spec?.nodeSelector, { 'kubernetes.io/arch': 'arm64' });
   assert.equal(podFor(null).spec?.nodeSelector, undefined);
 });

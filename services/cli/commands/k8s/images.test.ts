@@ -51,7 +51,7 @@ it('k8s images push writes a Kustomize overlay pinned to the digests of the push
   assert.equal(path.resolve(world.cwd, 'ours', resources[0]), path.join(repositoryRoot, 'deploy/k8s/base'));
 });
 
-it('k8s images push --json prints the images and the overlay, with dev as the default tag', async (context) => {
+it('k8s images push --json prints the pushed image references and the path of the Kustomize overlay', async (context) => {
   const world = await images(context, ...pushing, '--json');
   assert.deepEqual(JSON.parse(world.stdoutText()), {
     images: ['thaw', 'thaw-trainer'].map((name) => `registry.test:5000/team/${name}@sha256:${name}:dev`),
@@ -59,7 +59,7 @@ it('k8s images push --json prints the images and the overlay, with dev as the de
   });
 });
 
-it('k8s images push also pushes the version tag, but only if it names the same image as the dev tag', async (context) => {
+it("k8s images push also pushes an image's version tag, unless that tag points to a different build", async (context) => {
   const world = await images(context, ...pushing);
   const pushed = await readFile(path.join(world.cwd, 'pushed'), 'utf8');
   assert.deepEqual(pushed.match(/(?<=team\/).+/g), ['thaw:dev', `thaw:${versionTag}`, 'thaw-trainer:dev']);
@@ -75,7 +75,7 @@ for (const [what, args, message] of [
   it(`k8s images rejects ${what}`, (context) => assert.rejects(images(context, ...args), { message }));
 }
 
-it('k8s images build builds both images with the given --base and --tag, and prints their names', async (context) => {
+it('k8s images build builds the main and trainer images with the given --base and --tag', async (context) => {
   // This podman has every image, so that no parts are laid out.
   const { folder, calls } = await shellPrograms(context, { podman: '', 'nats-server': 'echo v2.15.1' });
   const env = { PATH: folder, THAW_CACHE: folder, THAW_WITHOUT_TENSORFLOW: '1' };

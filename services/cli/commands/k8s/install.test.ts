@@ -184,7 +184,7 @@ it('k8s install rejects unpushed images before applying anything, and shows how 
   assert.deepEqual(handed('apply'), []);
 });
 
-it("k8s install -n appends the namespace to the ClusterRoleBinding's name to avoid a collision", async (context) => {
+it("k8s install -n gives the operator's ClusterRoleBinding a name that is unique to the namespace", async (context) => {
   const { applied } = await answered(context, { kustomize: yaml(binding('ops'), operator()) }, 'install', '-n', 'ops');
   assert.deepEqual(applied, ['ClusterRoleBinding thaw-operator-ops', 'Deployment thaw-operator']);
 });
@@ -212,7 +212,7 @@ it('k8s uninstall keeps a ClusterRoleBinding that belongs to another operator', 
   assert.deepEqual(removed, ['Deployment thaw-operator', 'Lease thaw-operator']);
 });
 
-it('k8s uninstall --jobs deletes the CRD only if no other operator remains', async (context) => {
+it("k8s uninstall --jobs keeps the CRD and other operators' jobs if another operator is installed", async (context) => {
   const gone = async (others: readonly object[]) => {
     const { run, handed, calls } = await withCluster(context, {
       'get deployments': list(operator(), ...others),
@@ -244,7 +244,7 @@ it("k8s uninstall --jobs of a namespaced operator deletes only that namespace's 
   );
 });
 
-it('k8s uninstall refuses to remove the CRD while an operator or job still uses it', async (context) => {
+it('k8s uninstall refuses to remove the CRD while any operator or job exists on the cluster', async (context) => {
   const only = { kustomize: yaml(...ofCluster) };
   const used = await withCluster(context, only);
   await assert.rejects(used.run('uninstall', '--overlay', 'ours'), { message: /operator in thaw-system / });
@@ -278,12 +278,12 @@ it('k8s install rejects an invalid --for namespace list before applying anything
   assert.ok(cluster.calls.every(({ args }) => !args.includes('apply')));
 });
 
-it('k8s install skips creating the namespace if the user lacks permission to read namespaces', async (context) => {
+it('k8s install assumes that the namespace exists if the user has no permission to check', async (context) => {
   const { applied } = await answered(context, { 'get namespace': forbidden }, 'install');
   assert.deepEqual(applied, [...definition, ...own]);
 });
 
-it('k8s install --for warns about namespaces that another operator already manages', async (context) => {
+it('k8s install warns if another operator already manages one of the requested namespaces', async (context) => {
   const listing = (namespace: string, value: string) =>
     operator({ namespace, env: [{ name: 'THAW_ONLY_NAMESPACE', value }] });
   const others = { 'get deployments': list(listing('ops', 'b,c'), listing('far', 'd')) };
@@ -325,7 +325,7 @@ for (const [what, changes, args, message] of [
     assert.rejects(answered(context, changes, 'install', ...args), { message }));
 }
 
-it('k8s install prints how to install the operator if the Kustomize overlay installs only the CRD', async (context) => {
+it('k8s install with a CRD-only overlay explains how to install the operator afterwards', async (context) => {
   const { world, applied } = await answered(context, { kustomize: yaml(...ofCluster) }, 'install');
   assert.deepEqual(applied, definition);
   golden('install only the CRD', world.stdoutText());
@@ -337,7 +337,7 @@ it('k8s install of a single-namespace operator does not warn about other operato
   assert.deepEqual([world.stdoutText().includes(', for team\n'), world.stderrText()], [true, '']);
 });
 
-it('k8s install --for creates a RoleBinding instead of a ClusterRoleBinding on a fresh cluster', async (context) => {
+it('k8s install for selected namespaces creates a RoleBinding instead of a ClusterRoleBinding', async (context) => {
   const changes = {
     kustomize: yaml(named('ServiceAccount', 'a'), binding('thaw-system'), operator()),
     'get --filename=-': '',
@@ -404,7 +404,7 @@ it("k8s uninstall --jobs also removes the operator's Lease, Secret and per-names
   );
 });
 
-it('k8s uninstall keeps a binding shared with an operator in another namespace', async (context) => {
+it('k8s uninstall keeps a ClusterRoleBinding that an operator in another namespace also uses', async (context) => {
   const subjects = ['thaw-system', 'ops'].map((namespace) => ({ namespace }));
   const changes = { 'get --filename=-': list({ ...binding(''), subjects }, operator()) };
   assert.deepEqual((await answered(context, changes, 'uninstall')).removed, goes.slice(1));

@@ -28,7 +28,7 @@ it('an operator restricted to some namespaces gets a RoleBinding in each, and no
   ]);
 });
 
-it('a reinstalled operator manages the same namespaces as before, unless the overlay lists new ones', () => {
+it('reinstalling the operator preserves its managed namespaces, unless the manifests specify others', () => {
   const installed = [anOperator(only('a,b'))];
   assert.deepEqual(
     [namespacesManagedBy(installed, [anOperator()]), namespacesManagedBy(installed, [anOperator(only('c'))])],
@@ -36,6 +36,6 @@ it('a reinstalled operator manages the same namespaces as before, unless the ove
   );
 });
 
-it("a ServiceAccount with the operator's label is not mistaken for the operator's Deployment", () => {
+it('the CLI recognizes an installed operator by its Deployment, not by its ServiceAccount', () => {
   assert.equal(isOperator({ ...anOperator(), kind: 'ServiceAccount' }), false);
 });

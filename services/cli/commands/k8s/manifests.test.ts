@@ -19,7 +19,7 @@ const anObject = (kind: string, name: string, namespace?: string) => ({
   metadata: { name, ...(namespace && { namespace }) },
 });
 
-it('the install manifests are grouped into cluster-wide objects, operator objects and namespaces', async () => {
+it('k8s install separates its manifests into shared cluster objects, operator objects and namespaces', async () => {
   const [namespace, role] = [anObject('Namespace', 'ops'), anObject('ClusterRole', 'thaw-operator')];
   const ofOperator = [
     anObject('ServiceAccount', 'thaw-operator', 'ops'),

@@ -43,7 +43,7 @@ for (const [availableReplicas, before] of [
   [0, ''],
   [1, '; .*previous version.*'],
 ] as const) {
-  it(`a rollout times out after five minutes with ${availableReplicas} available replicas`, async (context) => {
+  it(`waiting for an unfinished operator rollout times out with ${availableReplicas} of 2 replicas available`, async (context) => {
     await assert.rejects(rollOut(context, Array(6).fill({ replicas: 2, availableReplicas })), {
       code: 'ClusterFailed',
       message: new RegExp(`^operator in ops .* 5 minutes; its pod is starting${before}$`),
@@ -51,6 +51,6 @@ for (const [availableReplicas, before] of [
   });
 }
 
-it('waiting for a rollout still succeeds if the pods become ready after exactly five minutes', async (context) => {
+it("waiting for the operator's rollout succeeds if the pods become ready just at the timeout", async (context) => {
   assert.deepEqual(await rollOut(context, Array(5).fill({ availableReplicas: 0 })), ['its pod is starting']);
 });

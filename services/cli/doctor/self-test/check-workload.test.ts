@@ -27,7 +27,7 @@ const cases: readonly (readonly [fault: string, onGpu: (settings: RunSettings) =
 ];
 
 for (const [fault, onGpu, failing] of cases) {
-  it(`a GPU with ${fault} fails ${failing.length} of the five self-test checks`, async () => {
+  it(`the GPU self-test reports ${failing.length} failed check(s) for a GPU with ${fault}`, async () => {
     const run = async (settings: RunSettings) => (settings.gpuIds.length > 0 ? onGpu(settings) : aRun());
     const checks = [];
     for await (const check of checkWorkload(['0', '1'], run)) checks.push(check);

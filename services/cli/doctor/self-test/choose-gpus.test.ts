@@ -11,7 +11,7 @@ for (const [machine, gpus, chosen] of [
   ['two different GPUs', [h100, t4], ['GPU-0', 'GPU-0']],
   ['a second GPU of the same model', [h100, t4, h100], ['GPU-0', 'GPU-2']],
 ] as const) {
-  it(`the GPU self-test uses ${chosen.join(' and ')} on a machine with ${machine}`, async (context) => {
+  it(`the GPU self-test places its two trainers on ${chosen.join(' and ')} if the machine has ${machine}`, async (context) => {
     assert.deepEqual(chooseGpus({ PATH: await scriptGpus(await temporaryFolder(context), gpus) }, null), chosen);
   });
 }

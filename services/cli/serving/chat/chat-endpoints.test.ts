@@ -116,7 +116,7 @@ test('/v1/models lists the served model', async () => {
   assert.equal(data[0].id, 'tiny');
 });
 
-test('a stream that fails midway ends with an error event instead of [DONE]', async (context) => {
+test('a streamed chat completion that fails midway ends with an error event instead of [DONE]', async (context) => {
   const breaking: GenerationQueue = {
     async write(_request, { onText }) {
       onText('A');

@@ -21,7 +21,7 @@ test('optimizers have the defaults of Keras and PyTorch', () => {
   assert.deepEqual(optimizer('rmsprop'), { learningRate: 0.1, rho: 0.9, epsilon: 1e-7, momentum: 0 });
 });
 
-test('unset fields have the documented defaults', () => {
+test('fields omitted from a job file get their documented defaults', () => {
   const spec = specOf({
     train: { seed: undefined, mixup: {}, cutmix: {}, ema: {} },
     trainers: undefined,

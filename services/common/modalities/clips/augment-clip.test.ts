@@ -6,7 +6,7 @@ import { sampleClipCrop } from './augment-clip.ts';
 
 const drawing = (...numbers: number[]) => ({ uniform: () => numbers.shift() }) as RandomStream;
 
-test('video augmentation picks the expected start time and crop for given random numbers', () => {
+test("video augmentation derives a clip's start time and crop from the random numbers it draws", () => {
   const augment = [{ kind: 'crop', area: [0.2, 0.6], aspect: [1, 16] }, { kind: 'moment' }] as const;
   const { moment, window } = sampleClipCrop({ augment, stream: drawing(0.1, 0.75, 0.25, 0.3, 0.9) });
   assertNear([moment, window?.area, window?.aspect, window?.left, window?.top], [0.1, 0.5, 2, 0.3, 0.9]);

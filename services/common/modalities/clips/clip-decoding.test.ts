@@ -7,7 +7,7 @@ import { ClipDecoding } from './clip-decoding.ts';
 import { type BatchedSpan, nextClipBatch } from './decode-batch.ts';
 import { decodeClip } from './decode-clip.ts';
 
-test('small or low-bitrate videos are decoded together in one ffmpeg process', async (context) => {
+test('small or low-bitrate videos share an ffmpeg process, and larger videos are decoded alone', async (context) => {
   const decoding = new ClipDecoding(new DecodingShells(decodingLimits, 1));
   context.mock.method(decoding.clips, 'submit', ({ isLarge }: BatchedSpan) =>
     Promise.reject(new Error(isLarge ? 'alone' : 'together')),

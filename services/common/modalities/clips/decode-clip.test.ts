@@ -155,7 +155,7 @@ test('without a time range, the clip is taken from the middle of the video', asy
   assert.deepEqual(await framesOf(video), await framesOf(video, { start: 0.1, end: 1.9 }));
 });
 
-test('a clip with slightly too few frames is looped, and a clip with far too few is rejected', async (context) => {
+test('a video too short for the requested frame count is looped, or rejected if it is far too short', async (context) => {
   const video = await aVideo(context);
   const frames = await framesOf(video, { start: 1, end: 1.5 });
   assert.deepEqual(frames.slice(5), frames.slice(0, 3));

@@ -98,7 +98,7 @@ test('a damaged HEVC slice header is reported as corruption', async (context) =>
   assert.equal(await verdictsOf(damaged, whole, center), '...xx...');
 });
 
-test('with error concealment, a corrupt video frame alters nearby clips, but no clip is rejected', async (context) => {
+test('with error concealment on, clips near a corrupt video frame are decoded imperfectly instead of rejected', async (context) => {
   const { whole, packets } = await encode(context, 'a.mp4', h264(0));
   const { position } = packetAt(packets, 30);
   const damaged = Buffer.from(whole).fill(0x7f, position, position + 4);

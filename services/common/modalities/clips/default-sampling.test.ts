@@ -42,7 +42,7 @@ test("frame sampling settings in the job override the model's defaults", () => {
   }
 });
 
-test('video durations need not be read if the job or the model specifies how to sample frames', () => {
+test('choosing the default frame sampling needs video durations only if neither job nor model specifies it', () => {
   const trained = { stated: { frames: 8, framesPerSecond: 4 }, seconds: 60 };
   assert.deepEqual(defaultSampling({}, trained), {});
   assert.deepEqual(
@@ -73,7 +73,7 @@ test('a warning is given if frame sampling skips long stretches of a video', () 
   }
 });
 
-test('the segment count suggested by the sparse-sampling warning is enough to silence the warning', () => {
+test('the warning that too little of a video is sampled goes away if the user applies its suggested settings', () => {
   for (const model of Object.values<SamplingFacts>(models)) {
     for (const seconds of [3, 8, 20, 100, 200, 500, 2000]) {
       const warningWith = (input: StatedSampling): string | null => {

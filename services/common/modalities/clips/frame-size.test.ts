@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { resizeFilters } from './frame-size.ts';
 
-test('the size to which a frame is resized before center cropping is rounded down, as in timm', () => {
+test('resizing a frame for a center crop rounds the size down, as timm does', () => {
   const [scale, crop] = resizeFilters({ width: 8, height: 6, resize: 'crop', cropFraction: 0.7 });
   assert.match(scale ?? '', /^scale='max\(11,round\(8\*dar\)\)':'max\(8,round\(11\/dar\)\)':/);
   assert.equal(crop, 'crop=8:6');
@@ -16,7 +16,7 @@ test("a random crop's area, aspect ratio and offset are converted to an ffmpeg c
   assert.match(scale ?? '', /^scale=8:6:/);
 });
 
-test("the ffmpeg filter for an edge crop moves the crop along the frame's longer side only", () => {
+test('an off-center crop of a video frame is shifted along the longer side and centered on the shorter side', () => {
   const [, crop] = resizeFilters({ width: 8, height: 6, resize: 'crop', cropFraction: 0.7, crop: 1 });
   assert.equal(crop, "crop=8:6:x='(iw-ow)*if(gt(ih,8),0.5,1)':y='(ih-oh)*if(gt(ih,8),1,0.5)'");
   const [scale, pad] = resizeFilters({ width: 8, height: 6, resize: 'pad' });

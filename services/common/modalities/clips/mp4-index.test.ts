@@ -111,7 +111,7 @@ test('the MP4 index reader returns the contents of the moov box, up to a limit o
   assert.equal(await withReader(Buffer.concat([words(2 ** 24 + 1), Buffer.from('moov'), film]), findMoovBox), null);
 });
 
-test('the MP4 index reader supports only files with a single H.264 video track', () => {
+test('the MP4 index reader accepts a file only if it has exactly one video track, encoded as H.264', () => {
   const [film, sound] = [aFilm(false), aFilm(false, { handler: 'soun' })];
   const untilTheEnd = Buffer.concat([words(0), film.subarray(4)]);
   for (const [what, tracks, isKnown] of [

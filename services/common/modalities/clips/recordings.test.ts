@@ -69,7 +69,7 @@ for (const [what, codec, name, options] of [
   ['raw Motion JPEG', '-c:v mjpeg', 'a.mjpeg', '-map 0'],
   ['raw MPEG-2', mpeg2, 'a.m2v', '-map 0'],
 ] as const) {
-  test(`${what} decodes to the same frames as a plain file`, async (context) => {
+  test(`${what} decodes to the same frames as an ordinary MP4 or MKV copy of the video`, async (context) => {
     const folder = await temporaryFolder(context);
     const plain = await write(folder, codec === vp8 ? 'plain.mkv' : 'plain.mp4', `${source()} ${codec}`);
     assert.ok(clipModality.extensions.has(path.extname(name)));
@@ -85,7 +85,7 @@ for (const [what, codec, extension, offsets] of [
   ['DVD files', mpeg2, 'vob', [0, 0, 500]],
   ['browser recordings', vp8, 'webm', [0, 0, 0]],
 ] as const) {
-  test(`concatenated ${what} decode to the same frames as a plain file`, async (context) => {
+  test(`concatenated ${what} decode to the same frames as the original, unsplit video`, async (context) => {
     const folder = await temporaryFolder(context);
     const plain = await write(folder, codec === vp8 ? 'plain.mkv' : 'plain.mp4', `${source()} ${codec}`);
     const cut = `-f segment -segment_times 1.99,3.99 -reset_timestamps 1 -avoid_negative_ts disabled`;

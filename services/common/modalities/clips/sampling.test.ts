@@ -51,7 +51,7 @@ for (const [clip, numbers, times] of [
   [{ frames: 2, sampling: 'dense', segments: 2, framesPerSecond: 4 }, [2, 0.5, 2], [1.875, 2.125, 5.875, 6.125]],
   [{ frames: 2, framesPerSecond: 4 }, [2, 4], [3.875, 4.125]],
 ] as const) {
-  test(`the description of frame sampling has the right numbers for ${JSON.stringify(clip)}`, () => {
+  test(`the frame sampling settings ${JSON.stringify(clip)} give the expected timestamps and summary text`, () => {
     assert.deepEqual(
       samplingSentences(clip)
         .match(/\d+(\.\d+)?/g)

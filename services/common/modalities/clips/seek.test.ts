@@ -125,7 +125,7 @@ for (const [what, name, options, length, range] of [
   ['a Matroska file whose audio outlasts the video', 'a.mkv', '-c:a aac', { video: 2, audio: 6 }, {}],
   ['a file without a duration in its header', 'a.mkv', '-an -live 1', { video: 2 }, {}],
 ] as const) {
-  test(`sampled frames span the available duration of ${what}`, async (context) => {
+  test(`sampled frames are spread over the frames that actually exist in ${what}`, async (context) => {
     const file = await encode(context, name, `${h264(30)} ${options}`, length);
     const reference = await allFrames(file);
     for (const clip of [uniform, { ...dense, segments: 4 }]) {
@@ -205,7 +205,7 @@ function numbersOf(clip: Uint8Array, reference: readonly ShownFrame[]): number[]
   return frames.map((frame) => reference.findIndex(({ pixels }) => pixels === frame));
 }
 
-test('a video seek that lands after the start of the clip is detected as too late', () => {
+test('the decoder detects when a seek overshoots the first frame of the requested clip', () => {
   const place = { stream: 0, first: 2, frames: 8, framesPerSecond: 12.5, isTrimmed: true } as const;
   for (const [told, reached, still] of [
     [[], false, false],

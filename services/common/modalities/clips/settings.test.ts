@@ -15,7 +15,7 @@ const model = (shape: readonly number[], stated: object = {}) => {
 };
 const said = <Input extends ClipInput>(input: Input) => ({ source: 'file:a', input, augment: [] });
 
-test("the frame count set in a job overrides the model's input shape, which overrides the model's metadata", () => {
+test("a clip's frame count comes from the job if set, else from the model's input shape, else its metadata", () => {
   const stated = { frames: 10, framesPerSecond: 4 };
   for (const [input, facts, expected] of [
     [{}, model(ofImages), [16, 12.5]],
@@ -39,7 +39,7 @@ test('a video task rejects a model whose input is neither a clip nor an image', 
   );
 });
 
-test('a video input shape is derived from a job only if both height and width are known', () => {
+test('a job that sets only the height or only the width does not determine the video input shape', () => {
   for (const input of [{ height: 6 }, { width: 8 }]) assert.equal(clipModality.wantedShape(input), undefined);
   assert.deepEqual(
     [{ frames: 4 }, { size: 8 }, { frames: 4, height: 6, width: 8 }].map((input) => clipModality.wantedShape(input)),
@@ -72,7 +72,7 @@ test('common video file extensions are recognized as video samples', () => {
   }
 });
 
-test('each segment of a long video gets the same preprocessing settings as a single clip', () => {
+test('a long video is split into windows that are each preprocessed like a standalone clip', () => {
   const settled = (input: object) =>
     videoModality.resolve(said({ framesPerSecond: 2.5, ...input }), model(ofClips)).settings;
   const ofClip = clipModality.resolve(said({ framesPerSecond: 2.5 }), model(ofClips)).settings;
@@ -80,7 +80,7 @@ test('each segment of a long video gets the same preprocessing settings as a sin
   assert.match(videoModality.describe(settled({})), /^32 windows, each 4 frames at 2\.5 fps, 6 x 8 pixels/);
 });
 
-test('a preview shows up to four frames side by side, from first to last', async () => {
+test("a clip's preview image shows up to four evenly spaced frames side by side", async () => {
   for (const [frames, shown] of [
     [1, [0]],
     [3, [0, 1, 2]],
@@ -105,7 +105,7 @@ test('the clip cache key includes the versions of the frame sampling code and of
   assert.ok(key.includes(clipRules) && key.includes(ffmpegVersion), key);
 });
 
-test('stored clip settings need an integer frame count and a positive frame rate', () => {
+test('saved video preprocessing settings are rejected if their frame count or frame rate is invalid', () => {
   const { settings } = clipModality.resolve(said({ frames: 1, framesPerSecond: 0.5 }), model(ofImages));
   assert.deepEqual(clipModality.stored.parse(settings), settings);
   for (const wrong of [{ frames: 0 }, { frames: 1.5 }, { frames: undefined }, { framesPerSecond: 0 }]) {

@@ -23,7 +23,7 @@ for (const [what, options, images] of [
   ['no frames if there are no B-frames', 'bframes=0', 0],
   ['only frames since the last keyframe', 'bframes=1:keyint=40', 5],
 ] as const) {
-  test(`before the clip's start, the decoder skips ${what}`, async (context) => {
+  test(`to reach the start of a clip faster, the decoder skips ${what}`, async (context) => {
     const folder = await temporaryFolder(context);
     const file = await writeVideo(folder, { name: 'a.mp4', seconds: 4, encoder: h264(options) });
     assert.equal(await unneeded(file, 2.02), images);
@@ -36,7 +36,7 @@ for (const [what, options, images] of [
   });
 }
 
-test('the decoder skips no frames in multi-track, fragmented or non-MP4 videos', async (context) => {
+test('the speedup of skipping frames before a clip is disabled for multi-track, fragmented and non-MP4 videos', async (context) => {
   const folder = await temporaryFolder(context);
   const file = await writeVideo(folder, { name: 'a.mp4', encoder: h264('bframes=1') });
   const made = async (name: string, options: readonly string[]): Promise<string> => {
@@ -52,7 +52,7 @@ test('the decoder skips no frames in multi-track, fragmented or non-MP4 videos',
   for (const other of others) assert.equal(await unneeded(other, 1.9), 0, other);
 });
 
-test('a corrupt MP4 index causes no error when choosing frames to skip', async (context) => {
+test('working out which frames need no decoding does not throw on a corrupt MP4 index', async (context) => {
   const folder = await temporaryFolder(context);
   const encoder = [...h264('bframes=1'), '-movflags', '+faststart'];
   const whole = await readFile(await writeVideo(folder, { name: 'a.mp4', encoder }));

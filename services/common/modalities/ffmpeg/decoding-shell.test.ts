@@ -69,7 +69,7 @@ for (const [what, status, expected, isOfFile] of [
   });
 }
 
-test('a full disk, too many open files or an out-of-memory kill of ffmpeg is raised as a system error', async (context) => {
+test('an ffmpeg failure caused by the machine, such as a full disk, raises an error that gives the cause', async (context) => {
   const { shell } = await shellIn(context, '/bin/sh');
   const failing = (words: string) => shell.run(['-c', `echo '[error] ${words}' >&2; exit 1`]);
   for (const [words, errno] of [
@@ -103,7 +103,7 @@ test('a decoder that times out is killed together with the shell process that ru
   await assert.rejects(shell.run(['-c', 'exit 0']), isNoBadSample);
 });
 
-test("closing a decoder's shell process kills the decoder and deletes its temporary files", {
+test('closing the shell process that runs ffmpeg kills ffmpeg and deletes its temporary files', {
   timeout: 60_000,
 }, async (context) => {
   const { shell, folder } = await shellIn(context, '/bin/sh');

@@ -24,7 +24,7 @@ test('concurrent video decoding requests are split into small batches across the
   assert.deepEqual(runs.map(({ length }) => length), [7, 5, 3, 1, 1]); // biome-ignore format: one line
 });
 
-test('every request in a decoding batch returns null if the batch throws an error', async () => {
+test('when a batch of decoding requests throws, each caller gets null so that it can retry individually', async () => {
   const work = new RequestBatcher<number, number>(shells(1), async (_shell, requests) => {
     if (requests.includes(3)) throw new Error('broken');
     return requests;

@@ -9,7 +9,7 @@ import { pixelPresets } from './settings.ts';
 
 const settings = { height: 6, width: 8, resize: 'crop', ...pixelPresets.unit } as const;
 
-test('the image input shape is undefined unless the job sets the size option, or both height and width', () => {
+test('a job overrides the image input shape only by setting size, or both height and width', () => {
   assert.deepEqual(
     [{}, { height: 6 }, { width: 8 }, { size: 9 }, { height: 6, width: 8 }].map((input) =>
       imageModality.wantedShape(input),

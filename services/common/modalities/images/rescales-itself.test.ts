@@ -43,7 +43,7 @@ for (const [what, graph, input, isWarned] of [
   });
 }
 
-test("a model's built-in input rescaling is detected after a Dropout layer, but not after a Dense layer", () => {
+test('a Rescaling layer counts as input preprocessing after Dropout, but not after a Dense layer', () => {
   const behind = (kind: string, config: Readonly<Record<string, unknown>>) =>
     rescalesItself(layerChain([8, 8, 3], ['first', kind, config], ['second', 'Rescaling', { scale: 1 / 255 }]));
   assert.deepEqual([behind('Dropout', { rate: 0.1 }), behind('Dense', { units: 3 })], [true, false]);

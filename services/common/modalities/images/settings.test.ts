@@ -55,7 +55,7 @@ test('pixel values are first scaled to the configured range, then normalized by 
   assertNear(valuesOf(settings, 255), [0.25, 1, 1]);
 });
 
-test("any normalization setting in the job replaces the model's entire default normalization", () => {
+test("a job that sets one normalization option inherits none of the model's normalization defaults", () => {
   const bytes = { height: 24, width: 24, resize: 'squash', ...own, scale: 1 };
   for (const [input, changed] of [
     [{ range: [-51, 0] }, { scale: 0.2, mean: [51, 51, 51] }],
@@ -86,7 +86,7 @@ test("a job's preprocessing settings override the pretrained model's defaults", 
   assert.equal(settingsOf({ preset: 'caffe' }, { stated }).scale, 1);
 });
 
-test("setting the resize option in a job discards the model's default crop fraction", () => {
+test("a job that sets its own resize mode does not inherit the model's center-crop fraction", () => {
   const stated = { ...own, resize: 'crop', cropFraction: 0.875 } as const;
   assert.equal(settingsOf({ size: 32 }, { stated }).cropFraction, 0.875);
   assert.equal(settingsOf({ resize: 'crop' }, { stated }).cropFraction, undefined);
@@ -102,7 +102,7 @@ test("a job's size setting, or its height and width settings, override the model
   assert.deepEqual(sizeOf({ height: 16, width: 40 }), [16, 40]);
 });
 
-test('a model that takes no images is rejected', () => {
+test('an image job rejects a model whose input is not an image', () => {
   const net = layerBuilder({ height: 8, width: 8 });
   const [input] = net.graph(net.input).layers;
   const graph = { ...net.graph(net.input), layers: [{ ...input, outputShape: [128] }] } as ModelFacts['graph'];
@@ -126,7 +126,7 @@ test("the error for unknown image preprocessing suggests settings based on the m
   }
 });
 
-test('unknown preprocessing is rejected with a suggested preset', () => {
+test('a job must specify image preprocessing if the model has none, and the error suggests a preset', () => {
   for (const [source, hint] of [
     ['file:models/vgg16', '{preset: caffe}'],
     ['file:models/MobileNetV2', '{preset: tf}'],

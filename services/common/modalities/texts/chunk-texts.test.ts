@@ -102,7 +102,7 @@ test('the prompt for generating example text is the start of a document, cut at 
   assert.equal((await aCutter(context, ['A text'])).promptOf, undefined);
 });
 
-test('no EOS token is inserted between consecutive parts of one document', async (context) => {
+test('a document that is read in several parts gets no EOS token between the parts', async (context) => {
   const options = { labels: 'none' as const, input: { tokens: 4 } };
   const [parts, whole] = [
     await aCutter(context, [], { ...options, areParts: true }),

@@ -31,7 +31,7 @@ test('a very long text is tokenized in parts, split at line breaks', () => {
   );
 });
 
-test('the prompt for sample generation is limited to 32 tokens and to half of the first document', () => {
+test('a prompt for generating example text takes at most 32 tokens and at most half of a document', () => {
   const encode = (text: string): number[] => [...Buffer.from(text)];
   const decode = (ids: readonly number[]): string => String.fromCharCode(...ids);
   for (const [text, prompt] of [

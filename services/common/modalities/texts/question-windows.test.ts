@@ -128,7 +128,7 @@ test('warnings state how many questions were truncated and how many had a contex
   golden('windowed and truncated questions', questionWarnings({ all: 9, inWindows: 2, cutOff: 3 }, 21));
 });
 
-test('storing a question and context as one string normalizes whitespace only in the question', () => {
+test('whitespace is normalized in a QA question, but preserved in its context', () => {
   assert.deepEqual(splitQuestion(joinQuestion(' Who\n came? ', ' Ada\ndid.')), {
     question: 'Who came?',
     text: ' Ada\ndid.',

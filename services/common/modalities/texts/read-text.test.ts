@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readText } from './read-text.ts';
 
-test('data.encoding applies only to non-Unicode files, and line endings are normalized', () => {
+test('a valid UTF-8 file is read as UTF-8 even if data.encoding names a legacy code page', () => {
   const old = Uint8Array.of(0xe9, 13, 10, 0xe9, 13);
   for (const bytes of [old, Buffer.from('é\né\r\n')]) assert.equal(readText(bytes, 'windows-1252'), 'é\né\n');
   assert.throws(() => readText(old), /UTF-8 in line 1; .*data\.encoding/);

@@ -65,7 +65,7 @@ test('tool call arguments, call IDs and reasoning are converted to the format th
   ]);
 });
 
-test('a conversation is split into one sequence per answer if the chat template moves the system prompt', () => {
+test('each reply is trained separately if the chat template puts the system prompt in the last user turn', () => {
   const body =
     "{{ messages[0].content if loop.last and m.role == 'user' and messages[0].role == 'system' }}{{ m.content if m.role != 'system' }}";
   assert.deepEqual(encoded(body, [{ role: 'system', content: 'Hm ' }, asked, said, asked, said]), [

@@ -105,7 +105,7 @@ test('QA tokenization warns about truncated questions and about contexts too lon
   assert.throws(() => cut('Who?\n '), /without a context/);
 });
 
-test('the prompt for sample generation is the first words of a text, at most half a sequence long', async () => {
+test("a language model's example prompt consists of the first words of a text", async () => {
   const cutter = await aCutter({ labels: 'none', tokenizer: filesOf('plain'), input: { tokens: 16 } });
   const question = (text: string) => cutter.questionOf?.(Buffer.from(text));
   assert.deepEqual(question('It is raining cats and dogs'), { text: 'It is', tokens: [...Buffer.from('It is')] });
@@ -122,14 +122,14 @@ test('the example prompt for a chat model is shortened to leave room for a reply
   assert.deepEqual(cutter.promptOf?.(spoken('A'.repeat(11), 'B')), []);
 });
 
-test('long conversations are truncated, or skipped if no answer starts within the sequence', async () => {
+test('an overlong conversation is truncated, or skipped if truncation would remove the whole reply', async () => {
   const cutter = await aCutter({ labels: 'replies', tokenizer: filesOf('plain') });
   const all = [spoken('A', 'B'), spoken('AA', 'B'), spoken('AAA', 'B')];
   assert.deepEqual(all.flatMap((one) => cutter.begin('train')('x', one)).map(spelled), ['u:A;a:B;', 'u:AA;a:B']);
   assert.match(cutter.warnings().join('\n'), /^1 conversation is truncated to 8 .*\n1 conversation is skipped.*$/);
 });
 
-test("at inference, texts and text pairs are truncated at the model's context length, not the training length", async () => {
+test("inference accepts texts longer than the training sequence length, up to the model's context length", async () => {
   const read = async (text: string, more: Partial<TextSettings> = {}) => {
     const whole = await textModality.openFullLength?.({ tokens: 8, tokenizer: filesOf('pairs'), ...more }, graph);
     const row = await whole?.read({ bytes: Buffer.from(text) });
@@ -219,7 +219,7 @@ test('each combination of text settings gets its own cache key', async () => {
   assert.deepEqual(textModality.stored.parse(chat), chat);
 });
 
-test('only validation and test samples keep their QA context text after tokenization', async () => {
+test('QA tokenization keeps the context text for validation and test samples, but not for training', async () => {
   await assert.rejects(aCutter({ labels: 'answers', tokenizer: filesOf('plain') }), { code: 'HeadMismatch' });
   const cutter = await aCutter({ labels: 'answers' });
   const hasWindow = (['train', 'validation', 'test'] as const).map((set) => {
@@ -241,7 +241,7 @@ test('sequence packing is disabled for the test set and for models with absolute
   }
 });
 
-test("a chat model's example prompt is taken from a conversation's turns before any special token", async () => {
+test("a chat model's example prompt never includes a message that contains a special token", async () => {
   const cutter = await aCutter({ labels: 'replies', input: { tokens: 64 } });
   const twice = ['user', 'assistant', 'assistant'].map((role) => ({ role, content: 'A' }));
   const first = { turns: [{ role: 'user', content: 'A' }], text: 'u:A;a:', tokens: [...Buffer.from('u:A;a:')] };

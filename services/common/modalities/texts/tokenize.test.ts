@@ -47,7 +47,7 @@ test('the Digits pre-tokenizer splits off non-Latin digits too, as a group or in
   }
 });
 
-test("a tokenizer's cache key is the hash of its files, unless the tokenizer needs a compatibility fix", async (context) => {
+test('a tokenizer that Thaw patches for compatibility gets a different cache key than its unpatched files', async (context) => {
   for (const [changes, isOfFiles] of [
     [{}, true],
     [digits(true), false],
@@ -101,7 +101,7 @@ test('a loaded tokenizer is reused unless its files or its options have changed'
   assert.deepEqual((await openTokenizer(files)).encode('b'), [0]);
 });
 
-test('truncating a token sequence keeps its last token', () => {
+test("truncation removes the tokens before a sequence's final token, so the end marker survives", () => {
   assert.deepEqual(
     [5, 4, 3].map((tokens) => padOrTruncate([1, 2, 3, 4], tokens).join(' ')),
     ['1 2 3 4 -1', '1 2 3 4', '1 2 4'],

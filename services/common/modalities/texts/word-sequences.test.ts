@@ -49,7 +49,7 @@ test('a text file is decoded with the given encoding, and a blank file is reject
   assert.throws(() => readText(Buffer.from(' \n')), /whitespace/);
 });
 
-test('the overlap between consecutive token sequences shrinks to make room for a long word', () => {
+test('overlapping windows of a long text share fewer tokens if the next word would not fit otherwise', () => {
   assert.deepEqual(
     wordSequences('a b cde', 6, { ...encoder, overlap: 2 }).map(({ ids }) => [...ids]),
     [

@@ -15,17 +15,17 @@ const ofClips = {
 } as const;
 const settings = { ...ofClips, windows: 5 };
 
-test('a job may split a long video into 2 to 1024 windows', () => {
+test('the number of windows that a long video is split into must be an integer from 2 to 1024', () => {
   const isTaken = (windows: number): boolean => videoModality.fields.input.safeParse({ windows }).success;
   assert.deepEqual([1, 2, 2.5, 1024, 1025].filter(isTaken), [2, 1024]);
 });
 
-test('saved long-video settings must state how many windows a video is split into', () => {
+test('saved settings for long videos are rejected if they lack the number of windows per video', () => {
   assert.deepEqual(videoModality.stored.parse(settings), settings);
   assert.equal(videoModality.stored.safeParse(ofClips).success, false);
 });
 
-test('pixel normalization is described with the same text for long videos and short clips', () => {
+test('long videos and short clips share the same human-readable description of pixel normalization', () => {
   assert.equal(videoModality.describe(pixelPresets.unit), clipModality.describe(pixelPresets.unit));
 });
 

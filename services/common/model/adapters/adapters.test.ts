@@ -70,7 +70,7 @@ test("a stage may not train both a layer and that layer's adapter", () => {
   assert.throws(() => selectTrainable(plain, ['adapters']), { message: /set model\.adapters/ });
 });
 
-test('the same features are cached whether a layer is trained directly or through an adapter', () => {
+test('training a layer through an adapter needs the same cached features as training it directly', () => {
   const last = withAdapters(plain, adaptersFor(plain, { ...rules, layers: ['last(1)'] }));
   const [down, up] = ['down', 'up'].map((part) => `backbone/block3_conv_adapter_${part}/kernel`) as [string, string];
   const { boundary, suffix } = partitionFor(last, [down, up]);
@@ -123,6 +123,6 @@ test('a layer with an adapter applies its dropout to the sum of the layer and ad
   assert.deepEqual([dropping, both.adapters], [['backbone/a_adapted', 'backbone/b'], [own]]);
 });
 
-test("a stage may not train a layer together with its adapter's up-projection", () => {
+test("a stage may not train a layer together with even a part of that layer's adapter", () => {
   assert.throws(() => selectTrainable(adapted, ['backbone/block3_conv', '**_adapter_up']), /with its adapter/);
 });

@@ -18,7 +18,7 @@ for (const [batchNorm, select, moved, adapted] of [
   ['adapt', ['head/**'], [], ['backbone/block1_bn', 'backbone/block2_bn']],
   ['adapt', ['head/**', 'last(2)'], [], ['backbone/block1_bn']],
 ] as const) {
-  test(`training ${select} with batchNorm: ${batchNorm} updates the running statistics of ${moved.length} layers and recomputes those of ${adapted.length}`, () => {
+  test(`with batchNorm: ${batchNorm} and ${select} trainable, ${moved.length} layers update their running statistics and ${adapted.length} are recalibrated`, () => {
     const statistics = statisticsOf(batchNorm, ...select);
     assert.deepEqual(paths(statistics.moved), moved);
     assert.deepEqual(paths(statistics.adapted), adapted);
@@ -55,7 +55,7 @@ for (const [batchNorm, select, message] of [
   ['train', 'head/**', /^batchNorm: found train, .*no unfrozen layer.*; expected frozen$/],
   ['adapt', '**', /^batchNorm: found adapt, .*no frozen layer/],
 ] as const) {
-  test(`batchNorm: ${batchNorm} is rejected if it applies to no layer`, () => {
+  test(`the setting batchNorm: ${batchNorm} is rejected if it would affect no batch norm layer`, () => {
     assert.throws(() => statisticsOf(batchNorm, select), { code: 'JobInvalid', message });
   });
 }

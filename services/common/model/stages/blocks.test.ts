@@ -74,7 +74,7 @@ test('the head belongs to no block', () => {
   );
 });
 
-test('densely connected layers, as in DenseNet, form one block', () => {
+test('layers whose outputs are concatenated, as in DenseNet, form one block', () => {
   assert.deepEqual(
     blocks(
       convolution('a', ['input'], 4, { block: 'stem' }),
@@ -139,7 +139,7 @@ test('a layer that only scales or shifts joins the preceding block', () => {
   assert.deepEqual(endingIn('Normalization'), [{ name: 'a', layers: ['backbone/a'] }]);
 });
 
-test('an attention layer that reads the token IDs does not merge the preceding layers into one block', () => {
+test('passing token IDs to an attention layer does not count as a skip connection when forming blocks', () => {
   const graph = layerChain(
     [2, 4],
     ['row', 'TakeRow'],

@@ -104,14 +104,14 @@ for (const { what, stages, toCome, pixels, stored } of cases) {
   });
 }
 
-test('features are not cached in advance for a stage that recomputes batch norm statistics', () => {
+test('features for a later stage are not cached in advance if that stage recalibrates batch norm', () => {
   const stages = [head, lastOne, lastTwo].map((select, i) => ({ select, batchNorm: i === 1 ? 'adapt' : 'frozen' }));
   const cuts = stageCuts(graph, stages as unknown as Parameters<typeof stageCuts>[1]);
   assert.deepEqual(upcomingBoundaries(cuts, 0), []);
   assert.equal(upcomingBoundaries(cuts, 1).length, 1);
 });
 
-test('feature extraction also caches the features needed by other jobs that unfreeze more blocks', () => {
+test('feature extraction can also cache features for other jobs that will unfreeze more blocks', () => {
   const [ofHead, ofOne, ofTwo] = stageCuts(
     graph,
     [head, lastOne, lastTwo].map((select) => ({ select, batchNorm: 'frozen' as const })),
@@ -125,7 +125,7 @@ test('feature extraction also caches the features needed by other jobs that unfr
   assert.deepEqual(found(ofOne), [ofTwo.boundary]);
 });
 
-test('raw samples are still needed while a later stage has yet to recompute batch norm statistics', () => {
+test('the raw inputs are needed again if a later stage recalibrates batch norm statistics', () => {
   for (const [adapting, stored, pixels] of [
     [0, [false, true, true], [false, false, false]],
     [1, [false, false, true], [true, false, false]],
@@ -146,7 +146,7 @@ test('raw samples are still needed while a later stage has yet to recompute batc
   }
 });
 
-test('feature extraction runs no layers if the model has no frozen layers after the input', () => {
+test('feature extraction has nothing to compute if a model has no frozen layers', () => {
   const crossing = (...prefix: string[]) => prefixComputes({ prefix, boundary: prefix, suffix: [], boundaryFloats: 1 });
   assert.deepEqual([crossing('input'), crossing('input', 'tokens')], [false, true]);
 });

@@ -31,7 +31,7 @@ test('when only the head trains, features are cached after global pooling', () =
   assert.deepEqual(boundaryOf(tinyGraph(), 'head/output/kernel'), [['head/global_average_pooling'], 16]);
 });
 
-test('features are cached before an active dropout layer in the head', () => {
+test("the feature cache stores the input of the head's dropout layer, unless the dropout rate is 0", () => {
   const pooling = { kind: 'globalAveragePooling' } as const;
   const withRate = (rate: number): Graph => tinyGraph({ head: [pooling, { kind: 'dropout', rate }, tinyOutput] });
   assert.deepEqual(boundaryOf(withRate(0.5), 'head/output/kernel'), [['head/global_average_pooling'], 16]);
@@ -73,7 +73,7 @@ test('cached features can include several tensors from parallel branches', () =>
   assert.deepEqual(boundaryOf(graph, 'backbone/right/kernel'), [['a', 'left'], 384]);
 });
 
-test('when the first layer is trainable, only the input pixels are cached', () => {
+test("the feature cache stores the input pixels if the model's first layer is trainable", () => {
   assert.deepEqual(boundaryOf(tinyGraph(), 'backbone/block1_conv/kernel'), [['input_1'], 24 * 24 * 3]);
 });
 
@@ -123,7 +123,7 @@ function boundaryBeside(graph: Graph): string[] {
   return boundary.map((path) => path.replace('backbone/', '')).sort();
 }
 
-test('a frozen layer with an adapter is recomputed during training if that makes the feature cache smaller', () => {
+test('with an adapter, features are cached at an earlier layer if that makes the cache smaller', () => {
   const branched = (filters: number): Graph =>
     graphOf(
       convolution('stem', ['input'], filters),
@@ -136,7 +136,7 @@ test('a frozen layer with an adapter is recomputed during training if that makes
   assert.deepEqual(boundaryBeside(branched(6)), ['adapted', 'left', 'right']);
 });
 
-test('the feature cache holds token IDs, not embeddings, if the layer after the embedding has an adapter', () => {
+test('the feature cache stores token IDs instead of the larger embeddings that feed a layer with an adapter', () => {
   const graph = layerChain(
     [4],
     ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }],
@@ -145,19 +145,19 @@ test('the feature cache holds token IDs, not embeddings, if the layer after the 
   assert.deepEqual(boundaryBeside(graph), ['input']);
 });
 
-test('the model input is cached along with the features if the loss uses it as the target', () => {
+test("the feature cache also stores the model's input if the training targets are derived from that input", () => {
   const graph = layerChain([4], ['a', 'Dense', { units: 3 }], ['b', 'Dense', { units: 2 }]);
   assert.deepEqual(boundaryOf({ ...graph, targets: graph.input }, 'backbone/b/kernel'), [['input', 'a'], 7]);
 });
 
-test('video features are cached per window, before the windows are concatenated', () => {
+test("a long video's features are cached separately for each time window", () => {
   const trunk = withTimeLine(layerChain([2, 4, 6, 3]), 5);
   const head = [{ kind: 'flatten' }, tinyOutput] as const;
   const graph = replaceHead(trunk, { cut: trunk.output, head, inputShape: [2, 4, 6, 3] });
   assert.deepEqual(boundaryOf(graph, 'head/output/kernel'), [['moments'], 2 * 3]);
 });
 
-test("the feature cache stores a padding layer's output if both a frozen and a trainable layer read it", () => {
+test('the feature cache stores a padded tensor if both a frozen and a trainable layer read it', () => {
   const graph = graphOf(
     kerasLayer('ZeroPadding2D', 'padded', ['input'], {
       padding: [
@@ -195,7 +195,7 @@ for (const kind of ['Conv2D', 'DepthwiseConv2D', 'SeparableConv2D'] as const) {
   const graph = aGraph(kind);
   const [weight] = graph.layers.find(({ path }) => path === 'backbone/dilated')?.weights ?? [];
 
-  test(`a dilated ${kind} may be frozen`, () => {
+  test(`a head can be trained on top of a frozen dilated ${kind}`, () => {
     assert.deepEqual(partitionFor(graph, ['head/output/kernel']).boundary, ['head/pool']);
   });
 

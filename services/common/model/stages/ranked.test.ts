@@ -20,7 +20,7 @@ import { selectTrainable } from './select.ts';
 const graph = tinyGraph();
 const names = rankableBlocks(graph).map(({ name }) => name);
 
-test('candidate blocks for gradient-norm ranking are listed from output to input', () => {
+test('the blocks that automatic unfreezing chooses from are listed from output to input', () => {
   assert.deepEqual(
     names,
     blocksOf(graph)
@@ -52,7 +52,7 @@ test('the pattern ranked(n) expands to the n blocks that rank highest by gradien
   assert.deepEqual([rankedCount(['head/**']), rankedCount(['ranked(1)', 'ranked(3)'])], [null, 3]);
 });
 
-test('parameter count estimates for the ranked(1) pattern range from the smallest to the largest block', () => {
+test('parameter estimates for a block that is yet to be chosen range from the smallest to the largest block', () => {
   const parameters = (select: readonly string[]): number =>
     selectTrainable(graph, select).tensors.reduce((sum, { shape }) => sum + shape.reduce((a, b) => a * b, 1), 0);
   const stage = { select: ['head/**', 'ranked(1)'] };
@@ -67,7 +67,7 @@ test('parameter count estimates for the ranked(1) pattern range from the smalles
   assert.ok(every > (most ?? 0) && every <= parametersOf(graph.layers) && backbone.length > 0);
 });
 
-test('ranked(n) is rejected if n is 0 or exceeds the number of blocks', () => {
+test('unfreezing the top n blocks by gradient norm is rejected if n is 0 or exceeds the block count', () => {
   for (const pattern of ['ranked(0)', `ranked(${names.length + 1})`]) {
     assert.throws(
       () => requireRankable(graph, ['head/**', pattern]),
@@ -79,7 +79,7 @@ test('ranked(n) is rejected if n is 0 or exceeds the number of blocks', () => {
   requireRankable(graph, ['head/**', `ranked(${names.length})`]);
 });
 
-test('the ranked(n) pattern is rejected for a backbone of more than 256 blocks', () => {
+test('choosing blocks to unfreeze by gradient norm is rejected for a backbone of more than 256 blocks', () => {
   const [dense] = graph.layers.filter(({ kind }) => kind === 'Dense') as [Layer];
   const deep = (blocks: number): Graph => {
     const layers = Array.from({ length: blocks }, (_, i) => {
@@ -95,7 +95,7 @@ test('the ranked(n) pattern is rejected for a backbone of more than 256 blocks',
   );
 });
 
-test('block(NAME) selects one block, and an unknown name is rejected with a suggestion', () => {
+test('the layer pattern block(NAME) selects the named block, and an unknown name is rejected', () => {
   const [last] = blocksOf(graph).slice(-1);
   const { layers } = selectTrainable(graph, [`block(${last?.name})`]);
   assert.deepEqual(layers, selectTrainable(graph, ['last(1)']).layers);

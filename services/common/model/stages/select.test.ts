@@ -40,7 +40,7 @@ test('selected layers are in graph order, without duplicates or layers that have
   ]);
 });
 
-test('last(n) is the last n blocks of the backbone', () => {
+test("the layer pattern last(n) selects the layers of the backbone's last n blocks", () => {
   assert.deepEqual(layersOf('last(1)'), ['block3_conv']);
   assert.deepEqual(layersOf('last(2)'), ['block2_conv', 'block2_bn', 'block3_conv']);
   assert.deepEqual(layersOf('last(3)', 'head/**').length, 6);
@@ -84,7 +84,7 @@ test('a selection of trainable layers reports which of those layers are batch no
   assert.deepEqual(selectTrainable(graph, ['backbone/block2_*', 'head/**']).normalizations, ['backbone/block2_bn']);
 });
 
-test('validating the pattern last(4) on a three-block model returns an error message instead of throwing', () => {
+test('validation reports a layer pattern that asks for more blocks than the backbone has', () => {
   assert.equal(selectionProblem(graph, ['last(3)']), null);
   assert.match(selectionProblem(graph, ['last(4)']) ?? '', /^trainable: found "last\(4\)"/);
 });

@@ -84,7 +84,7 @@ const ordered = (order: readonly number[], ...layers: readonly Partial<Layer>[])
   return withChannelOrder({ graph: chain({ kind: 'InputLayer' }, ...layers), weights }, { after: 'layer0', order });
 };
 
-test('input channels can be reordered even if padding, activation or pooling precedes the first convolution', () => {
+test('a model can be adapted to another input channel order even if it starts with padding or pooling', () => {
   const kinds = ['ZeroPadding2D', 'Cropping2D', 'Dropout', 'Activation', 'ReLU', 'MaxPooling2D', 'AveragePooling2D'];
   const shifting = { kind: 'Rescaling', config: { scale: 2, offset: [4, 5, 6] } };
   const { graph, weights } = ordered([2, 0, 1], ...kinds.map((kind) => ({ kind })), shifting, {
@@ -114,7 +114,7 @@ test('reordering input channels is rejected for an invalid permutation or an uns
   }
 });
 
-test("a text layer's weights above 1 MiB are passed as runtime inputs instead of graph constants", () => {
+test("a text model's weights above 1 MiB are fed at run time instead of being embedded in the graph", () => {
   const weight = (name: string, floats: number) => ({ name, shape: [2, floats / 2], role: 'kernel' }) as const;
   const text = { outputShape: [5, 4], weights: [weight('small', 2 ** 18), weight('large', 2 ** 18 + 2)] };
   const image = { outputShape: [5, 5, 4], weights: [weight('convolution', 2 ** 20)] };

@@ -41,7 +41,7 @@ test("EfficientNet's convolutions are initialized with a fan-out normal, truncat
   requireMoments(values(efficientnetB0(size), 'backbone/top_conv/kernel'), deviation, bound);
 });
 
-test('a depthwise convolution uses its own initializer, with a fan-out of one per channel', () => {
+test("a depthwise convolution's initial weights are scaled by its kernel area, not by its channel count", () => {
   const deviation = Math.sqrt(2 / 25);
   const data = values(efficientnetB0(size), 'backbone/block6b_dwconv/depthwise_kernel');
   requireMoments(data, deviation, (2 * deviation) / 0.8796);
@@ -113,7 +113,7 @@ test('VarianceScaling gives a variance of scale / fan for each fan mode and both
   }
 });
 
-test('the RandomNormal initializer is rejected, as is any initializer that lacks required settings', () => {
+test('an unsupported or incomplete initializer is rejected with a list of the supported ones', () => {
   for (const [class_name, config] of [['VarianceScaling'], ['TruncatedNormal', {}], ['RandomNormal', { stddev: 1 }]]) {
     assert.throws(() => kernelBy({ class_name, config }), /expected GlorotUniform, VarianceScaling or TruncatedNormal/);
   }

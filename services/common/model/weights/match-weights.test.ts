@@ -55,7 +55,7 @@ test('missing, unexpected and mismatched weights are reported together', () => {
   );
 });
 
-test('the error for many mismatched weights ends with the number of omitted problems', () => {
+test('a long list of weight mismatches is cut short and ends with "and N more"', () => {
   const stored = new Map(Array.from({ length: 10 }, (_, i) => [`other${i}/kernel`, tensor(1)]));
   assert.match(String(new Error(messageOf(stored))), /\n {2}and 9 more$/);
 });
@@ -68,7 +68,7 @@ test('a weight mismatch error lists five problems and counts the rest', () => {
   assert.deepEqual([linesOf('abcde'), linesOf('abcdef')], [[...'abcde'], [...'abcde', 'and 1 more']]);
 });
 
-test('the weight last/bias is reported as missing if the file names it bias or backbone/last/bias', () => {
+test('a stored weight is not matched to a layer if its name has a missing or extra prefix', () => {
   for (const name of ['bias', 'backbone/last/bias']) {
     const stored = whole().set(name, tensor(4));
     stored.delete('last/bias');

@@ -57,13 +57,13 @@ test('two actions in the same time span are both predicted, each with its own sc
   );
 });
 
-test('test mAP is computed over whole videos, including segments that cross a chunk boundary', () => {
+test('action detection mAP on the test set is computed over whole videos', () => {
   const sums = evaluated(simultaneous, [[5, 1, 0.7]], { isTest: true, isByVideo: true });
   const { momentMap } = actionDetection.evaluation.metrics(sums, { outputs: 4 } as never) as { momentMap?: number };
   assert.equal(momentMap?.toFixed(6), '0.750000');
 });
 
-test('confidence threshold tuning moves the threshold less when there are few labeled actions', () => {
+test('with few labeled actions, the tuned confidence threshold stays closer to the default', () => {
   const tuned = (count: number, score: number, falseScore: number) => {
     const correct = Array.from({ length: count }, (_, i): Found => [2 + 4 * (i >> 1), i % 2, score]);
     const sums = evaluated(correct, [[38, 0, falseScore]], { isForThresholds: true });

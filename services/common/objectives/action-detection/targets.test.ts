@@ -79,20 +79,20 @@ test('time steps in an action segment marked as ignored have zero loss weight', 
   assert.deepEqual([weightAt(32), weightAt(63)], [0, 0]);
 });
 
-test("the training target keeps an action's true end time even if that is past the end of the video chunk", () => {
+test("an action's training target keeps its true end time, even beyond the end of the clip", () => {
   const target = targetOf([{ label: 1, start: 30, end: 36 }]);
   const last = target.subarray(63 * (classes + 4), 64 * (classes + 4));
   assert.deepEqual([...last.subarray(0, classes + 2)], [0, 1, 0, 3.5, 8.5]);
 });
 
-test('all 5,000 predicted action segments of a long video are returned', () => {
+test('action detection does not cap the number of segments predicted for a long video', () => {
   const [count, places] = [5000, 8];
   const answer = new Float32Array((classes + 2) * count * places).fill(-12);
   for (let moment = 0; moment < count; moment++) answer.set([12, -12, -12, -1, -1], moment * places * (classes + 2));
   assert.equal(decodeSegments(answer, { height: 1, width: count * places }).length, count);
 });
 
-test('predictions list the segments in time order', () => {
+test('predicted action segments are listed in time order', () => {
   const outputs = new Float32Array(5 * 20).fill(-12);
   const tell = (place: number, label: number, score: number): void => {
     outputs[place * 5 + label] = priorBias + Math.log(score / (1 - score));
@@ -116,7 +116,7 @@ test('predictions list the segments in time order', () => {
 const numbersAt = (target: Float32Array, place: number) =>
   target.subarray(place * (classes + 4)).subarray(0, classes + 4);
 
-test('time steps in the central half of an action segment are positive targets', () => {
+test('action detection trains the time steps in the central half of an action to predict that action', () => {
   const target = targetOf([
     { label: 1, start: 13, end: 15 },
     { label: 0, start: 4, end: 20 },
@@ -132,7 +132,7 @@ test('time steps in the central half of an action segment are positive targets',
   assertNear(numbersAt(target, 16), [1, 0, 0, 8.5, 23.5, 1 / 8, 1 / 8]);
 });
 
-test('a segment shorter than one time step is assigned to the step that contains it', () => {
+test('an action shorter than one time step is still assigned to a time step for training', () => {
   const target = targetOf([{ label: 2, start: 5.3, end: 5.45 }]);
   assertNear(numbersAt(target, 10), [0, 0, 1, 0.05, 0.4, 1 / 8, 1 / 8]);
   assertNear(numbersAt(target, 11), [0, 0, 0, 1, 1, 0, 1 / 8]);

@@ -29,7 +29,7 @@ it('the calibration report gives the accuracy and mean confidence of each confid
   assert.deepEqual(calibrationMetrics(calibration), { meanConfidence: 0.8125, accuracy: 0.75, error: 0.0625 });
 });
 
-it('the calibration report has temperature-scaled confidence bins only if a temperature is given', () => {
+it('the calibration report includes temperature-scaled confidences only if a temperature is given', () => {
   assert.deepEqual(calibrationOf(counted([0.75]), 'temperedConfidence'), []);
   const [plain, tempered] = (['confidence', 'temperedConfidence'] as const).map((name) =>
     calibrationOf(counted([0.95], [2]), name).findIndex(({ count }) => count > 0),

@@ -19,7 +19,7 @@ const losses: readonly (readonly [written: Fields, resolved: Fields, activation:
 ];
 
 for (const [written, resolved, activation] of losses) {
-  test(`the train settings ${JSON.stringify(written)} resolve to the loss ${resolved.kind} and a ${activation} output`, () => {
+  test(`a classifier with train: ${JSON.stringify(written)} uses the ${resolved.kind} loss and a ${activation} output`, () => {
     const job = resolvedTinyJob(train(written));
     assert.deepEqual(job.train.loss, resolved);
     assert.deepEqual(job.model.head.at(-1), { kind: 'dense', units: 3, activation, useBias: true });
@@ -88,7 +88,7 @@ for (const [what, classWeights, counts, message] of refused) {
   });
 }
 
-test('the error for missing class weights names ten classes and counts the rest', () => {
+test('if many classes lack a class weight, the error names the first ten and counts the rest', () => {
   const names = [...'abcdefghijklm'];
   assert.throws(() => resolveClassWeights({ perClass: { a: 1 } }, { names, counts: [] }), {
     message: /: found no weight for "b", ("\w", ){8}"k" and 2 more; .* "a", .*"j" and 3 more$/,

@@ -16,7 +16,7 @@ test('top-5 ranks by probability, with ties going to the lower index', () => {
   assert.deepEqual([0, 1, 2, 3, 4, 5, 6].map(isAmong), [1, 1, 0, 1, 1, 0, 1]);
 });
 
-test('AUC is computed from the scores of all samples', () => {
+test('classification evaluation reports the AUC and the worst mistakes', () => {
   const answers = [0.1, 0.6, 0.4, 0.9].map((ofSecond, i) => ({
     label: i < 2 ? 0 : 1,
     outputs: [1 - ofSecond, ofSecond],

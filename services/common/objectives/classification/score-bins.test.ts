@@ -16,7 +16,7 @@ describe('the score histogram bin', () => {
     );
   });
 
-  it('is symmetric: p is as far from the first bin as 1 - p is from the last', () => {
+  it('is mirrored for the complementary probabilities p and 1 - p', () => {
     fc.assert(
       fc.property(probability, (p) => {
         const bin = scoreBin(p);

@@ -45,7 +45,7 @@ function evaluationOf(classes: number, samplesInPart: number) {
   return { parts, counts: { positiveScores: tally.positives, negativeScores: tally.negatives } };
 }
 
-it('the evaluation results for 1,000 classes serialize losslessly to less than 2 MB', (context) => {
+it("a trainer's evaluation report stays under 2 MB even with 1,000 classes", (context) => {
   const classes = 1000;
   const evaluated = evaluationOf(classes, blockSize);
   const { requestSerialize, requestDeserialize } = thawProto().Session.service.Open;

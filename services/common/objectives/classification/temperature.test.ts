@@ -24,7 +24,7 @@ it('temperature scaling of probabilities equals dividing the logits by the tempe
   );
 });
 
-it('temperature 1 leaves the probabilities unchanged, and no temperature changes the top class', () => {
+it('temperature scaling never changes the top class, and is the identity at temperature 1', () => {
   fc.assert(
     fc.property(logits, fc.constantFrom(...temperatureGrid), (values, temperature) => {
       const given = Float32Array.from(softmax(values));
@@ -74,7 +74,7 @@ describe('the best temperature', () => {
     }
   });
 
-  it('is the lowest or highest candidate if the loss is monotonic, and 1 if the loss is constant', () => {
+  it('stays within the searched range, and is 1 if the loss does not depend on the temperature', () => {
     assert.equal(bestTemperature(temperatureGrid.map((t) => -t)), 16);
     assert.equal(bestTemperature(temperatureGrid.map((t) => t)), 0.25);
     assert.equal(bestTemperature(temperatureGrid.map(() => 7)), 1);

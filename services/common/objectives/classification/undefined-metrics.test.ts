@@ -10,7 +10,7 @@ for (const [what, support, predicted, figures] of [
   ['that is never predicted', 2, 0, { precision: none, recall: 0, f1: 0 }],
   ['that was always missed', 2, 2, zero],
 ] as const) {
-  it(`precision, recall and F1 are reported as NaN only if undefined, for a class ${what}`, () => {
+  it(`a class ${what} gets NaN for exactly those metrics that are undefined for it`, () => {
     assert.deepEqual(withUndefinedAsNaN({ ...zero, support, predicted }), figures);
   });
 }

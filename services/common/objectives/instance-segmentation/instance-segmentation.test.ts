@@ -80,7 +80,7 @@ test('a predicted mask is mapped back to original image coordinates after stretc
   assert.deepEqual(found(0.51), []);
 });
 
-test('a predicted mask loses no pixels to an overlapping low-confidence detection', () => {
+test('a low-confidence detection does not take pixels away from the mask of a confident one', () => {
   const edgesAt = (score: number) => {
     const [wide, narrow]: [Upright, Upright] = [[0.9, 0, 2], [score, 1.25, 2]]; // biome-ignore format: a table
     const outputs = answerOf([wide, narrow], (x) => (x > 1.25 ? narrow : wide));

@@ -38,7 +38,7 @@ test('grid cells near a labeled keypoint count in the heatmap loss even inside a
   assertNear(weights, [...[0.2, 0.2, 0.2, 0], ...[0.2, 0.2, 0.2, 0], ...[0.2, 0.2, 0.2, 0]]);
 });
 
-test("a grid cell's offset target points to the nearest keypoint", () => {
+test('a grid cell between two keypoints is trained to predict the offset to the nearer one', () => {
   const two = [withNose([12, 6, 1]), withNose([22, 6, 1])];
   for (const boxes of [two, two.toReversed()]) {
     assertNear(targetsAt(wayAcross, ...boxes).slice(4, 8), [1, 0, 0.25, -0.75]);
@@ -105,7 +105,7 @@ test('keypoint decoding prefers a nearby heatmap peak to a slightly stronger dis
   assertNear(poseWith(0.3), [5, 4.5, 0.3, 18 * 12]);
 });
 
-test("the keypoint regression loss is weighted by the object's size", () => {
+test("the weight of a keypoint's regression loss is spread evenly over its object's grid cells", () => {
   // A 2 x 2 object has four positive cells, and regression is in units of four cells.
   const weights = targetsAt(guessWeight, withNose([12, 6, 1], { edges: [8, 4, 24, 12] }));
   assertNear(weights, [...[0, 0, 0, 0], ...[0, 0.5, 0.5, 0], ...[0, 0.5, 0.5, 0]]);

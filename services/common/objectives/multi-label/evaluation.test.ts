@@ -32,7 +32,7 @@ test('the multi-label report lists the highest-loss mistakes first', () => {
   assert.deepEqual([table?.columns.at(-1), table?.rows[1]], ['trained on', ['fly', 1, 0.333, 1, 0.5, 0.125, 1, 7]]);
 });
 
-test('a label with fewer than five positive samples falls back to the global decision threshold', () => {
+test('a label with fewer than five positive samples uses the threshold tuned on all labels together', () => {
   const thresholdsWith = (flying: number) => {
     const all = Array.from({ length: 10 }, (_, i) => ({
       label: tagSet([...(i < 5 ? [0] : []), ...(i < flying ? [1] : [])]),

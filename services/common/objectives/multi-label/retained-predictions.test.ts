@@ -13,7 +13,7 @@ test('decision thresholds can be applied to a multi-label prediction after it ha
   });
 });
 
-test('a saved multi-label prediction is limited to 20 true labels and the 20 highest-scoring false labels', () => {
+test('a multi-label prediction saved for the report keeps at most 20 ground-truth and 20 other labels', () => {
   const rising = Float32Array.from(range(0, 50), (label) => label / 64);
   const kept = decodeRetainedPrediction(
     encodeRetainedPrediction(tagSet(range(0, 25)).tags, rising),

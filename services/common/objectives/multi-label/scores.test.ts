@@ -10,7 +10,7 @@ function kept(values: readonly number[], samples: number): readonly number[] {
   return Array.from(scoresOf(tally.counts(), 0).cuts, ({ probability }) => probability);
 }
 
-test('probabilities round-trip exactly through the score histogram', () => {
+test('multi-label evaluation records the scores of a small dataset without rounding', () => {
   const probability = fc.float({ min: 0, max: 1, noNaN: true });
   const near = probability.map((one) => Math.fround(1 - one * 2 ** -12));
   fc.assert(
@@ -35,7 +35,7 @@ test('the score histogram of a very large dataset still distinguishes probabilit
   }
 });
 
-test('the score histogram stores exact probabilities for up to 2²² scores, and rounded ones beyond that', () => {
+test('multi-label evaluation starts rounding scores once there are more than 2²² of them', () => {
   const neighbours = [0.25 + 3 * 2 ** -25, 0.25 + 2 ** -25];
   assert.deepEqual([kept(neighbours, 2 ** 22), kept(neighbours, 2 ** 22 + 1)], [neighbours, [0.25]]);
 });

@@ -21,7 +21,7 @@ test('average precision ranks false positives before true positives of equal sco
   assertNear(precisionsOf(1, [0.5, 0b01, 0], [0.5, 0b10, 0]), [0.5, 0.5]);
 });
 
-test('a detection marked as ignored at one IoU threshold can still be a false positive at another', () => {
+test('average precision decides separately at each IoU threshold whether to ignore a detection', () => {
   assertNear(precisionsOf(1, [0.9, 0, 0b01], [0.5, 0b11, 0]), [1, 0.5]);
 });
 
@@ -41,7 +41,7 @@ test('a class without objects has no average precision, and is excluded from mAP
   assert.deepEqual(boxMetrics([[1, 0.5], null, [0.5, 0]]), { map: 0.5, map50: 0.75 });
 });
 
-test('a detection marked as ignored at every IoU threshold is not counted', () => {
+test('the detection count omits a detection that the evaluation ignores at every IoU threshold', () => {
   const counts = countsOf(7, [0.5, 0b10, 0], [0.5, 0b10, 0], [0.6, 0b01, 0], [0.7, 0, 0b10], [0.8, 0, 2 ** 10 - 1]);
   assert.equal(detectionCount(counts), 4);
 });

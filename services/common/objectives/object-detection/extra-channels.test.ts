@@ -95,7 +95,7 @@ test('keypoint decoding recovers the exact keypoints of two nearby objects despi
   );
 });
 
-test('a keypoint with no heatmap response keeps its regressed position, with a score of 0', () => {
+test('a keypoint that is absent from the heatmap falls back to the directly predicted position, with score 0', () => {
   const { objects } = told(keypoints, keypointChannels(skeleton), [posed(20, [31, 17.5, 1])], (rest) =>
     inGroups(rest, 8).flatMap(([x = 0, y = 0]) => [x, y, logit(0), 0, 0]),
   );
@@ -119,7 +119,7 @@ function ellipse(label: number, edges: LabeledBox['edges'], behind?: LabeledBox)
   return { label, isIgnored: false, edges, instanceMask: maskWithinBox(edges, size.height, covers) };
 }
 
-test('touching objects get separate masks, both as RLE and in the instance ID map', () => {
+test('instance segmentation gives touching objects separate masks', () => {
   const front = { label: 1, isIgnored: false, edges: [160, 8, 300, 120] } as const;
   const block = { ...front, instanceMask: maskWithinBox(front.edges, size.height, () => true) };
   const boxes = [ellipse(0, [20, 12, 200, 110], block), block];

@@ -113,7 +113,7 @@ for (const [what, all, lines] of tellers) {
   test(`FCOS assigns an object to the grid cells ${what}`, () => assert.equal(targetOf(...all).lines, lines));
 }
 
-test('the box regression targets of an object smaller than a grid cell are positive', () => {
+test('an object smaller than a grid cell still gets box distance targets greater than zero', () => {
   const { row } = targetOf(aBox(0, 4.6, 2.6, 4.9, 2.8));
   assertNear(row.subarray(8 * 18, 8 * 19), [1, 0, 0.05, 0.05, 0.4, 0.3, 1, 1]);
 });
@@ -154,7 +154,7 @@ test('a box that extends beyond the image is clipped', () => {
   );
 });
 
-test("a suggested box label has uncertainty 1 if the box's score equals the confidence threshold", () => {
+test('a suggested box annotation is most uncertain when its score equals the confidence threshold', () => {
   const dog = { name: 'dog', score: 0.5, edges: [0, 0, 20, 10] };
   for (const [scoreMin, doubt, shown] of [
     [undefined, 0.5 / 0.6, [dog]],

@@ -24,12 +24,12 @@ test('the tuned confidence threshold is a round number between the scores of tru
     assert.equal(tuneConfidenceThreshold(counted(hits, misses)), threshold);
 });
 
-test('one low-scoring true positive does not pull the tuned confidence threshold down to its score', () => {
+test('confidence threshold tuning is not misled by a single true positive with a very low score', () => {
   const hits = [...Array<number>(19).fill(0.8), 0.1];
   assert.equal(tuneConfidenceThreshold(counted(hits, [0.9, 0.9, 0.9, ...Array<number>(30).fill(0.09)])), 0.39);
 });
 
-test('the F1 at the chosen threshold is within half a standard error of the best', () => {
+test('the tuned confidence threshold gives an F1 within half a standard error of the best possible', () => {
   const scores = fc.array(
     fc.integer({ min: 20, max: 1000 }).map((one) => Math.fround(one / 1000)),
     { minLength: 1, maxLength: 20 },

@@ -95,7 +95,7 @@ const windowCases: readonly (readonly [what: string, outputs: number[][], answer
 ];
 
 for (const [what, outputs, answer, mayLack] of windowCases) {
-  test(`with two context windows, ${what}`, () => {
+  test(`when two context windows compete to answer a question, ${what}`, () => {
     const rows = twoWindows(outputs, answer, mayLack);
     const windows = rows.map(({ label }) => label.window as ContextWindow);
     assert.equal(answerTo(windows, ...outputs).fields.answer, answer);
@@ -119,7 +119,7 @@ test('the test report lists a wrongly answered question once, even if its contex
   assert.deepEqual([mistakes(true), mistakes(false)], [['sample 1'], []]);
 });
 
-test('a split without questions has metrics of 0', () => {
+test('QA evaluation of an empty split gives metrics of 0', () => {
   const { metrics } = evaluated(questionAnswering, { outputs: 2, scale }, []);
   assert.deepEqual(metrics, { loss: 0, exactMatch: 0, answerF1: 0, count: 0 });
 });
@@ -132,7 +132,7 @@ test('an answer span covers a multi-token word from its first token to its last'
   assert.deepEqual(answerTo([aWindow('Ada Lovelace', { words })], pointingAt(2, 3)).shown, [['Lovelace', '49.0 %']]);
 });
 
-test('an empty context has no answer, even if the dataset has no unanswerable questions', () => {
+test('the QA prediction for an empty context is always "no answer"', () => {
   const { shown } = answerTo([aWindow('', { mayLack: false })], undecided);
   assert.deepEqual(shown, [['(no answer)', '100.0 %']]);
 });

@@ -69,7 +69,7 @@ it('the regression report lists the samples with the largest errors first, and t
   assert.ok((most[2] as number) >= 500 && (most[2] as number) < 550, `nearly all are at most ${most[2]} off`);
 });
 
-it("regression evaluation rejects a NaN prediction, and a trainer's results that lack the loss", () => {
+it("regression evaluation rejects a NaN prediction or a trainer's report without a loss", () => {
   assert.throws(() => evaluated([1000], [Number.NaN]), { code: 'NonFinite', message: /^sample 0 has the label 1000/ });
   const good = evaluated([1, 2], [1, 2]);
   const expected = { outputs: 1, samples: 2, temperatures: [] };
@@ -81,7 +81,7 @@ it("regression evaluation rejects a NaN prediction, and a trainer's results that
   );
 });
 
-it('regression targets are standardized, so a dataset whose labels are all equal is rejected', () => {
+it('regression standardizes its labels, and rejects a dataset whose labels are all equal', () => {
   const [dense, rescaling] = regression.output({ names: [], values: [10, 20, 30, 40] }, { kind: 'mse' });
   assert.deepEqual(dense, { kind: 'dense', units: 1, activation: 'linear', useBias: true });
   assert.deepEqual(rescaling, { kind: 'rescaling', scale: Math.sqrt(125), offset: 25 });

@@ -30,7 +30,7 @@ test('the report lists the 50%, 90% and 99% error quantiles', () => {
   assert.deepEqual([counts, kept], [{}, {}]);
 });
 
-test('a regression label or error beyond 1,024 standard deviations is rejected', () => {
+test('regression evaluation fails if a label or an error exceeds 1,024 standard deviations of the labels', () => {
   const far = 1000 + 1024 * 250;
   assert.equal(evaluated(regression, network, [answering(far, 1000)]).problem, null);
   for (const [label, answer] of [
@@ -44,7 +44,7 @@ test('a regression label or error beyond 1,024 standard deviations is rejected',
   }
 });
 
-test('converting regression results to another label standardization matches evaluating with it directly', () => {
+test('regression results can be converted to another label mean and scale without evaluating again', () => {
   const to = { scale: 500, offset: 500 };
   const answers = [answering(750, 1000), answering(1500, 1000)];
   const moved = errorsAtScale(evaluated(regression, network, answers).sums, { from: scale, to });
@@ -52,7 +52,7 @@ test('converting regression results to another label standardization matches eva
   assert.deepEqual([moved.sums, moved.counts], [counted.sums, counted.counts]);
 });
 
-test('converting an error histogram to another label scale shifts the bins without losing any count', () => {
+test('rescaling the histogram of regression errors preserves the total sample count', () => {
   const errors = { cells: [0, 3, 80, 159, 160], counts: [1, 2, 3, 4, 5] };
   const sums = { sums: {}, counts: { errors }, kept: {}, count: 15, badSamples: 0 };
   const at = (unit: number) => errorsAtScale(sums, { from: scale, to: { ...scale, scale: unit } }).counts.errors;

@@ -39,7 +39,7 @@ test('a pixel with tied class probabilities gets the first class', () => {
   assert.deepEqual([...upsampledArgmax(Float32Array.of(0.2, 0.4, 0.4), { ...place, classes: 3 }, place)], [1]);
 });
 
-test('a downsampled mask cell holds the fraction of its pixels that are labeled with each class', () => {
+test("downsampling a segmentation mask gives soft targets with each class's share of the pixels", () => {
   // The target has 8 x 16 cells and two classes. Each cell covers two vertically adjacent pixels.
   const classes = Array<number>(16 * 16)
     .fill(ignoreIndex)
@@ -93,7 +93,7 @@ test('a large mispredicted mask is downscaled before it is saved for the report'
   assert.deepEqual(retained, { kind: 'mask', width: 2, height: 1, mask: aMask(112, Array<number>(112).fill(0)) });
 });
 
-test("a predicted mask has the image's size, and cropped-away pixels have no class", () => {
+test("a predicted mask covers the original image, with no class for pixels outside the model's input crop", () => {
   const placement = { width: 4, height: 1, map: { ...identityAffine, left: -1 } };
   const seen = { outputs: 2, scale, grid: { height: 1, width: 2 }, size: { width: 7, height: 1 }, placement };
   const outputs = Float32Array.of(1, 0, 0.25, 0.75);

@@ -258,7 +258,7 @@ it('an upload respects backpressure, sending one chunk at a time', async () => {
   assert.deepEqual(waiting, [1, 1, 1]);
 });
 
-it('a rejected upload sends no more chunks, and its stream error does not crash the process', async () => {
+it('a blob upload that the server rejects stops sending chunks and fails with a storage error', async () => {
   let chunks = 0;
   const store = (answer: (error: object) => void) => {
     const call = new Writable({ objectMode: true });

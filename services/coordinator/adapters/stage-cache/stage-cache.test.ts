@@ -78,7 +78,7 @@ describe('cached stages', () => {
     assert.deepEqual((await search(aJob('other'), [undone])).results, [undone]);
   });
 
-  it('are found by a job with more epochs, which can continue from them', async () => {
+  it('are offered as a starting point to a job that requests more epochs', async () => {
     const job = aJob('job');
     const stage = await withStates(first, job, 'first');
     const shorter = { ...stage, record: { ...stage.record, epochsKey } };
@@ -208,7 +208,7 @@ describe('cached stages', () => {
 });
 
 describe('caching a finished stage', () => {
-  it('only logs a warning if the cache cannot be written', async () => {
+  it('logs a warning instead of failing if the cache cannot be written', async () => {
     await writeFile(cacheDirectory, 'a file where the folder should be');
     const job = aJob('job');
     await job.stages.keep(await withStates(first, job, 'first'), []);
@@ -216,7 +216,7 @@ describe('caching a finished stage', () => {
     assert.equal(warnings.length, 2);
   });
 
-  it('leaves no partial file if reading a state fails', async () => {
+  it('leaves no partial file in the cache if the weights cannot be read', async () => {
     const job = aJob('job');
     const stream = () => assert.fail('the disk is gone');
     await aJob('job', { blobs: { ...job.blobs, stream } }).stages.keep(await withStates(first, job, 'first'), []);
@@ -248,21 +248,21 @@ describe('a cache lookup that finds a stage trained for fewer epochs than reques
     return { before, last, other, find };
   }
 
-  it("copies the weights of the shorter stage and of the preceding stage into the job's blob store", async () => {
+  it("copies the cached weights into the job's blob store, so that training can continue from them", async () => {
     const { before, last, other, find } = await keepShorter();
     const { results, shorter, badSamples } = await find();
     assert.deepEqual([results, shorter?.latestState, badSamples], [[before], last.latestState, bad]);
     for (const digest of [before, last].flatMap(statesOf)) assert.ok(await other.blobs.has(digest));
   });
 
-  it('marks that stage and the preceding stage as recently used', async () => {
+  it('marks the stages that it finds as recently used', async () => {
     const { before, find } = await keepShorter();
     await find();
     const used = (await listStages(stageFolder(cacheDirectory))).filter(({ usedAt }) => usedAt === now);
     assert.deepEqual(new Set(used.map(({ key }) => key)), new Set([before.key, epochsKey]));
   });
 
-  it('skips the shorter stage with a warning if its weights file is missing', async () => {
+  it('skips that stage with a warning if its weights file is missing', async () => {
     const { before, last, find } = await keepShorter();
     await rm(stateFile(last.latestState.digest));
     assert.deepEqual([await find(), warnings.length], [{ results: [before], badSamples: bad }, 1]);
@@ -341,7 +341,7 @@ describe('stage cache eviction', () => {
     assert.deepEqual(await removable(Number.POSITIVE_INFINITY), [dead]);
   });
 
-  it('keeps the states of entries with an unknown format version', async () => {
+  it('keeps the weights of cache entries that were written in a newer format', async () => {
     const [, kept] = await keepBoth();
     await edited(fileOf(kept), '{"version":2', '{"version":3');
     await utimes(stateFile(kept.latestState.digest), 1, 1);

@@ -78,8 +78,8 @@ function withOneCopy(): JobDriver {
 const bestOf = ({ stages }: Pick<Checkpoint['schedule'], 'stages'>) => stages.at(-1)?.best?.stored?.digest;
 const instruction = ({ state }: JobDriver) => directiveMessage(state)?.best;
 
-describe('a new best epoch', () => {
-  it('is uploaded in the background while training continues', () => {
+describe('the weights of a new best epoch', () => {
+  it('are uploaded in the background while training continues', () => {
     const play = uploading();
     assert.deepEqual([play.work('train').train.epoch, bestOf(play.state)], [1, undefined]);
     assert.deepEqual(instruction(play), { epoch: 0, member: 0, isTested: true });
@@ -88,7 +88,7 @@ describe('a new best epoch', () => {
     assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 0, isTested: true }, stateOfEpoch(0)]);
   });
 
-  it('has its weights freed from trainer memory after the upload, unless the test evaluation needs them', () => {
+  it('are freed from trainer memory once uploaded, unless the test evaluation needs them', () => {
     for (const changes of [{ weights: 'last' as const }, { stages: [aStage(), aStage()] }]) {
       const play = uploading(changes);
       assert.deepEqual(instruction(play), { epoch: 0, member: 0, isTested: false });
@@ -96,13 +96,13 @@ describe('a new best epoch', () => {
     }
   });
 
-  it('is logged only once if the upload is reported twice', () => {
+  it('are logged as stored only once, even if a trainer confirms their upload twice', () => {
     const play = uploading();
     for (const _ of [1, 2]) upload(play, 0);
     assert.deepEqual([logged(play, 'stateStored').length, commit(play, takeCheckpoint(play, 6)[0])], [1, []]);
   });
 
-  it('is uploaded before the next stage starts, even if an upload confirmation was lost', () => {
+  it('are uploaded before the next stage starts, even if an upload confirmation was lost', () => {
     const play = uploading({ stages: [aStage(), aStage()] });
     const { revision = 0 } = play.reportAll().reportAll().state.directive ?? {};
     assert.deepEqual([play.reportAll().kind(), play.state.directive?.revision], ['store', revision + 1]);
@@ -122,7 +122,7 @@ describe("a checkpoint taken before the best epoch's weights are uploaded", () =
     assert.ok(play.state.restorePoints[0]?.states.some((digest) => digest === stateOfEpoch(0)));
   });
 
-  it('is written once the upload finishes, even if a later epoch scores better', () => {
+  it('is written when those weights arrive, even if the best epoch has changed since', () => {
     const play = uploading();
     takeCheckpoint(play, 6);
     const report = aBestReport(play.state, 0);
@@ -132,7 +132,7 @@ describe("a checkpoint taken before the best epoch's weights are uploaded", () =
     assert.deepEqual([instruction(play), bestOf(play.state)], [{ epoch: 1, member: 0, isTested: true }, undefined]);
   });
 
-  it('is discarded if a later epoch scores better before the upload finishes', () => {
+  it('is discarded if the weights of a newer best epoch are uploaded instead', () => {
     const play = uploading();
     takeCheckpoint(play, 6);
     assert.deepEqual(upload(play.reportAll().reportAll(rising), 1), []);
@@ -140,7 +140,7 @@ describe("a checkpoint taken before the best epoch's weights are uploaded", () =
     assert.deepEqual([commit(play, takeCheckpoint(play, 10)[0]), play.state.pending.checkpoints], [[abandoned], []]);
   });
 
-  it("lets the job resume at the next epoch if it was taken after an epoch's last step", () => {
+  it('can be used to resume the job at the start of the next epoch', () => {
     const play = uploading();
     assert.deepEqual(takeCheckpoint(play, 8), []);
     const [checkpoint] = upload(play.reportAll().reportAll(rising), 1);
@@ -162,7 +162,7 @@ describe("the best epoch's weights, held in trainer memory", () => {
     assert.equal(bestOf(play.storeBest().state), stateOfEpoch(0));
   });
 
-  it('cause a job rollback if their last copy is lost before the upload', () => {
+  it('force the job back to a checkpoint if the only trainer that has them is lost before uploading them', () => {
     const play = lose(withOneCopy(), 0);
     assert.deepEqual([play.state.phase, play.effects.at(-1)], ['Gathering', { kind: 'takeUp' }]);
     assert.equal(lose(withOneCopy().storeBest(), 0).kind(), 'halt');
@@ -176,7 +176,7 @@ describe("the best epoch's weights, held in trainer memory", () => {
     assert.deepEqual([play.work('train').train.firstStep, membersOf(play)], [7, [5]]);
   });
 
-  it('are not marked as uploaded by a stale confirmation from before a job rollback', () => {
+  it('do not count as uploaded because of an outdated confirmation from before the job resumed', () => {
     const play = uploading();
     const stale = aBestReport(play.state, 0);
     resume(lose(play, 0, 1), null)
@@ -205,7 +205,7 @@ describe("the best epoch's weights, held in trainer memory", () => {
   });
 });
 
-describe('the last stage', () => {
+describe('a job that has trained its last stage', () => {
   const untilTest = (play: JobDriver): JobDriver => {
     while (play.kind() !== 'evaluate' || play.work('evaluate').split !== 'test') play.reportAll();
     return play;
@@ -223,27 +223,27 @@ describe('the last stage', () => {
     assert.deepEqual(cached, [[stateOfEpoch(3), stateOfEpoch(0)]]);
   });
 
-  it('is calibrated with the best weights in trainer memory', () => {
+  it("calibrates the model with the best epoch's weights", () => {
     const play = uploading({ calibrate: 'temperature' });
     while (play.kind() !== 'evaluate' || play.work('evaluate').temperatures.length === 0) play.reportAll();
     const [fit, test] = [play.work('evaluate'), play.reportAll().work('evaluate')];
     assert.deepEqual([fit.split, fit.isOfBest, test.split, test.isOfBest], ['validation', true, 'test', true]);
   });
 
-  it('is tested with the last epoch\'s weights if the weights option is "last"', () => {
+  it('tests the last epoch\'s weights if the weights option is "last"', () => {
     const play = untilTest(uploading({ weights: 'last' }));
     const { isOfBest, restoreDigest } = play.work('evaluate');
     assert.deepEqual([isOfBest, restoreDigest, play.reportAll().state.test?.epoch], [undefined, '', 3]);
   });
 
-  it('is written to the stage cache before the test evaluation if a trainer lacks the best weights', () => {
+  it('reloads the best weights for the test evaluation if a trainer does not have them in memory', () => {
     const play = untilTest(withOneCopy().storeBest());
     const { isOfBest, restoreDigest } = play.work('evaluate');
     assert.deepEqual([isOfBest, restoreDigest, play.cachedStages().length], [true, stateOfEpoch(0), 1]);
     assert.equal(play.reportAll().state.phase, 'Exporting');
   });
 
-  it('is completed and cached despite a coordinator failover during the test evaluation', () => {
+  it('caches the stage and reaches the export despite a coordinator failover during the test evaluation', () => {
     const play = takeOver(untilTest(uploading().storeBest()));
     assert.equal(isLostWithProcess(play.state), false);
     assert.equal(isLostWithProcess(play.reportAll().state), true);

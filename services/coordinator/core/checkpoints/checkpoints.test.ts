@@ -88,7 +88,7 @@ describe('a checkpoint', () => {
     assert.equal(play.kinds().at(-1), 'snapshotStored');
   });
 
-  it('references no missing blobs when the job has reused cached stages', () => {
+  it('depends only on weights that are available, even if the job skipped stages by using the cache', () => {
     const stages = ['a', 'b', 'c'].map((digit) => aStage({ name: digit, facts: `sha256:${digit.repeat(64)}` }));
     const kept = new JobDriver(aPlan({ stages })).gather(2).runToEnd([6, 5, 7, 8, 9, 7]).cachedStages().slice(0, 2);
     const play = new JobDriver(aPlan({ stages }), kept).gather(2);
@@ -157,7 +157,7 @@ describe('a checkpoint', () => {
     assertIgnored(training(2).reportAll(), { kind: 'checkpointDue' });
   });
 
-  it("fails the job if one trainer's state has diverged, and the error names that trainer", () => {
+  it("is not stored if one trainer's state has diverged, and the job fails with that trainer's name", () => {
     const play = new JobDriver(aPlan({ replicas: 3, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(3);
     const effects = [0, 1, 2].flatMap((member) => {
       const changes = member === 1 ? { stateDigest: 'other' } : {};
@@ -216,14 +216,14 @@ describe('a checkpoint reported by the trainers', () => {
     for (const step of [110, 120]) assert.deepEqual(answerAll(play, step).effects, []);
   });
 
-  it('fails the job if the trainers agree on the weights but not on the training metrics', () => {
+  it("makes the job fail with StateDiverged if the trainers' training metrics differ", () => {
     const play = new JobDriver(longEpochs).gather(2);
     for (const member of [0, 1])
       say(play, aCheckpointReport(play.state, { step: 10, member, sums: sumsAfter(member) }), member);
     assert.equal(play.state.failure?.code, 'StateDiverged');
   });
 
-  it('leaves a newer checkpoint request pending', () => {
+  it('in reply to an earlier request does not count as a reply to the latest checkpoint request', () => {
     const play = new JobDriver(longEpochs).gather(2);
     play.dispatch({ kind: 'checkpointDue' });
     takeSnapshot(play, 10, { syncPoint: 0 });
@@ -292,12 +292,12 @@ describe('the best weights that a checkpoint references', () => {
   });
 });
 
-describe("a checkpoint that waits for one trainer's report", () => {
+describe('a checkpoint that one trainer has not reported yet', () => {
   for (const [epochs, isAwaited] of [
     [schedulesKeptMax - 1, true],
     [schedulesKeptMax, false],
   ] as const) {
-    it(`is ${isAwaited ? 'kept' : 'dropped'} if the report arrives ${epochs} epochs late`, () => {
+    it(`is ${isAwaited ? 'kept' : 'dropped'} if that trainer takes ${epochs} more epochs to report it`, () => {
       const play = training(2, { stages: [aStage({ steps: 4 * (epochs + 1) })] });
       const first = aCheckpointReport(play.state, { step: 4, member: 0 });
       say(play, first, 0);
@@ -369,7 +369,7 @@ describe('a graceful shutdown', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('that is requested during evaluation is not completed by a checkpoint of an earlier step', () => {
+  it('does not stop an evaluation when only an outdated checkpoint has been saved', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const { checkpoint } = answerAll(play, 10);
     assert.ok(checkpoint);
@@ -382,7 +382,7 @@ describe('a graceful shutdown', () => {
     ['stop', 'Cancelled'],
     ['suspend', 'Suspended'],
   ] as const) {
-    it(`takes effect at once on a ${kind} request during evaluation if the last step is checkpointed`, () => {
+    it(`after a ${kind} request interrupts an evaluation if the last step is already checkpointed`, () => {
       const play = new JobDriver(longEpochs).gather(2);
       takeSnapshot(play, 100);
       play.reportAll().dispatch({ kind, reason: 'asked' });
@@ -410,7 +410,7 @@ describe('a graceful shutdown', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('saves the state of the trainer that is ahead if the trainers halt at different steps', () => {
+  it('saves the state of the trainer that has completed the most steps', () => {
     const play = new JobDriver(longEpochs).gather(2);
     const taken = aCheckpointReport(play.state, { step: 10, member: 0, syncPoint: 1 });
     play.dispatch({ kind: 'checkpointTaken', from: incarnationOf(0), taken });

@@ -96,7 +96,7 @@ describe('a replacement coordinator', () => {
     ]);
   });
 
-  it('stores a checkpoint that was interrupted by the failover once the trainers resend their reports', () => {
+  it('finishes the checkpoint that was in progress at the failover', () => {
     const play = new JobDriver(plan).gather(members);
     play.dispatch({ kind: 'checkpointDue' });
     const answers = Array.from({ length: members }, (_, member) => aCheckpointReport(play.state, { step: 2, member }));
@@ -135,7 +135,7 @@ describe('a replacement coordinator', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
-  it('must roll back to a checkpoint if the failover happens during the export or with no trainers left', () => {
+  it('needs to reload a checkpoint if it takes over during the export or after all trainers were lost', () => {
     const play = new JobDriver(plan).gather(members);
     assert.equal(isLostWithProcess(play.state), false);
     const tested = new JobDriver(plan).gather(members).runToEnd(script);

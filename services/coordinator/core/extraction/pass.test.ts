@@ -90,12 +90,12 @@ describe('feature extraction', () => {
     assert.equal(play.runToEnd().kind(), 'finish');
   });
 
-  it('is followed by training on the same trainers if there are enough data shards for all of them', () => {
+  it('releases no trainer at the end if every trainer can get a data shard for training', () => {
     const play = report(gathered(2, { shards: 8 }), 0, allChunks);
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 1]]);
   });
 
-  it('can start as soon as one of four requested trainers is ready', () => {
+  it('can start before all requested trainers are ready', () => {
     const kinds = [{}, { startsEarly: true as const }].map((size) =>
       new JobDriver(aPlan({ ...extracting, replicas: 4, ...size })).gather(1).kind(),
     );
@@ -111,7 +111,7 @@ describe('feature extraction', () => {
     );
   });
 
-  it('is repeated after a coordinator restart, but not after a rollback to a checkpoint', () => {
+  it('runs again when a job resumes only if the coordinator has restarted', () => {
     const isOver = (isSameProcess: boolean) =>
       restore(report(gathered(1), 0, allChunks), isSameProcess).state.isPassOver;
     assert.deepEqual([isOver(false), isOver(true)], [undefined, true]);
@@ -124,7 +124,7 @@ describe('feature extraction', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['rankBlocks', [0]]);
   });
 
-  it('leaves no trainer idle in the following stage if the features do not fit in the shared cache', () => {
+  it('is followed by training on all trainers if the features do not fit in the shared cache', () => {
     const membersAfter = (room: string) =>
       membersOf(report(gathered(2, { shards: 2, stageSeconds: [[10, 50]] }), 0, allChunks, { room }));
     assert.deepEqual(['job', 'stage', 'none'].map(membersAfter), [[0], [0], [0, 1]]);

@@ -40,7 +40,7 @@ it('assignShards keeps the assignment if the trainers are unchanged', () => {
   assert.deepEqual(assignShards(owners, members, 8), owners);
 });
 
-it('reassigning five shards to two trainers gives three to the trainer that had more before', () => {
+it('if shards do not divide evenly, the extra shard stays with the trainer that already had the most', () => {
   assert.deepEqual(assignShards(['c', 'a', 'b', 'b', 'b'], ['a', 'b'], 5), ['a', 'a', 'b', 'b', 'b']);
 });
 

@@ -32,7 +32,7 @@ it('during a shutdown, the current trainers stay and no new trainer joins', () =
     assert.deepEqual(namesOf(chosenMembers({ ...state, wanted })), ['trainer-0', 'trainer-1']);
 });
 
-it('isGeneration returns true only for exactly the trainers of the current training group', () => {
+it('a list of trainers does not match the current training group if a trainer is missing or replaced', () => {
   const { state } = training(2);
   const [first, second] = state.members as [Member, Member];
   const other = { ...second, incarnation: incarnationOf(5) };

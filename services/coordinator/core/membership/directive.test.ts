@@ -14,7 +14,7 @@ it('a training command lists the ranks of the trainers that must reload their we
   assert.throws(() => restoring(7), /not in generation 1/);
 });
 
-it('the train, evaluate, store and rankBlocks commands for trainers contain the expected fields', () => {
+it('a command tells a trainer its work, the other trainers in its group and who owns each data shard', () => {
   const play = training(2, { shards: 3, stages: [aStage({ steps: 4 }), aStage({ name: 'block', ranked: 1 })] });
   const members = [0, 1].map((index) => ({ incarnation: incarnationOf(index), name: `trainer-${index}` }));
   const head = { term: 1, generation: { number: 1, members, shardOwners: [0, 0, 1], firstStep: 1 }, rankedBlocks: [] };

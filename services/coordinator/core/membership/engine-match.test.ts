@@ -36,7 +36,7 @@ it('a trainer with other library versions is accepted if its numerical results a
   assert.deepEqual([play.state.engine?.engineClass, play.state.engineChange], [first.engineClass, undefined]);
 });
 
-it('a job without a recorded runtime fingerprint accepts one trainer, then refuses trainers that differ', () => {
+it("a job that has not recorded its trainers' math functions requires all trainers to match the next one", () => {
   const play = abandoned({}, { runtimeDigest: '' });
   assert.deepEqual([joins(play, 1), joins(play, 2, { runtimeDigest: 'other' })], [true, false]);
 });
@@ -45,14 +45,14 @@ for (const [what, changes] of Object.entries(differing)) {
   describe(`a trainer with ${what}`, () => {
     it('is refused', () => assert.equal(joins(abandoned({}), 1, changes), false));
 
-    it('makes the job switch engines if the allowEngineChange option is set', () => {
+    it('is accepted if allowEngineChange is set, and later trainers must match it', () => {
       const play = abandoned({ allowsEngineChange: true });
       assert.deepEqual([joins(play, 1, changes), joins(play, 2), joins(play, 3, changes)], [true, false, true]);
       assert.equal(play.state.engineChange?.step, 1);
       assert.deepEqual(logged(play, 'engineChanged'), [{ kind: 'engineChanged', ...play.state.engineChange }]);
     });
 
-    it("cannot switch the job's engine if it joined manually as a guest", () => {
+    it('is refused despite allowEngineChange if it was started manually', () => {
       assert.equal(joins(abandoned({ allowsEngineChange: true }), 1, changes, true), false);
     });
   });

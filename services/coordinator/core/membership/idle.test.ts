@@ -76,7 +76,7 @@ for (const [what, { trainers, own, exchange = 0, left = 10_000, tried = [] }, ex
   { trainers: number; own: number; exchange?: number; left?: number; tried?: [number, number][] },
   number?,
 ][]) {
-  test(`the automatically sized group of active trainers ${what}`, () => {
+  test(`the automatically chosen number of active trainers ${what}`, () => {
     const beats = Array.from({ length: trainers }, () => ({
       ownSeconds: own,
       exchangeSeconds: exchange,

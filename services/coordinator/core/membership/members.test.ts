@@ -23,7 +23,7 @@ function newsOf(index: number): CoreEvent[] {
 }
 
 describe('a joining trainer', () => {
-  it("is admitted if its job digest and leader term match the coordinator's", () => {
+  it('is admitted if it runs the same job and knows of no newer coordinator', () => {
     const play = new JobDriver(aPlan());
     const known = { jobDigest: play.state.plan.jobDigest, highestTerm: play.state.term };
     for (const index of [2, 0, 1]) play.dispatch({ kind: 'hello', hello: aHello(index, known) });
@@ -33,7 +33,7 @@ describe('a joining trainer', () => {
     );
   });
 
-  it('has its ready message ignored if the message is a duplicate or names no compute engine', () => {
+  it('cannot become ready twice, or without naming its compute engine', () => {
     const play = new JobDriver(aPlan()).gather(1);
     play.dispatch({ kind: 'hello', hello: aHello(1) });
     assertIgnored(
@@ -71,7 +71,7 @@ describe('a joining trainer', () => {
     assert.equal(play.state.reason, 'stage "head", epoch 1 of at most 2');
   });
 
-  it('fails the job if it reports an error before training has started', () => {
+  it('causes the job to fail by reporting an error before training has started', () => {
     const play = new JobDriver(aPlan()).gather(1);
     play.dispatch({ kind: 'failure', from: incarnationOf(0), failure });
     assert.deepEqual(play.state.failure, { code: failure.code, message: 'trainer-0: no addon', trainer: 'trainer-0' });
@@ -88,7 +88,7 @@ describe('a joining trainer', () => {
 });
 
 describe('a departing trainer', () => {
-  it('is marked as lost when a process exits only if both the name and the PID match', () => {
+  it('is marked as lost when a process with its name and PID exits, but not when other processes exit', () => {
     const play = training(2);
     const exited = { kind: 'exited', name: 'trainer-1', pid: 101, reason: 'SIGKILL' } as const;
     assertIgnored(play, { ...exited, pid: 100 }, { ...exited, name: 'trainer-7' });

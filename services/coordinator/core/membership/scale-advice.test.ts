@@ -16,7 +16,7 @@ describe('scaling advice for feature extraction', () => {
     assert.equal(advise('bucket')?.limit, 'bucket');
   });
 
-  it('rounds the number of trainers down', () => {
+  it('rounds a fractional optimal number of trainers down', () => {
     // 930 s of one trainer are left, which are 23.25 starts.
     const advice = adviseOnPass({ secondsLeft: 465, limit: null }, 2, { ...room, startSeconds: 40 });
     assert.deepEqual(advice, { trainers: 21, savedSeconds: (1 - 2 / 21) * (465 - 40), limit: 'frozen layers' });
@@ -43,7 +43,7 @@ describe('scaling advice for training steps', () => {
     assert.ok((advice?.savedSeconds ?? 0) > 6000, `${advice?.savedSeconds} s`);
   });
 
-  it('adds trainers for a 600 MB gradient on one machine, but not across machines', () => {
+  it('adds trainers despite very large gradients only if all trainers share one machine', () => {
     const large = beats(1, { gradientBytes: 600e6 });
     assert.equal(adviseOnSteps(large, room, steps), null);
     assert.equal(adviseOnSteps(large, { ...room, isOneMachine: true }, steps)?.trainers, 8);
@@ -100,7 +100,7 @@ describe('scaling advice for training steps', () => {
     assert.equal(exchangeOfEight(['a', 'a'], true), '4.0');
   });
 
-  it('assumes no exchange time for a single trainer', () => {
+  it('assumes that a single trainer spends no time on the gradient exchange', () => {
     const advice = adviseOnSteps(beats(2, { ownSeconds: 0.25, exchangeSeconds: 1 }), room, steps);
     assert.deepEqual(advice, { trainers: 1, savedSeconds: 1250 - 500, limit: 'exchange' });
   });

@@ -34,7 +34,7 @@ it('scaling down is not advised if the speedup is small or the job is at trainer
   assert.deepEqual(remedies([beat(0.25, 0.75), beat(0.25, 0.75)], {}, 2), [64, 0]);
 });
 
-it('a gradient exchange is not reported as slow if it waits for a straggler or takes only half of a step', () => {
+it('a gradient exchange is not reported as slow if a straggler is to blame or computing takes as long', () => {
   assert.equal(remedies([beat(0.1, 0.95), beat(1, 0.05)]), null);
   assert.equal(remedies([beat(0.25, 0.25), beat(0.25, 0.25)]), null);
 });

@@ -47,24 +47,24 @@ describe('a training state transfer to joining trainers', () => {
     assert.deepEqual([play.work('train').train.firstStep, told(play).member, told(play).receiving], [5, 0, [1]]);
   });
 
-  it('ignores duplicate confirmations and confirmations from non-receivers', () => {
+  it('records each receiving trainer as done once, and ignores confirmations from other trainers', () => {
     assert.deepEqual(joined(2).stateReceived(0, 5, 5).work('train').train.transfer?.done, [incarnationOf(5)]);
     assert.equal(training(2).stateReceived(1).work('train').train.transfer, null);
   });
 
-  it("delays a trainer's departure only if that trainer is needed to send the state", () => {
+  it('keeps the sending trainer in the job, while a receiving trainer may leave at once', () => {
     const play = joined(2);
     for (const index of [0, 5]) play.dispatch({ kind: 'leaving', from: incarnationOf(index), reason: 'SIGTERM' });
     assert.deepEqual(membersOf(play), [0, 6]);
   });
 
-  it('admits no additional trainer while there are as many trainers as data shards', () => {
+  it('does not let the trainer group grow beyond the number of data shards', () => {
     const play = joined(1, { shards: 2 });
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.deepEqual(membersOf(play.join(1, 7).prepared()), [0, 5]);
   });
 
-  it('causes a rollback if the only trainer that has the state is lost', () => {
+  it('falls back to the newest checkpoint if the only trainer that has the state is lost', () => {
     const play = lose(joined(1), 0);
     stand(play, 5, 4);
     play.reportAll();
@@ -80,14 +80,14 @@ describe('a training state transfer to joining trainers', () => {
     assert.equal(play.state.generation?.members.length, 3);
   });
 
-  it('delays the departure of its sender until the state has arrived', () => {
+  it('must finish before the sending trainer may leave', () => {
     const play = joined(1);
     play.dispatch({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
     assert.deepEqual([play.kind(), membersOf(play)], ['train', [0, 5]]);
     assert.deepEqual(membersOf(play.stateReceived(5)), [5]);
   });
 
-  it('prevents a scale-down from removing the only trainer that has the current weights', () => {
+  it('keeps the only trainer with the current weights in the job, even if the job is scaled down', () => {
     const play = new JobDriver(aPlan({ replicas: 2, trainersMin: 1, transferPartBytes: partBytes })).gather(2);
     lose(play, 0);
     stand(play, 1, 2);

@@ -20,7 +20,7 @@ for (const [what, place] of [
   ['a step beyond its epoch', { appliedStep: 5, sums: sumsAfter(5) }],
   ['a step without its sums', { appliedStep: 3, sums: null }],
 ] as const) {
-  it(`a halted trainer that reports ${what} receives the state from another trainer`, () => {
+  it(`after a pause, a trainer that reports ${what} gets a peer's training state`, () => {
     const play = setSteps(lose(training(3), 1), { 0: 2 });
     play.positions.set(incarnationOf(2), place);
     const { firstStep, transfer } = play.reportAll().work('train').train;
@@ -28,7 +28,7 @@ for (const [what, place] of [
   });
 }
 
-it('a command to reload weights is repeated if training was halted before the first step', () => {
+it('a trainer is told again to reload its weights if training was interrupted before the first step', () => {
   const play = training(3);
   const train = { ...play.work('train').train, restoreDigest: 'sha256:held', restoring: [incarnationOf(2)] };
   play.state = issueDirective(play.state, { kind: 'train', train }).state;
@@ -42,7 +42,7 @@ it('a graceful shutdown saves no checkpoint if no trainer has the current weight
   assert.deepEqual([phase, restorePoints], ['Cancelled', []]);
 });
 
-it('training restarts at step 1 if the only trainer that completed step 1 reports no metrics', () => {
+it('after a trainer is lost, a step is repeated if no remaining trainer has its metrics', () => {
   const play = setSteps(lose(training(3), 1), { 0: 0 });
   play.positions.set(incarnationOf(2), { appliedStep: 1, sums: null });
   assert.equal(play.reportAll().work('train').train.firstStep, 1);
@@ -68,8 +68,8 @@ it('a checkpoint in progress is still written when the job is suspended', () => 
   assert.deepEqual([play.kind(), play.state.pending.writing[0]?.step], ['halt', 2]);
 });
 
-describe('trainers that have started training', () => {
-  it('halt at once for a graceful shutdown', () => {
+describe('trainers in the middle of an epoch', () => {
+  it('are told to stop at once when the job shuts down gracefully', () => {
     const play = training(2);
     play.dispatch({ kind: 'reached', step: 1 });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });

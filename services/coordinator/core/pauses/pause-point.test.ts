@@ -60,14 +60,14 @@ function takeUp(play: JobDriver): void {
 
 describe('a run that is set to pause after some epochs', () => {
   for (const isWrittenLate of [false, true]) {
-    it(`stops after those epochs if the checkpoint is written ${isWrittenLate ? 'late' : 'early'}`, () => {
+    it(`stops after those epochs with a checkpoint, even if the write finishes ${isWrittenLate ? 'late' : 'early'}`, () => {
       const play = paused({ stage: 0, epochs: 1 });
       trainEpoch(play, isWrittenLate);
       assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 4]);
     });
   }
 
-  it('trains the first stage in full if the pause is set in the second stage', () => {
+  it('counts those epochs in the specified stage, and trains the earlier stage in full', () => {
     const play = paused({ stage: 1, epochs: 1 });
     for (const step of [4, 8]) {
       assert.equal(play.work('train').train.lastStep, step);
@@ -96,7 +96,7 @@ describe('a run that is set to pause after some epochs', () => {
     assert.deepEqual([again.state.phase, again.state.stages.length, again.state.test], ['Cancelled', 2, null]);
   });
 
-  it('stops without waiting for a checkpoint that a lost trainer cannot report', () => {
+  it('still stops after those epochs if a trainer is lost', () => {
     const play = paused({ stage: 0, epochs: 1 });
     play.reportAll();
     play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'killed' });
@@ -110,7 +110,7 @@ describe('a sweep trial whose coordinator keeps running during a pause', () => {
   const pause = { stage: 0, epochs: 1, comparedBy: 'accuracy' };
 
   for (const isWrittenLate of [false, true]) {
-    it(`is suspended for comparison with other trials if the checkpoint is written ${isWrittenLate ? 'late' : 'early'}`, () => {
+    it(`is suspended with a score after a checkpoint write that finishes ${isWrittenLate ? 'late' : 'early'}`, () => {
       const play = paused(pause);
       trainEpoch(play, isWrittenLate);
       assert.deepEqual([play.state.phase, scoreAtPause(play.state)?.epochs], ['Suspended', 1]);
@@ -191,7 +191,7 @@ describe('a sweep trial that is about to pause and waits for a checkpoint', () =
   };
   const judgements = (play: JobDriver): number => play.kinds().filter((kind) => kind === 'epochEvaluated').length;
 
-  it('is suspended without a checkpoint if the coordinator fails over before the trainers report it', () => {
+  it('is still suspended with a score if a coordinator failover interrupts the checkpoint', () => {
     const play = paused(pause);
     const taken = trained(play);
     replaced(play);
@@ -209,7 +209,7 @@ describe('a sweep trial that is about to pause and waits for a checkpoint', () =
     assert.deepEqual([play.state.phase, play.state.pending.writing[0]?.step], ['Storing', 4]);
   });
 
-  it('must roll back if the coordinator fails before the checkpoint is written', () => {
+  it('has to resume from an earlier point if the coordinator crashes during the wait', () => {
     const play = paused(pause);
     trained(play);
     judge(play);
@@ -217,14 +217,14 @@ describe('a sweep trial that is about to pause and waits for a checkpoint', () =
     assert.ok(isLostWithProcess(decodeState(encodeState(play.state))));
   });
 
-  it('keeps waiting for the checkpoint write even if a trainer is lost', () => {
+  it('keeps waiting if a trainer is lost after it has sent its part of the checkpoint', () => {
     const play = paused(pause);
     for (const one of trained(play)) play.dispatch(one);
     judge(lose(play, 1));
     assertMatches([play.state.phase, play.state.reason], ['Storing', /checkpoint/]);
   });
 
-  it('stops waiting if a trainer is lost before contributing to the checkpoint', () => {
+  it('stops waiting if a trainer is lost before it has sent its part of the checkpoint', () => {
     const play = paused(pause);
     const taken = trained(play);
     judge(play);
@@ -245,7 +245,7 @@ describe('a sweep trial that is about to pause and waits for a checkpoint', () =
   });
 });
 
-describe('a sweep trial that is compared with other trials in its second stage', () => {
+describe('a sweep trial that is set to pause for scoring in its second stage', () => {
   const pause = { stage: 1, epochs: 1, comparedBy: 'accuracy' };
 
   /** The state of such a trial at its pause. Its first stage was better than the second one is. */
@@ -255,13 +255,13 @@ describe('a sweep trial that is compared with other trials in its second stage',
     return { ...withPause(play.state, pause), suspended: 'paused', paused: pausedAt(play.state, pause) as Paused };
   }
 
-  it('is scored only on the epochs of the second stage', () => {
+  it('gets a score that ignores the epochs of the first stage', () => {
     const state = atPause();
     assert.deepEqual(scoreAtPause(state), { epochs: 1, value: 0.6, loss: 0.4, hasValue: true, isTrained: false });
     assert.deepEqual(displayedState(state).stages, state.stages);
   });
 
-  it('has no score while it is running or is paused at a different stage or epoch', () => {
+  it('has a score only while it is paused at exactly the configured stage and epoch', () => {
     const state = atPause();
     const others = [{ ...pause, stage: 0 }, { ...pause, epochs: 2 }, undefined].map((one) => withPause(state, one));
     for (const other of [{ ...state, suspended: null }, ...others]) {

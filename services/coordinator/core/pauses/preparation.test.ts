@@ -57,7 +57,7 @@ describe('trainers that join while others train', () => {
     assert.deepEqual(play.state.preparation?.prepared, [incarnationOf(1)]);
   });
 
-  it('get a new cache warm-up request when another trainer joins later', () => {
+  it('are told again to warm up their feature caches when one more trainer joins', () => {
     const play = growing(3).join(1, 1);
     const before = play.state.preparation;
     play.join(1, 2).prepared(incarnationOf(2));
@@ -67,13 +67,13 @@ describe('trainers that join while others train', () => {
     assert.deepEqual([play.kind(), trainersOf(play)], ['halt', 3]);
   });
 
-  it('are admitted without waiting for another joining trainer that was lost', () => {
+  it('are still admitted if one of them is lost while the rest are ready', () => {
     const play = growing(3).join(2, 1).prepared(incarnationOf(1));
     play.dispatch({ kind: 'lost', from: incarnationOf(2), reason: 'gone' });
     assert.deepEqual([play.kind(), trainersOf(play)], ['halt', 2]);
   });
 
-  it('warm up their feature caches for the next stage if that stage has started in the meantime', () => {
+  it('warm up their feature caches for the new stage if the stage changes while they wait', () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4 })];
     const play = growing(2, { stages }).join(1, 1);
     while (play.state.stages.length < 2) play.reportAll();
@@ -82,7 +82,7 @@ describe('trainers that join while others train', () => {
     assert.equal(play.kind(), 'halt');
   });
 
-  it('are admitted without a feature cache warm-up if training has stopped for lack of trainers', () => {
+  it('skip the feature cache warm-up if the job urgently needs them to replace lost trainers', () => {
     const alone = growing(2).join(1, 1);
     alone.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
     assert.deepEqual([alone.kind(), trainersOf(alone), alone.state.preparation], ['halt', 1, null]);

@@ -61,7 +61,7 @@ describe('losing a trainer during training', () => {
     }
   });
 
-  it('transfers the training state to a trainer that is one step behind', () => {
+  it('makes a remaining trainer that is one step behind copy the training state from a peer', () => {
     const play = setSteps(lose(training(3), 1), { 0: 2, 2: 3 }).reportAll();
     const next = play.work('train').train;
     assert.deepEqual([next.firstStep, next.priorSums, next.restoreDigest, next.restoring], [4, sumsAfter(3), '', []]);
@@ -69,21 +69,21 @@ describe('losing a trainer during training', () => {
     assert.deepEqual([member, receiving, bytes], [1, [0], 300], 'trainer-2 is the second member');
   });
 
-  it('restarts from the first step if no step was completed yet', () => {
+  it('makes the others start from the first step if no step was completed yet', () => {
     const play = training(2);
     const { train } = play.work('train');
     setSteps(lose(play, 0), { 1: 0 }).reportAll();
     assert.deepEqual(play.work('train').train, train);
   });
 
-  it('repeats no step if the remaining trainer had already finished the epoch', () => {
+  it('causes no repeated steps if the other trainer had already finished the epoch', () => {
     const play = setSteps(lose(training(2), 0), { 1: 4 }).reportAll();
     assert.deepEqual([play.work('train').train.firstStep, play.work('train').train.lastStep], [5, 4]);
     play.reportAll();
     assert.equal(play.kind(), 'evaluate');
   });
 
-  it("repeats a stage's optimizer reset only if the stage has not completed a step yet", () => {
+  it('does not reset the optimizer again once the stage has completed a step', () => {
     const stages = [aStage({ steps: 4 }), aStage({ name: 'block', steps: 4, optimizerState: 'reset' })];
     for (const applied of [4, 5, 7]) {
       const play = training(3, { stages });
@@ -167,7 +167,7 @@ describe('losing a trainer outside of training steps', () => {
     assert.equal(play.kind(), 'storeHalted', 'where it stands is stored once more');
   });
 
-  it('reassigns the upload of the training state to another trainer', () => {
+  it('makes another trainer take over its upload of the training state', () => {
     const play = training(2, { stages: [aStage({ steps: 4 }), aStage()] })
       .reportAll()
       .reportAll();
@@ -210,7 +210,7 @@ describe('losing a trainer outside of training steps', () => {
     assert.equal(play.state.phase, 'Exporting');
   });
 
-  it('cancels a stopping job if no trainer is left to save a checkpoint', () => {
+  it('ends a graceful shutdown at once if no trainer is left to save a checkpoint', () => {
     const play = training(1);
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     lose(play, 0);
@@ -253,7 +253,7 @@ describe('a job that was stopped at a stage boundary', () => {
   }
 });
 
-describe('a trainer that joins', () => {
+describe('a trainer that joins a running job', () => {
   it('receives the current state and trains from the next step', () => {
     const play = lose(training(2), 1);
     setSteps(play, { 0: 2 }).reportAll();
@@ -264,7 +264,7 @@ describe('a trainer that joins', () => {
     assert.deepEqual([member, receiving, play.work('train').train.firstStep], [0, [1], 4]);
   });
 
-  it("receives the running trainer's weights even if it reports a higher step number", () => {
+  it("receives the job's current weights even if its own step number is higher", () => {
     const play = lose(training(2), 1);
     setSteps(play, { 0: 2 }).reportAll();
     play.join(1, 5).prepared();
@@ -282,7 +282,7 @@ describe('a trainer that joins', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0, 5]]);
   });
 
-  it('replaces a process of the same name whose loss was not detected yet', () => {
+  it('replaces an existing trainer that has the same name', () => {
     const play = training(2);
     play.dispatch({ kind: 'hello', hello: aHello(5, { name: 'trainer-1' }) });
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
@@ -294,14 +294,14 @@ describe('a trainer that joins', () => {
 
   const failureOf = (code: string) => ({ code, message: 'no addon', stage: 0, step: 0, tensor: '' });
 
-  it('does not fail the job if it reports an error', () => {
+  it('is dropped if it reports an error, and training continues', () => {
     const play = training(2);
     play.dispatch({ kind: 'hello', hello: aHello(5) });
     play.dispatch({ kind: 'failure', from: incarnationOf(5), failure: failureOf('EngineUnavailable') });
     assert.deepEqual([play.kind(), play.state.failure, play.kinds().at(-1)], ['train', null, 'trainerLost']);
   });
 
-  it('does not fail the job by reporting an error, even if all other trainers are gone', () => {
+  it('is dropped if it reports an error, and the job keeps waiting even if no other trainer is left', () => {
     const play = lose(training(2), 0, 1).join(1, 1);
     assert.equal(play.state.phase, 'Gathering');
     play.dispatch({ kind: 'failure', from: incarnationOf(1), failure: failureOf('Internal') });
@@ -391,7 +391,7 @@ describe('a planned change in the number of trainers', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [0]]);
   });
 
-  it('is applied immediately once a trainer is lost or asks to leave', () => {
+  it('no longer waits for a step boundary once a trainer is lost or asks to leave', () => {
     const lost = stepping(3);
     lost.dispatch({ kind: 'scale', replicas: 2 });
     assert.deepEqual([lose(lost, 0).kind(), membersOf(lost)], ['halt', [1, 2]]);
@@ -429,7 +429,7 @@ describe('scaling a job', () => {
     assert.ok(chosenMembers(play.state).every(({ name }) => name !== 'trainer-2'));
   });
 
-  it('releases a joining trainer in excess of the requested number', () => {
+  it('releases a joining trainer if the job already has the requested number of trainers', () => {
     const play = training(2, { trainersMax: 2 }).join(1, 5);
     assertMatches(logged(play, 'trainerLeft')[0]?.reason, /scaled to 2 trainers/);
     assert.ok(play.effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(5)));
@@ -437,7 +437,7 @@ describe('scaling a job', () => {
     assert.deepEqual(membersOf(play), [0, 1]);
   });
 
-  it('waits for the end of an evaluation', () => {
+  it('during an evaluation takes effect when the evaluation has finished', () => {
     const play = training(2).reportAll();
     play.dispatch({ kind: 'scale', replicas: 1 });
     assert.deepEqual([play.kind(), membersOf(play)], ['evaluate', [0, 1]]);

@@ -188,7 +188,7 @@ describe('a job that is stopped and resumed', () => {
     assert.deepEqual([told.step, told.stepsRedone, told.stage, told.epochInStage], [3, 1, 0, 0]);
   });
 
-  it('looks up cached stages only if it has no checkpoint', () => {
+  it('searches the stage cache only if there is no checkpoint to resume from', () => {
     for (const { events, searches } of [
       { events: 1, searches: true },
       { events: 4, searches: false },
@@ -272,7 +272,7 @@ describe('a job that is resumed', () => {
     assert.deepEqual(takeUp(play).state.resumed, { times: 2, stepsRedone: 3 + 2, at: null });
   });
 
-  it('after a cancellation keeps its job ID and continues the event numbering', () => {
+  it('keeps its job ID and continues its event numbering, even if it had been cancelled', () => {
     const play = training(1).reportAll().reportAll();
     play.dispatch({ kind: 'checkpointDue' });
     play.dispatch({ kind: 'scale', replicas: 3 });
@@ -290,7 +290,7 @@ describe('a job that is resumed', () => {
     assert.deepEqual(effects.slice(seen), [{ kind: 'findStages' }]);
   });
 
-  it('without a coordinator restart waits for the number of trainers from the last scale request', () => {
+  it('by the same coordinator process remembers the number of trainers that it was scaled to', () => {
     const play = training(1);
     play.dispatch({ kind: 'scale', replicas: 3 });
     assert.equal(takeUp(play, { isSameProcess: true }).state.reason, '1 of 3 trainers ready');

@@ -37,8 +37,8 @@ function released(play: JobDriver): string[] {
   return play.effects.flatMap((effect) => (effect.kind === 'release' ? [effect.to] : []));
 }
 
-describe('a job that is suspended', () => {
-  it('saves a checkpoint, releases its trainers and resumes with others', () => {
+describe('suspending a job', () => {
+  it('saves a checkpoint and releases the trainers, and the job can later resume on new trainers', () => {
     const play = training(2);
     play.dispatch({ kind: 'suspend', reason: 'for the night' });
     storeAt(play, 2);
@@ -71,7 +71,7 @@ describe('a job that is suspended', () => {
     });
   }
 
-  it('loads its checkpoint before training again, even if it is resumed immediately', () => {
+  it('makes it load its checkpoint before training again, even if it is resumed immediately', () => {
     const play = training(1);
     play.dispatch({ kind: 'suspend', reason: '' });
     storeAt(play, 3);
@@ -82,7 +82,7 @@ describe('a job that is suspended', () => {
     assert.equal(play.work('train').train.firstStep, 4);
   });
 
-  it('before training starts accepts no trainers until it is resumed', () => {
+  it('before training has started keeps trainers out until the job is resumed', () => {
     const play = new JobDriver(aPlan({ replicas: 1 }));
     play.dispatch({ kind: 'started' });
     play.dispatch({ kind: 'suspend', reason: 'later' });
@@ -107,20 +107,20 @@ describe('a job that is suspended', () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Suspended', 3]);
   });
 
-  it('has no checkpoint to load if training had not started yet', () => {
+  it('before any trainer has joined involves no checkpoint, and doing so again has no effect', () => {
     const play = new JobDriver(aPlan()).gather(0);
     assert.deepEqual(play.dispatch({ kind: 'suspend', reason: 'for the night' }), []);
     assertIgnored(play, { kind: 'suspend', reason: 'again' });
   });
 
-  it('ignores a resume request while it is still training, and a suspend request during a shutdown', () => {
+  it('has no effect during a shutdown, just as resuming has no effect during training', () => {
     const play = training(1);
     assertIgnored(play, { kind: 'resume' });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
     assertIgnored(play, { kind: 'suspend', reason: 'too late' });
   });
 
-  it('can be cancelled without further training', () => {
+  it('still allows it to be cancelled without further training', () => {
     const play = training(1);
     play.dispatch({ kind: 'suspend', reason: '' });
     storeAt(play, 2);
@@ -128,7 +128,7 @@ describe('a job that is suspended', () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Cancelled', 2]);
   });
 
-  it('ends as cancelled if a stop request arrives while its checkpoint is being saved', () => {
+  it('turns into a cancellation if a stop request arrives while the checkpoint is being saved', () => {
     const play = training(1);
     play.dispatch({ kind: 'suspend', reason: '' });
     play.dispatch({ kind: 'stop', reason: 'SIGINT' });
@@ -147,7 +147,7 @@ describe('a job that is suspended', () => {
     over: [{ phase: 'Exporting' }, /ended: Exporting/, /ended: Exporting/],
   };
   for (const [what, [changes, suspend, resume]] of Object.entries(cases)) {
-    it(`validates suspend and resume requests by job state: ${what}`, () => {
+    it(`and resuming it are each allowed or refused with a reason when the job is ${what}`, () => {
       const state = { ...new JobDriver(aPlan()).state, ...changes };
       assertMatches([suspendProblem(state), resumeProblem(state)], [suspend, resume]);
     });
@@ -159,7 +159,7 @@ describe('a trainer that asks to leave', () => {
     play.dispatch({ kind: 'leaving', from: incarnationOf(index), reason: 'SIGTERM' });
   };
 
-  it('is released, and the others halt to continue without it', () => {
+  it('is released, and the other trainers form a new group without it', () => {
     const play = training(2);
     leave(play, 0);
     assert.deepEqual([released(play), play.kind()], [[incarnationOf(0)], 'halt']);
@@ -201,7 +201,7 @@ describe('a trainer that asks to leave', () => {
     }
   });
 
-  it('transfers its state first if no other trainer holds it', () => {
+  it('first hands the training state to another trainer if it has the only copy', () => {
     const play = new JobDriver(aPlan({ replicas: 2 })).gather(2);
     play.dispatch({ kind: 'lost', from: incarnationOf(1), reason: 'gone' });
     play.positions.set(incarnationOf(0), { appliedStep: 2, sums: sumsAfter(2) });

@@ -4,7 +4,7 @@ import { aStage } from '../../testing/builders.ts';
 import type { StageRecord } from '../state/state.ts';
 import { likelySteps } from './likely-end.ts';
 
-test('the estimated step count of a stage with early stopping is between the minimum and maximum possible', () => {
+test('a stage with early stopping is expected to run more steps while its validation loss keeps improving', () => {
   const advanceOn = { metric: 'loss', mode: 'min', patience: 3, minDelta: 0 } as const;
   const plan = aStage({ advanceOn, stepsPerEpoch: 10, steps: 1000 });
   const open = { plan, left: 1000, isFirst: true, record: undefined };

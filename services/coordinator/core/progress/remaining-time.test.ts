@@ -36,7 +36,7 @@ describe('the estimated step time', () => {
     near(stepOf([ended, stage()]), 8);
   });
 
-  it('is measured from the most recent steps if epochs are long or only one epoch has finished', () => {
+  it('comes from recent steps instead of whole epochs if epochs are long or only one has finished', () => {
     near(stepOf([stage({ epochs: [epoch(20)] })], 7), 7);
     near(stepOf([stage({ epochs: [epoch(3000), epoch(3000)] })], 7), 7);
     near(stepOf([stage({ epochs: [epoch(20), epoch(10)] })], 7), 1);
@@ -69,13 +69,13 @@ describe('the estimated remaining time', () => {
     assertNear([features, test], [(60 + 8) / 2, 2 / 2]);
   });
 
-  it("scales only the compute time, not the fixed overhead, with a GPU's measured speed", () => {
+  it('assumes that a slower GPU lengthens the computation, but not the fixed overhead per step', () => {
     const { usualTimes: _, ...gpuPlan } = { ...plan, engineTimes: { ...usualTimes, shardOverheadSeconds: 0.01 } };
     const seconds = training({ plan: gpuPlan, stages: [stage()] }, { computeSecondsPerRow: 50 });
     near(seconds, 150 * (0.02 + 4 * 0.01) + 0.2 + 50 * 100);
   });
 
-  it('assumes the same download and decoding time however slow the GPU is', () => {
+  it('does not assume that a slower GPU also slows down downloading and decoding', () => {
     const state = { plan: { ...plan, usualTimes: { ...usualTimes, inputSeconds: 1000 } }, stages: [] };
     assertNear([timesOf(state).features, timesOf(state, { computeSecondsPerRow: 50 }).features], [500, 3000]);
   });
@@ -94,7 +94,7 @@ describe('the estimated remaining time', () => {
     near(training(state, { stepSeconds: 3 }), 100 * 3 + 50 * 4 + 0.2);
   });
 
-  it("drops if a stage's first step is faster than predicted, but does not rise if it is slower", () => {
+  it("uses the duration of a stage's first step only if that step was faster than predicted", () => {
     const state = { plan, stages: [stage({ epochs: [epoch(0.2)], endedAt: 1 }), stage()] };
     const after = (firstStepSeconds: number) => training(state, { stepShare: 100 / 150, firstStepSeconds });
     assertNear([after(0), after(30), after(0.5)], [50 * 1.02 + 0.1, 50 * 1.02 + 0.1, 50 * 0.5 + 0.1]);
@@ -123,7 +123,7 @@ describe('the estimated remaining time', () => {
   });
 });
 
-it('the time estimate for a stage with early stopping is between its shortest and longest possible duration', () => {
+it('the time estimate for a stage allows for early stopping, based on the validation loss so far', () => {
   const advanceOn = { metric: 'loss', mode: 'min', patience: 3, minDelta: 0 } as const;
   const early = aPlan({ stages: [aStage({ steps: 160, stepsPerEpoch: 10, advanceOn })] });
   const at = (record: StageRecord, stepShare: number, plan = early): number =>

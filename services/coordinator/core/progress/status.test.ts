@@ -113,7 +113,7 @@ it('a status reports how many trainers are ready, and how the job has ended', ()
   assert.deepEqual([failed.state, failed.reason, failed.message], ['Failed', 'BrokerLost', 'gone']);
 });
 
-it('the slowest trainer determines the phase and the step time', () => {
+it("the job status shows the slowest trainer's activity, and estimates the time left from its speed", () => {
   const beats = [
     aBeat({ step: 2, stepSeconds: 2, phase: 'exchange' }),
     aBeat({ step: 3, stepSeconds: 1, phase: 'apply' }),
@@ -124,7 +124,7 @@ it('the slowest trainer determines the phase and the step time', () => {
   assert.equal(jobProgress(training(2).state, [begun], 0).phaseRemainingSeconds, 0);
 });
 
-it("the status falls back to the last epoch's loss and accuracy if the trainers' heartbeats are outdated", () => {
+it("the status shows the last epoch's loss and accuracy if trainers have reported no current values", () => {
   const validating = training(1).reportAll().state;
   const { state } = training(1).reportAll().reportAll();
   const live = { step: 4, metrics: { loss: 0.25, accuracy: 0.75 }, learningRate: 0.125, samplesPerSecond: 9 };
@@ -139,7 +139,7 @@ it("the status falls back to the last epoch's loss and accuracy if the trainers'
   }
 });
 
-it('job progress excludes the steps that early stopping skipped', () => {
+it("the job's planned amount of work shrinks when early stopping ends a stage", () => {
   const advanceOn = { metric: 'accuracy', mode: 'max', patience: 1, minDelta: 0 } as const;
   const stages = [aStage({ steps: 40, advanceOn }), aStage({ name: 'all', stepsPerEpoch: 6, steps: 10 })];
   const play = new JobDriver(aPlan({ stages })).gather(0);

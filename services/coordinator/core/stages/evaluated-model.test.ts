@@ -4,7 +4,7 @@ import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { aPlan } from '../../testing/builders.ts';
 import { evaluatedModel } from './evaluated-model.ts';
 
-test("the evaluation for forgetting uses the pretrained model's 1,000 classes, not the new task's 3", () => {
+test("the evaluation for forgetting uses the pretrained model's classes, not those of the new task", () => {
   const plan: JobPlan = aPlan({ classes: 3, retention: { classes: 1000, maxDrop: null, onExceed: 'stop' } });
   const outputsOf = (set: Parameters<typeof evaluatedModel>[1], given = plan) => {
     const { objective, outputs } = evaluatedModel(given, set);

@@ -44,7 +44,7 @@ describe('a stopped run that is resumed with --finish', () => {
     assert.match(failure?.message ?? '', /without --finish$/);
   });
 
-  it('tests the previous stage if the last stage has no finished epoch', () => {
+  it("evaluates the previous stage's weights if it was stopped before the current stage finished an epoch", () => {
     const play = finishedAfter(2);
     assert.deepEqual([play.work('evaluate').stage, play.state.stages.length], [0, 1]);
   });

@@ -155,7 +155,7 @@ describe('the best epoch', () => {
     });
   }
 
-  it('can be an epoch that improves the metric by less than the minDelta option', () => {
+  it('is updated by any improvement, even one too small to reset the early-stopping patience', () => {
     const advanceOn = { metric: 'accuracy', mode: 'max', patience: 2, minDelta: 0.25 } as const;
     const epochs = [0.5, 0.625, 0.75].map((value) => withMetric('accuracy', value));
     const judgements = judged(aStage({ advanceOn, steps: 40 }), epochs, false);

@@ -18,8 +18,8 @@ function planOf(epochs: number, more: Partial<JobPlan['stages'][number]> = {}): 
 
 const shorter = new JobDriver(planOf(2)).gather(1).runToEnd([5, 7]);
 
-describe('a stage that is cached with a different number of epochs', () => {
-  it('continues from the state after the cached epochs, with the same result as a full run', () => {
+describe('a stage that an earlier run cached with a different number of epochs', () => {
+  it('trains only the missing epochs, with the same result as training all of them', () => {
     const play = new JobDriver(planOf(4), shorter.cachedStages()).gather(1);
     const { train } = play.work('train');
     assert.deepEqual([train.epoch, train.firstStep, train.stageFirstStep, train.resetOptimizer], [2, 9, 1, false]);
@@ -33,7 +33,7 @@ describe('a stage that is cached with a different number of epochs', () => {
     assert.equal(play.state.phase, 'Exporting');
   });
 
-  it('is logged with the source job and the metrics of the cached epochs', () => {
+  it("is logged as continued, with the earlier job's name and metrics", () => {
     const { startedAt, endedAt, epochs } = shorter.state.stages[0] as StageRecord;
     assert.deepEqual(logged(new JobDriver(planOf(4), shorter.cachedStages()).gather(1), 'stageContinued'), [
       {
@@ -44,7 +44,7 @@ describe('a stage that is cached with a different number of epochs', () => {
     ]);
   });
 
-  it('gets the same cache key as if all epochs had been trained in one run', () => {
+  it('gets the same cache key after the extra epochs as if it had been trained in one run', () => {
     const second = (epochs: number) => aPlan({ replicas: 1, stages: [aStage(), ...planOf(epochs).stages] });
     const play = new JobDriver(second(3), new JobDriver(second(2)).gather(1).runToEnd().cachedStages()).gather(1);
     assert.equal(play.work('train').train.firstStep, 17);

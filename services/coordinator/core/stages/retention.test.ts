@@ -32,8 +32,8 @@ function played(maxDrop: number | null, epochs: readonly (readonly [number, numb
   return play;
 }
 
-describe('the original task that is monitored for forgetting', () => {
-  it('is evaluated before the first stage, and after each validation', () => {
+describe("the pretrained model's original task", () => {
+  it('is evaluated before the first stage and after each validation, to measure forgetting', () => {
     const play = new JobDriver(aWatchedPlan(null)).gather(2);
     assert.deepEqual([play.work('evaluate').split, play.state.stages.length], ['retention', 0]);
     play.reportAll([9]);
@@ -61,7 +61,7 @@ describe('the original task that is monitored for forgetting', () => {
     assertMatches(told(), ['', /previous task$/]);
   });
 
-  it('is not evaluated in a job without retention', () => {
+  it('is not evaluated unless the job sets the retention option', () => {
     const play = new JobDriver(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2).runToEnd();
     assert.ok(!play.kinds().includes('oldTaskMeasured'));
     assert.ok(!play.state.outbox.some(({ entry }) => 'retention' in entry));
@@ -76,7 +76,7 @@ describe('the original task that is monitored for forgetting', () => {
     assert.deepEqual(again.state.stages[0]?.epochs, first.state.stages[0]?.epochs);
   });
 
-  it('changes the stage cache key if its model graph changes', () => {
+  it('affects the stage cache key through the model graph that is used to evaluate it', () => {
     const { state } = new JobDriver(aWatchedPlan(null)).gather(2);
     const { plan } = state;
     const other = { ...plan, artifacts: { ...plan.artifacts, previousGraph: `sha256:${'8'.repeat(64)}` } };

@@ -77,7 +77,7 @@ describe('rolling back a stage that forgets too much of the previous task', () =
     });
   }
 
-  it('the previous stage\'s last epoch is tested if the weights option is "last"', () => {
+  it('the test evaluation with weights: last uses the last epoch before the rolled-back stage', () => {
     const ended = play([head, all], [...good, ...bad], { weights: 'last' });
     assert.equal(ended.work('evaluate').restoreDigest, stateOf(1));
     ended.reportAll([7]);
@@ -129,7 +129,7 @@ describe('rolling back a stage that forgets too much of the previous task', () =
     for (const epoch of [0, 1]) assert.ok(!discarded.includes(stateOf(epoch)), `the state of epoch ${epoch} is`);
   });
 
-  it('the first stage rolls back to the pretrained state, which is stored before training', () => {
+  it('training continues from the pretrained weights if the first stage is rolled back', () => {
     const halfway = new JobDriver(aRuledPlan([all, head])).gather(2).reportAll([9]);
     assert.equal(halfway.kind(), 'store');
     assert.equal(halfway.state.stages.length, 0);
@@ -158,7 +158,7 @@ describe('a cached stage that was rolled back', () => {
   const kept = cached([head, block, all], [...good, ...bad, ...good]);
 
   for (const reused of [1, 2, 3]) {
-    it(`is reused like any other stage, when ${reused} of three stages are cached`, () => {
+    it(`gives the same outcome as the original run when a job reuses ${reused} of its three stages`, () => {
       const again = play([head, block, all], [...good, ...bad, ...good], { kept: kept.slice(0, reused) });
       assert.equal(again.kinds().filter((kind) => kind === 'stageReused').length, reused);
       const [one, other] = [first, again].map(({ state }) =>
@@ -171,7 +171,7 @@ describe('a cached stage that was rolled back', () => {
     });
   }
 
-  it("requires the previous stage's best weights in order to be reused", () => {
+  it("refers to the previous stage's best weights instead of its own", () => {
     const { latestState, record } = cached([head, all], [...good, ...bad])[1] as StageResult;
     assert.deepEqual([latestState.digest, record.best?.stored], [stateOf(1), null]);
     assert.deepEqual(statesAfter(cached([head, all], [...good, ...bad])), [stateOf(1), stateOf(0)]);
@@ -228,7 +228,7 @@ describe('early stopping with the previous stage as its baseline', () => {
     });
   }
 
-  it('counts the epochs that were loaded from the cache toward the patience limit', () => {
+  it('keeps its count of epochs without improvement when a cached stage is extended', () => {
     const validation = [6, 8, 5, 7, 8, 9, 9];
     const shorter = new JobDriver(planOf(baseline, 1)).gather(2).runToEnd(validation).cachedStages();
     const extended = new JobDriver(planOf(baseline), shorter).gather(2);

@@ -42,12 +42,12 @@ for (const [right, isServed] of [
   });
 }
 
-it('testing the served model generates no completions', () => {
+it('a language model generates no sample text while the currently served model is evaluated', () => {
   const { state } = atTest();
   assert.deepEqual(directiveMessage({ ...state, plan: { ...plan, prompts: [[1, 2]] } })?.evaluate?.prompts, []);
 });
 
-it('the job status shows whether the new model will be served only after the run has succeeded', () => {
+it('the job status withholds the decision to serve the new model until the run has succeeded', () => {
   const play = tested(atTest(), 7);
   assert.equal(servingOf(play.state), null);
   assert.equal(jobStatus(tested(play, 6).state, [], 0).serving, null);

@@ -30,7 +30,7 @@ describe('a job whose first stages are cached', () => {
     // The third stage continues from the last state of the second one, which the new job's trainers do not hold.
     { reused: 2, epoch: 4, restored: stateOf(3) },
   ]) {
-    it(`starts after ${reused} cached stages, from the state that a fresh run would have`, () => {
+    it(`skips ${reused} cached stages and ends with the same result as a run without the cache`, () => {
       const play = new JobDriver(plan, kept.slice(0, reused)).gather(2);
       assert.deepEqual(play.work('train').train, {
         stage: reused,
@@ -95,7 +95,7 @@ describe('a job whose first stages are cached', () => {
     assert.equal(stage?.endedAt, fresh.state.stages[0]?.endedAt);
   });
 
-  it("derives a stage's cache key from the result of the previous stage", () => {
+  it("looks up the next stage under a key that depends on the previous stage's result", () => {
     const [first, second] = kept as [StageResult, StageResult];
     const key = keyAfter(first);
     const { record, latestState } = first;
@@ -158,7 +158,7 @@ describe("a stage's cache key", () => {
 describe('a job that uses the stage cache', () => {
   const bad = (id: string) => ({ split: 'train', id, reason: 'truncated' });
 
-  it('waits for the cache lookup before training, and ignores a second lookup result', () => {
+  it('starts training only after the cache lookup, and ignores a duplicate lookup result', () => {
     const play = new JobDriver(plan, null).gather(2);
     assert.deepEqual([play.state.phase, play.kind()], ['Gathering', undefined]);
     assert.match(play.state.reason, /cached stages/);
@@ -202,7 +202,7 @@ describe('a job that uses the stage cache', () => {
     assert.equal(play.state.failure?.code, 'TooManyBadSamples');
   });
 
-  it('fails if the reused stages had more bad samples than it allows', () => {
+  it("fails if the bad samples recorded in the reused stages exceed the job's maxBadSamples limit", () => {
     const play = new JobDriver(aPlan({ stages, maxBadSamples: 0.02 }), null).gather(2);
     const samples = Array.from({ length: 300 }, (_, i) => bad(`${i}`));
     play.dispatch({ kind: 'stagesFound', results: kept.slice(0, 1), badSamples: samples });
@@ -247,7 +247,7 @@ it("a job's epoch and step counters continue from the end of the last reused sta
   assert.deepEqual(cursor, { stage: 2, epochInStage: 1, epoch: 5, step: 24, stageFirstStep: 17, epochStartedAt: 0 });
 });
 
-it('a cache lookup that returns stages 1 and 3 without stage 2 is rejected', () => {
+it('a job rejects cached stages that have a gap in their sequence', () => {
   const results = kept.filter((_, stage) => stage !== 1);
   const play = new JobDriver(plan, null).gather(2);
   assert.throws(() => play.dispatch({ kind: 'stagesFound', results, badSamples: [] }), /stage 1 does not follow/);

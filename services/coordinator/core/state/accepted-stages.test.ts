@@ -40,7 +40,7 @@ test("after a stage is rolled back, the next stage and the export use the previo
   assert.equal(inputAfter([aRecord(0, undone)], latestState).best, 'sha256:held');
 });
 
-test("reusing a cached stage requires the weights of the stage's last and best epochs", () => {
+test('a cached stage refers to the weights of its last epoch and of its best epoch', () => {
   const result = (stage: number, latestState: string, given = {}) =>
     ({ record: aRecord(stage, given), latestState: stored(latestState, 1) }) as StageResult;
   assert.deepEqual(statesOf(result(1, 'held')), ['sha256:held', 'sha256:best1']);

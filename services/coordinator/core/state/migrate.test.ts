@@ -16,8 +16,8 @@ const sums = {
   totals: { loss: 50_331_653, penalty: 4_194_304, correct: 13 * fixedPointScale },
 };
 
-describe('migrating the old format with one sum field per metric', () => {
-  it('a version 8 job state is read, and re-encoded in the current format', () => {
+describe('reading files from other versions', () => {
+  it('a version 8 job state is converted to the current format', () => {
     const state = decodeState(readFileSync(path.join(stored, 'job-state-8.json')));
     const { directive, plan, resumed, stages } = state;
     assert.ok(directive?.work.kind === 'train');
@@ -29,7 +29,7 @@ describe('migrating the old format with one sum field per metric', () => {
     assert.doesNotMatch(Buffer.from(encodeState(state)).toString(), /lossSum|"version":8/);
   });
 
-  it('a version 1 checkpoint is read, and re-encoded in the current format', () => {
+  it('a version 1 checkpoint is converted to the current format', () => {
     const { checkpoint, badSamples } = decodeCheckpoint(
       readFileSync(path.join(stored, 'snapshot-1.json'), 'utf8'),
       'it',
@@ -45,7 +45,7 @@ describe('migrating the old format with one sum field per metric', () => {
   });
 });
 
-describe('migrating the field names of job state version 10 and checkpoint version 2', () => {
+describe('reading files that use old field names', () => {
   const decoded = (state: object) => decodeState(Buffer.from(JSON.stringify({ version: 10, ...state })));
   const [state, metrics] = [{ digest: 'sha256:a', bytes: 1, epoch: 0 }, { accuracy: 0.5 }];
   const transfer = { from: 'a', to: ['b'], done: [], bytes: 1 };
@@ -83,7 +83,7 @@ describe('migrating the field names of job state version 10 and checkpoint versi
     assert.deepEqual(decoded({ directive: { work: { kind: 'rank' } } }).directive, { work: { kind: 'rankBlocks' } });
   });
 
-  it("a checkpoint's schedule fields are renamed", () => {
+  it('a version 2 checkpoint is read with the current field names', () => {
     const snapshot = { sums, schedule: { held: state, oldTask: metrics } };
     const text = JSON.stringify({ kind: 'thaw-snapshot', version: 2, numericsVersion: 2, snapshot });
     const schedule = { latestState: state, previousTask: metrics };

@@ -87,7 +87,7 @@ const aBlock = (i: number) => ({
   weights: i + 1,
 });
 
-it('a block ranking report may contain zero gradient norms, but not infinite ones', () => {
+it('a trainer may report a zero gradient norm for a block, but not an infinite one', () => {
   const blocks = Array.from({ length: rankedBlocksMax }, (_, i) => ({ ...aBlock(i), gradient: 0 }));
   assert.equal(normsProblem({ count: 1, blocks }), null);
   const infinite = [{ block: 'a', gradient: Number.POSITIVE_INFINITY, weights: 1 }];
@@ -121,7 +121,7 @@ describe('a job that unfreezes blocks by gradient-to-weight ratio', () => {
     });
   });
 
-  it('includes the unfreezing order in every command to the trainers after the ranking', () => {
+  it('tells the trainers the unfreezing order in every command once the order is known', () => {
     const play = measured().reportAll();
     assert.equal(play.kind(), 'train');
     for (; play.kind() !== 'finish'; play.reportAll([6, 5])) {
@@ -133,7 +133,7 @@ describe('a job that unfreezes blocks by gradient-to-weight ratio', () => {
     ['restoreBest', 0],
     ['continue', 1],
   ] as const) {
-    it(`starts the next stage from the weights that the option onEnter: ${onEnter} selects`, () => {
+    it(`still honors onEnter: ${onEnter} when choosing the starting weights of the next stage`, () => {
       const [head, one] = stages as [(typeof stages)[0], (typeof stages)[0]];
       for (const script of [
         [6, 5],
@@ -149,7 +149,7 @@ describe('a job that unfreezes blocks by gradient-to-weight ratio', () => {
     });
   }
 
-  it('includes the block order in the cache keys of the stages that depend on it', () => {
+  it('caches a stage under a different key if its blocks were unfrozen in a different order', () => {
     const play = measured().runToEnd([6, 5]);
     const { state } = play;
     const [first] = state.stages;
@@ -208,14 +208,14 @@ describe('a job whose block unfreezing order was computed by an earlier run', ()
     assert.deepEqual(again.state.stages[0]?.ranking, fresh.state.stages[0]?.ranking);
   });
 
-  it('continues after the first stage without ranking again', () => {
+  it('continues training from the cached stages without recomputing the order', () => {
     const again = new JobDriver(plan, kept.slice(0, 2)).gather(2);
     assert.equal(again.work('train').train.stage, 1);
     assert.deepEqual(directiveMessage(again.state)?.rankedBlocks, ['middle', 'first', 'last']);
     assert.deepEqual(keysOf(again.runToEnd([6, 5])), keysOf(fresh));
   });
 
-  it('ranks again if the stage was cached without its ranking, and caches the ranking', () => {
+  it('recomputes and caches the order if it is missing from the cache', () => {
     const again = new JobDriver(plan, kept.slice(0, 1)).gather(2);
     assert.equal(again.work('rankBlocks').restoreDigest, stateOf(0));
     again.reportAll();

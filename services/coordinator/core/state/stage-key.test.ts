@@ -21,7 +21,7 @@ test("a stage's cache key is a hash of the job, data, model, engine and numerics
   assert.equal(epochsKey(state, 1, input), digestOfJson({ ...decisive, kind: 'thaw-epochs', stage: 'of its epochs' }));
 });
 
-test('a stage trained on a GPU has a different cache key than in older releases', () => {
+test('a stage that an older release trained on a GPU is not reused, because its cache key differs', () => {
   const engine = state.engine ?? assert.fail();
   const [engineClass, probe] = [{ ...engine.engineClass, device: 'GPU' }, engine.probeDigest];
   const { facts: job, dataDigest: data, artifacts } = state.plan;
@@ -31,6 +31,6 @@ test('a stage trained on a GPU has a different cache key than in older releases'
   assert.notEqual(stageKey(onGpu, 1, input), digestOfJson({ ...decisive, kind: 'thaw-stage', stage: 'of the stage' }));
 });
 
-test('a stage that depends on its total epoch count has no cache key for continuing with more epochs', () => {
+test('a cached stage cannot be extended with more epochs if its training depends on the total epoch count', () => {
   assert.equal(epochsKey(state, 0, null), null);
 });

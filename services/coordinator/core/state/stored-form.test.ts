@@ -47,13 +47,13 @@ test('the job state is not saved again if only temporary data, such as queued ev
   );
 });
 
-test('adding a field to the job state counts as a change that must be saved', () => {
+test('two job states count as different if one has a field that the other lacks', () => {
   const { state } = training(1);
   const { phase: _, ...without } = state;
   assert.equal(sameStored(without as typeof state, state), false);
 });
 
-test('the serialized job state has every field except "pending"', () => {
+test('the saved job state contains everything except the in-memory data in its "pending" field', () => {
   const { state } = training(1);
   const { pending: _, ...stored } = state;
   assert.deepEqual(JSON.parse(Buffer.from(encodeState(state)).toString()), stored);

@@ -196,7 +196,7 @@ test("the trainer table shows each trainer's current activity and data shards", 
   assert.match(textOf(trainersSection(data({ state, heartbeat: () => null })).body), /trainer-0 no heartbeat yet/);
 });
 
-test('trainers are sorted numerically by name', () => {
+test('the trainer table lists trainer-9 before trainer-10', () => {
   const { state } = new JobDriver(aPlan()).gather(2);
   const members = state.members.map((member, i) => ({ ...member, name: i === 0 ? 'trainer-10' : 'trainer-9' }));
   const shown = textOf(trainersSection(data({ state: { ...state, members }, heartbeat: () => null })).body);
@@ -239,7 +239,7 @@ test('the final summary shows both the baseline and the test result if the model
   assert.match(shown, /before training .*0\.8000.* test .*0\.1000.*, 30 /);
 });
 
-test('the final summary shows only the test result if the model has no baseline', () => {
+test('the final summary shows the test result without a comparison if no baseline was measured', () => {
   const { state } = new JobDriver(aPlan()).gather(2).runToEnd([9]);
   assert.match(textOf(endingMarkup(data({ state }, { state: 'Succeeded' }))), /^Succeeded test .*0\.1000/);
 });

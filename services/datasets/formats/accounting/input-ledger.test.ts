@@ -126,14 +126,14 @@ test('fields such as id and created_at are recognized as metadata', () => {
   assert.ok(!isMetadataField('source', 'Es regnet seit drei Tagen ohne Pause.'));
 });
 
-test('tracking unused fields takes bounded memory, even if every record has a new field name', () => {
+test('the report of unused fields stays small even if a dataset has thousands of different field names', () => {
   const ledger = new InputLedger();
   for (const i of range(5000)) ledger.useFields({ [`field${i}`]: 1 }, { used: [] }, 'a:1');
   assert.deepEqual([ledger.entries.length, ledger.entries.at(-1)?.count], [1001, 4000]);
   assert.ok(JSON.stringify([ledger.reading, unusedWarnings(ledger)]).length < 4000);
 });
 
-test('an unused field named source is reported if it contains a sentence', () => {
+test('an unused metadata field such as "source" is reported if it contains free text', () => {
   const ledger = new InputLedger();
   for (const source of ['web', '今天下了一整天的雨我们没有出门', 'web'])
     ledger.useFields({ source }, { used: [] }, 'a:1');

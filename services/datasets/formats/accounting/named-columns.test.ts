@@ -12,7 +12,7 @@ const table = {
   ),
 };
 
-test('the data.columns option is rejected if an image dataset contains only an unrelated CSV file', async (context) => {
+test("the data.columns option is rejected if the dataset's CSV file does not list the dataset's images", async (context) => {
   const files = { ...mediaFiles(paths), 'notes.csv': csv('shot,kind', [['x', 'a']]) };
   await assert.rejects(indexFiles(context, 'imageClassification', files, { columns: { label: 'kind' } }), {
     code: 'DataInvalid',

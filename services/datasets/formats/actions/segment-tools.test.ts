@@ -77,7 +77,7 @@ test("ActivityNet's unlabeled test set is skipped", async () => {
   assert.deepEqual(warnings, []);
 });
 
-test('the THUMOS validation subset is used as the training set, with a warning', async () => {
+test('THUMOS, which has no training subset, is trained on its validation subset, with a warning', async () => {
   const database = { a: entry('Validation', 'run', 'jump', 'Ambiguous'), b: entry('Test', 'run') };
   const { lines, samples, warnings } = await taken('thumos.json', { version: 'Thumos14-30fps', database });
   assert.deepEqual(lines, ['a.mp4 run 0-1', 'a.mp4 jump 1-2', 'a.mp4 ~run 2-3', 'a.mp4 ~jump 2-3', 'b.mp4 run 0-1']);
@@ -123,7 +123,7 @@ test('a segment with a negative start time or an unparsable end time is skipped'
   );
 });
 
-test("a video's duration is taken from the table only if it cannot be read from the video file", async () => {
+test("a video's actual duration takes precedence over the video_duration column of a segment table", async () => {
   const rows = ['a.mp4,1,2,run,30', 'b.mp4,1,2,run,40', 'v_c.mp4,1,2,run,', 'gone.mp4,1,2,run,50'];
   await writeFiles(folder, { 'lengths.csv': ['path,start,end,label,video_duration', ...rows].join('\n') });
   const lasting = (seconds: number) => {
@@ -146,7 +146,7 @@ test("a video's duration is taken from the table only if it cannot be read from 
   });
 });
 
-test('videos are grouped by the column that the job names, or else by a column named group', async () => {
+test('a segment table\'s split groups come from the configured column, or by default from "group"', async () => {
   const rows = ['path,start,end,label,group,team', 'a.mp4,1,2,run,g1,red', 'b.mp4,1,2,run,g2,blue'];
   const likely = await taken('groups.csv', rows.join('\n'));
   assert.deepEqual(
@@ -244,7 +244,7 @@ test('a video that is assigned to two groups or two splits is rejected', async (
   );
 });
 
-test('BORIS event times that run across several videos are converted to per-video times', async () => {
+test('BORIS times measured over consecutive videos are converted to times within each video', async () => {
   const header = 'Source,Media duration (s),Time offset (s),Media file name,Behavior,Behavior type,Start (s),Stop (s)';
   const observation = 'player #1:/in/a.mp4;/in/b.mp4;/in/v_c.mp4|player #2:d.mp4,10.5;20;30|7,2';
   const events = ['a.mp4,run,STATE,3,4', 'b.mp4,run,STATE,13.5,15', 'v_c.mp4,run,STATE,33,34'];
@@ -321,7 +321,7 @@ test('two actions with the same start and end time are read as two segments', as
   assert.deepEqual(column.misplaced, [{ id: 'both.csv:4', reason: 'has no "label"' }]);
 });
 
-test('an unlabeled validation subset in ActivityNet JSON is reported as unused', async () => {
+test('ActivityNet validation videos without annotations are skipped with a warning', async () => {
   const { warnings, column } = await taken('two.json', {
     database: { a: entry('training', 'run'), b: entry('validation') },
   });

@@ -33,7 +33,7 @@ test('the duration of a video is cached until the file changes', async (context)
   assert.equal(await lengthAt({ wall: () => ctimeMs + 2000 }), 40);
 });
 
-test('a missing video has no duration', async (context) => {
+test('looking up the duration of a missing video file returns null', async (context) => {
   const folder = await temporaryFolder(context);
   const of = { noun: 'video', extensions: new Set<string>(), secondsOf: async () => null };
   assert.equal(await videoDuration(path.join(folder, 'gone.mp4'), { of, lengths: new DurationCache(folder) }), null);

@@ -98,7 +98,7 @@ test('COCO: skeleton links to keypoints that do not exist are dropped and counte
   assertMessages(warnings, [/3 skeleton link annotations/]);
 });
 
-test('YOLO: keypoint lines without kpt_shape are read as boxes, not as polygons', async () => {
+test('YOLO pose labels are not mistaken for polygons if the dataset does not declare kpt_shape', async () => {
   const folder = await folderWith({
     'classes.txt': 'cat',
     'a.txt': '0 .5 .5 .2 .2 .5 .5 2 .4 .4 1\n0 .2 .2 .2 .2 .2 .2 1 0 0 0',
@@ -120,7 +120,7 @@ test('Pascal VOC: object elements with XML attributes are read', async () => {
   await assert.rejects(loadImages(await folderWith({ 'a.xml': vocText.slice(0, -30) })), /no complete <annotation>/);
 });
 
-test('images listed in dev.txt form the validation set, except in runs of older releases', async () => {
+test('images listed in dev.txt form the validation set', async () => {
   const folder = await folderWith({
     'a.xml': vocText,
     'b.xml': vocText,

@@ -72,7 +72,7 @@ test('annotation deduplication keeps objects that differ in a box coordinate, ma
   }
 });
 
-test('a crowd annotation causes no warning about missing keypoints or a missing mask', () => {
+test('a crowd annotation is not required to have keypoints or a mask', () => {
   const crowd = { name: 'cat', edges: [0, 0, 9, 9], points: [[0, 0, 0]], isIgnored: true };
   for (const wanted of ['points', 'outlines'] as const)
     assertMessages(fitted([crowd], wanted).warnings, [/^1 object .*crowd.*\(in a\.png\)$/]);

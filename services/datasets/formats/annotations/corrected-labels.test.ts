@@ -58,7 +58,7 @@ const cases: readonly (readonly [what: string, file: string, text: string, now: 
 ];
 
 for (const [what, file, text, now, before] of cases) {
-  test(`${what} is read correctly`, async (context) => {
+  test(`an annotation file with ${what} yields the correct box coordinates`, async (context) => {
     const root = await folderWith(context, { [file]: text, 'a.jpg': image });
     const named = (lines: string[]): string[] => lines.map((line) => `a.jpg ${line}`);
     assert.deepEqual(boxLines(await loadImages(root)), named(now));
@@ -81,7 +81,7 @@ test('64-bit ids that differ only in their last digits identify different images
   assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg dog 2 3 8 5']);
 });
 
-test('a dataset with rotated Pascal VOC boxes has a different digest than in older releases', async (context) => {
+test('the dataset digest reflects that rotated Pascal VOC boxes are read differently than in older releases', async (context) => {
   const root = await temporaryFolder(context);
   const names = Array.from({ length: 12 }, (_, i) => `${i}`);
   const files = names.flatMap((name) => [

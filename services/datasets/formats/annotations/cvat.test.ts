@@ -196,7 +196,7 @@ const labeled: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 for (const [title, labels] of Object.entries(labeled)) {
-  test(`${title} labels take precedence over a CVAT file next to them`, async (context) => {
+  test(`${title} annotations are used if a dataset also contains a CVAT file`, async (context) => {
     const root = await folderWith(context, { ...labels, 'annotations.xml': ofVideo, 'images/a.jpg': image });
     assert.deepEqual(boxLines(await loadImages(root)), ['images/a.jpg cat 3 2 7 6']);
   });

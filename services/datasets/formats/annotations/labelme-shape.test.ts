@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { shapeObject } from './labelme-shape.ts';
 
-test('LabelMe shapes become polygons, except lines', async () => {
+test('LabelMe rectangles and circles are converted to polygons, but lines are not', async () => {
   const drawn = async (type: string | null, ...points: readonly (readonly [number, number])[]) =>
     (await shapeObject({ label: 'a', points, shape_type: type }))?.polygons?.[0];
   assert.deepEqual(await drawn('rectangle', [5, 1], [2, 8]), [2, 1, 5, 1, 5, 8, 2, 8]);

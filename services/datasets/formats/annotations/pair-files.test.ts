@@ -68,7 +68,7 @@ test('the image a.jpg is paired with the label file a.txt rather than a_label.tx
   ]);
 });
 
-test('same-named masks are paired with their images by folder name, ignoring case', () => {
+test('the mask North/1_mask.png is paired with the image north/1.jpg rather than south/1.jpg', () => {
   const { labelled } = pairFiles(['north/1.jpg', 'south/1.jpg'], ['South/1_mask.png', 'North/1_mask.png']);
   assert.deepEqual(labelled, [
     { image: 'north/1.jpg', labels: 'North/1_mask.png' },

@@ -37,7 +37,7 @@ const cases: readonly (readonly [what: string, list: string, found: string | Reg
 ];
 
 for (const [what, list, expected, warned] of cases) {
-  test(`boxes on an EXIF-rotated image are read or rejected based on the declared size (annotated ${what})`, async (context) => {
+  test(`boxes on an EXIF-rotated image are checked against the image's size (annotated ${what})`, async (context) => {
     const root = await folderWith(context, { 'result.json': list, 'a.jpg': turned });
     if (typeof expected !== 'string') {
       await assert.rejects(loadImages(root), { code: 'DataInvalid', message: expected });

@@ -147,7 +147,7 @@ test('a malformed Pascal VOC object is rejected with the reason', async (context
   }
 });
 
-test('boxes are rescaled only if the VOC or LabelMe XML gives both width and height', async (context) => {
+test('boxes are rescaled to the actual image size if their XML file declares both a width and a height', async (context) => {
   const root = await temporaryFolder(context);
   const cat = `<object><name>cat</name>${box(2, 4, 6, 8)}</object>`;
   for (const [size, edges, warned] of [

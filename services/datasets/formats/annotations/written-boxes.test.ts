@@ -152,7 +152,7 @@ test('YOLO export writes an image list and normalized box coordinates with six d
   });
 });
 
-test('LabelMe, Pascal VOC and CVAT output has the image name and size, and marks boxes as predicted', () => {
+test('predictions exported as LabelMe, Pascal VOC or CVAT include the name and size of the image', () => {
   const { imagePath, imageWidth, imageHeight, shapes } = JSON.parse(writtenBy('labelme')['in/a.json'] ?? '');
   assert.deepEqual([imagePath, imageWidth, imageHeight, shapes[0].description], ['a.jpg', 40, 30, 'score 0.88']);
   const { 'Annotations/in/a.xml': voc = '', ...others } = writtenBy('voc');

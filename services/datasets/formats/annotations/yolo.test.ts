@@ -135,7 +135,7 @@ test('the YOLO reader tolerates extra whitespace, oversized boxes and gaps in cl
   );
 });
 
-test('image captions and empty text files alone are not detected as YOLO labels', async (context) => {
+test('.txt files that hold image captions are not mistaken for YOLO labels', async (context) => {
   for (const [files, message] of [
     [{ 'a.txt': 'A dog.', 'classes.txt': 'dog' }, /bounding boxes in one of/],
     [{ 'a.txt': '' }, /bounding boxes in one of/],

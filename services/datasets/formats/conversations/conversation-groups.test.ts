@@ -50,7 +50,7 @@ it('conversations whose prompts contain the same document are grouped for splitt
     assert.deepEqual(groupsOf(fieldsOf), whole, where);
 });
 
-it('conversations that share only a short instruction, boilerplate or an answer are not grouped', () => {
+it('conversations that share only a short instruction, boilerplate or an answer are split independently', () => {
   const alone = Array.from({ length: 40 }, () => undefined);
   assert.deepEqual(
     groupsOf((_, i) => ({ instruction: short, input: `Word ${i}`, output: 'a' })),
@@ -66,7 +66,7 @@ it('conversations that share only a short instruction, boilerplate or an answer 
   );
 });
 
-it('conversations are not grouped by a paragraph that occurs in over a fifth of the dataset', () => {
+it('a paragraph found in over a fifth of all conversations does not force them into one split', () => {
   const groups = groupsOf((text, i) => messages(i, `${prompt}${i >> 3}\n${text}`, `What of ${i}?`));
   assert.deepEqual(
     groups,
@@ -77,12 +77,12 @@ it('conversations are not grouped by a paragraph that occurs in over a fifth of 
   assert.deepEqual(torn, whole);
 });
 
-it('conversations with the same explicit group stay together, even if they are most of the dataset', () => {
+it('explicitly grouped conversations form one group, even if they make up most of the dataset', () => {
   const named = Array.from({ length: 9 }, (_, i) => ({ group: i < 6 ? 'a' : undefined, paragraphs: i > 6 ? [1] : [] }));
   assert.deepEqual(conversationGroups(named), [0, 0, 0, 0, 0, 0, undefined, 7, 7]);
 });
 
-it('a shared paragraph needs at least 100 characters to be used for grouping conversations', () => {
+it('a shared paragraph under 100 characters does not force conversations into one split', () => {
   const keysOf = (content: string) =>
     longParagraphs(parseConversation({ prompt: content, completion: 'a' }) as readonly Turn[]);
   const line = 'x'.repeat(100);
@@ -90,7 +90,7 @@ it('a shared paragraph needs at least 100 characters to be used for grouping con
   assert.deepEqual(keysOf(`${line}\r\rWhat?`), keysOf(line));
 });
 
-it('a conversation that shares paragraphs with two groups of conversations joins only the smaller group', () => {
+it('a conversation that shares text with two clusters of conversations does not merge the clusters', () => {
   const chain = [[1], [1], [1, 2], [2]];
   const groups = conversationGroups(Array.from({ length: 15 }, (_, i) => ({ paragraphs: chain[i] ?? [] })));
   assert.deepEqual(groups.slice(0, 5), [undefined, undefined, 2, 2, undefined]);

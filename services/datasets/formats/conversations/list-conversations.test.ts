@@ -122,13 +122,13 @@ test('files named train.jsonl and test.jsonl override the split field of their c
   ]);
 });
 
-test('conversations with an empty group field do not have to be in the same split', async (context) => {
+test('conversations with an empty group field are not treated as one group', async (context) => {
   const files = { 'a.jsonl': lines(3, (i) => ({ split: ['test', 'train', 'val'][i], topic: i === 2 ? 'a' : '' })) };
   assert.deepEqual(await listed(context, files, { group: 'topic' }), ['test -', 'train -', 'validation a']);
   assert.deepEqual(await listed(context, files, { group: 'path' }), ['test -', 'train -', 'validation -']);
 });
 
-test("a conversation with an unknown role, or without the job's split field, is rejected", async (context) => {
+test('a conversation is rejected if it has an unknown role or lacks the field set in data.columns.split', async (context) => {
   await assert.rejects(listed(context, { 'a.jsonl': '{"messages": [{"role": "cat", "content": "Miaow"}]}' }), {
     message: /a\.jsonl:1: .*"cat".*; expected system/,
   });
@@ -156,7 +156,7 @@ test('moving a dataset to another folder does not change how conversations are s
   assert.deepEqual(await tested(context, list), await tested(context, list));
 });
 
-test('every record is either read with a unique id or counted as skipped', async (context) => {
+test('every record of a chat dataset is either read with a unique id or counted as skipped', async (context) => {
   const folder = await temporaryFolder(context);
   const asked = { role: 'user', content: 'Who?' };
   const value = fc.jsonValue({ maxDepth: 2 });

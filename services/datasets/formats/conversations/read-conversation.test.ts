@@ -78,7 +78,7 @@ it('records of well-known chat datasets are read without a warning', () => {
   }
 });
 
-it('records of other tasks are not detected as conversations', () => {
+it('classification and question answering records are not mistaken for conversations', () => {
   for (const record of [
     { messages: 'Win a prize', label: 'spam' },
     { input: 'A fine film.', output: 'positive' },
@@ -88,7 +88,7 @@ it('records of other tasks are not detected as conversations', () => {
     assert.equal(isConversation(record), false, JSON.stringify(record));
 });
 
-it('the current and legacy chat parsers give identical output for ordinary conversations', () => {
+it('ordinary conversations are parsed exactly as they were in older releases', () => {
   for (const record of [
     { messages: [said, { ...asked, weight: 0 }, { ...said, weight: 0 }, { ...asked, loss: false }, said] },
     { instruction: 'Who is Ada?', input: 'Ada', output: '', system: ' ', history: [['a', 'b']] },
@@ -193,7 +193,7 @@ it('an assistant message keeps its reasoning trace unless data.ignore lists that
   });
 });
 
-it('a conversation is not trained on if it has no unmasked assistant reply to a user message', () => {
+it('a conversation needs an unmasked assistant reply to a user message to contribute to the loss', () => {
   const lists = [[asked], [said, asked], [said], [asked, { ...said, weight: 0 }]];
   for (const record of [...lists.map((messages) => ({ messages })), { instruction: 'Who?', output: null }])
     assert.equal(parseConversation(record).some(isLearned), false);
@@ -228,7 +228,7 @@ it('a chat record with only a prompt or only an answer, or with a malformed hist
     assert.throws(() => parseConversation({ messages: [asked, said], history: [['a', 'b'], pair] }), /history/);
 });
 
-it('an unknown field is reported at any nesting level', () => {
+it('an unknown field in a chat record is reported, however deeply it is nested', () => {
   const levels = ['', 'messages.', 'messages.content.', 'messages.tool_calls.', 'messages.tool_calls.function.'];
   const values = fc.jsonValue().filter((value) => !isEmptyValue(value));
   fc.assert(

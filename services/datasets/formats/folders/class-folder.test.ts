@@ -191,7 +191,7 @@ test('a test/ folder that contains class subfolders is read as the test set, not
   assert.match(mixed.warnings, /^the folder test .*as a class/);
 });
 
-test('the spec.retention.source option rejects a dataset that is divided into train/ and val/ folders', async (context) => {
+test('the dataset for measuring catastrophic forgetting is rejected if it has train/ and val/ folders', async (context) => {
   const root = await folderWith(context, {
     'train/a/1.png': '',
     'train/b/1.png': '',
@@ -250,7 +250,7 @@ test('the dataset summary names the folder that each split was read from', async
   assertMessages(await warned(), [/\["old\/1\.png", "test\/a\/2\.tga"\]$/]);
 });
 
-test('a test/ folder is read as a class in the dataset given by the spec.retention.source option', async (context) => {
+test('test/ is an ordinary class folder in the dataset for measuring catastrophic forgetting', async (context) => {
   const root = await folderWith(context, { 'cat/1.png': '', 'test/cat/2.png': '' });
   const samples = await listed(root, 'spec.retention.source');
   assert.deepEqual(

@@ -37,7 +37,7 @@ test('folders such as train/ and seg_test/ are recognized as splits, but test_tu
   );
 });
 
-test('the error for unexpected train/, val/ and test/ folders suggests the data.split.folders option', () => {
+test('the error for split folders in a source that must be a single split shows the settings to use', () => {
   const refuse =
     (...folders: readonly string[]) =>
     () =>

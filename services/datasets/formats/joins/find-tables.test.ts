@@ -20,13 +20,13 @@ for (const [what, header, rowOf, classes] of [
   ['has no column named like a label', 'file,side', (i: number) => [`p${i}.jpg`, side(i)], ['cat', 'dog']],
   ['has other labels for all files', 'file,label', (i: number) => [`p${i}.jpg`, side(i)], ['left', 'right']],
 ] as const) {
-  test(`next to class folders, a table that ${what} yields the classes ${classes.join(' and ')}`, async (context) => {
+  test(`the classes are ${classes.join(' and ')} if a CSV file next to cat/ and dog/ folders ${what}`, async (context) => {
     const files = { ...inFolders, 'notes.csv': csv(header, ids.map(rowOf)) };
     assert.deepEqual((await indexFiles(context, 'imageClassification', files)).manifest.classes, classes);
   });
 }
 
-test('a table next to class folders provides the labels only if the job names its label column', async (context) => {
+test('a job can take its labels from a CSV file instead of class folders by setting data.columns.label', async (context) => {
   const files = {
     ...inFolders,
     'notes.csv': csv(
@@ -71,7 +71,7 @@ for (const [what, first, name, text, classes] of [
   });
 }
 
-test('numeric CSV labels are converted to the names in classes.txt only if the model has those class names', async (context) => {
+test('numeric labels are converted to the names in classes.txt for a model trained with those names', async (context) => {
   const folder = await folderWith(context, { ...coded(0), 'classes.txt': 'cat\ndog\n' });
   const found = await findData(await DataPath.at(folder, 'DATA'), { of: imageModality });
   assert.ok([...(await found.files())].includes(path.join(folder, 'classes.txt')));

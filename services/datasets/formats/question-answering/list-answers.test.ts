@@ -44,7 +44,7 @@ test('questions in a table that share a context are grouped for splitting', asyn
   );
 });
 
-test("answers that do not occur in the question's context are dropped", async (context) => {
+test("an answer that does not occur in its context is dropped, and the question's other answers are kept", async (context) => {
   const list = asked('Ada', 'Bob') + asked('x'.repeat(41), 'Bob') + asked({ text: ' ', answer_start: 3 });
   const { lines, column } = await listed(context, { 'a.jsonl': list });
   assert.deepEqual(lines, ['a.jsonl:1 Ada Bob', 'a.jsonl:2 Bob']);

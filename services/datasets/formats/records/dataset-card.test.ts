@@ -51,7 +51,7 @@ test('a Hugging Face dataset card supplies the class names for integer labels in
   ]);
 });
 
-test('the dataset card is among the files to upload', async (context) => {
+test('uploading a Hugging Face dataset includes its dataset card, README.md', async (context) => {
   const root = await folderWith(context, { 'data/train.csv': recordFiles.csv(texts), 'README.md': card });
   const found = await findData(await DataPath.at(path.join(root, 'data/train.csv'), 'source'), { of: textModality });
   assert.ok([...(await found.files())].includes(path.join(root, 'README.md')));

@@ -33,7 +33,7 @@ for (const [what, files, listed, expected] of [
 ] as const)
   test(what, async (context) => assert.equal((await search(context, files, listed)).found, expected));
 
-test('the listed paths 1/a.mp4 and 2/a.mp4 are both treated as missing if only a.mp4 exists', async (context) => {
+test('a file is not used as a fallback for two different listed paths, such as 1/a.mp4 and 2/a.mp4', async (context) => {
   const listed = ['1/a.mp4', '2/a.mp4'];
   const searched = 'ROOT and its subfolders, where 1/a.mp4 and 2/a.mp4 both match ROOT/a.mp4';
   assert.deepEqual(await search(context, 'a.mp4', listed), { found: '- -', searched });

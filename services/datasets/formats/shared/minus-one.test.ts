@@ -22,7 +22,7 @@ for (const [what, counts, expected, column = 'label'] of [
   });
 }
 
-test('the label -1 means unlabeled unless the trained model has a class named -1', () => {
+test('the label -1 means "unlabeled", except in data for a model that has a class named -1', () => {
   const forModel = (...modelClasses: string[]) =>
     isMinusOneUnlabeled({ labels: ['-1', '0'], column: 'label' }, { ledger: new InputLedger(), modelClasses });
   assert.deepEqual([forModel('0', '1'), forModel('-1', '0')], [true, false]);

@@ -10,12 +10,12 @@ test('times are parsed in the notations of spreadsheets, subtitles, pandas and I
   for (const [text, seconds] of Object.entries(others)) assert.equal(secondsFrom(text), seconds, text);
 });
 
-test('strings in other notations are not parsed as times', () => {
+test('malformed times such as 1:60, and dates, are not parsed as video times', () => {
   for (const text of ['', ' ', '1:60', '1:2', '0:60:00', '1,2,3', '1:02 min', 'PT', 's', '00:00:01:12', '2024-01-05'])
     assert.equal(secondsFrom(text), Number.NaN, text);
 });
 
-test('the error for a timecode such as 00:00:01:12 mentions the frame rate', () => {
+test('the error for a timecode such as 00:00:01:12 explains that converting it needs a frame rate', () => {
   for (const text of ['00:00:01:12', '00:00:01;12']) assert.match(expectedTime('0', text), /timecode .* frame rate/);
   assert.doesNotMatch(expectedTime('soon'), /timecode/);
 });

@@ -30,14 +30,14 @@ for (const [what, text, ...expected] of [
   test(`a table is read with ${what}`, async () => assert.deepEqual(await read(text), expected));
 }
 
-test('repeated header rows and spreadsheet escape apostrophes are removed from a CSV file', async () => {
+test("the CSV reader drops repeated header rows and the apostrophe that escapes a formula such as '=1", async () => {
   const text = "text,label\n'=1,a\ntext,label";
   assert.deepEqual(await read(text), ['text/label', '2: =1/a']);
   assert.deepEqual(await read(text, { dataRules: 3 }), ['text/label', "2: '=1/a", '3: text/label']);
   await assert.rejects(read(`Pets\n${text}`, { dataRules: 3 }), /a\.csv:2: found 2 values; expected 1/);
 });
 
-test('an unreadable table is rejected with a remedy', async () => {
+test('the error for an unreadable table says how to fix it', async () => {
   for (const [text, encoding, message] of [
     [Buffer.from('text\né', 'latin1'), undefined, /^a\.csv:2: .*set spec\.data\.encoding/],
     ['text\né', 'cp1252', /^a\.csv: .*UTF-8.*spec\.data\.encoding other than cp1252$/],

@@ -41,7 +41,7 @@ test('a quoted multi-line CSV value with commas in its lines is read as one valu
   assert.deepEqual(rowsOf(text, ',')[2], [3, letter, 'ham']);
 });
 
-test('the CSV reader does not repair stray quotes if the label column has over 1,000 distinct values', () => {
+test('a quoted multi-line CSV value is not split into rows if the label column has over 1,000 labels', () => {
   const lastOf = (values: number) => {
     const others = Array.from({ length: values }, (_, i) => `${i},Hello`);
     return rowsOf(['label,text', ...others, '1,"Go', '2,away"'].join('\n'), ',').slice(values + 1);

@@ -150,7 +150,7 @@ test('a start column without an end column causes a warning', () => {
   assert.match(columnsOf('path|label|begin\na|b|1').warnings.join(), /whole files.*"begin"/);
 });
 
-test('columns are recognized by the names that common datasets use', () => {
+test('path, label, text and group columns are recognized by the names that common datasets use', () => {
   const known = {
     path: 'files filepath filepaths relative_path rel_path image images img image_file image_name image_path img_path picture photo video videos video_file video_name clip_name clip_path link uri',
     label:

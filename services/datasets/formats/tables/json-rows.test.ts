@@ -4,7 +4,7 @@ import { objectsOf } from '../records/json-objects.ts';
 import { objectRows, structureText } from './json-rows.ts';
 import { taskColumns } from './label-studio-tasks.ts';
 
-test('the JSON reader does not skip objects such as {} and {"a": null}', () => {
+test('an empty or all-null JSON object is still read as a row', () => {
   for (const text of ['\n {"a": null}\n{}', '\n [{"a": null},\n{}]']) {
     assert.deepEqual(
       [...objectsOf(text, 'a')],
@@ -37,7 +37,7 @@ test('JSON numbers and booleans are converted to string cells, and null to an em
   );
 });
 
-test('Label Studio tasks are detected in JSON, except in runs of older releases', () => {
+test('a Label Studio JSON export is recognized and read as text and label columns', () => {
   const text = '{"data": {"text": "Hi"}, "annotations": []}';
   const { header, labelForm } = objectRows(text, { file: 'a' });
   assert.deepEqual([header, labelForm], [['text', 'label'], 'labelstudio']);
@@ -63,7 +63,7 @@ test("a Label Studio annotation of type choices, rating or number becomes the sa
     assert.equal(taskColumns(row), row);
 });
 
-test('error messages describe a JSON array or object by its first three entries', () => {
+test('an error message abbreviates a long JSON array or object to its first three entries', () => {
   for (const [value, expected] of [
     [{ a: 1, b: 1, c: 1, d: 1 }, 'an object with a, b, c'],
     [[], 'an empty list'],

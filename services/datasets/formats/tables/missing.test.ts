@@ -16,7 +16,7 @@ import {
 const columns = { path: 0, label: 1, hasInlineSamples: false, warnings: [] };
 const gap = (line: number) => ({ id: `r${line}`, column: 'label', line });
 
-test('a row of only whitespace counts as blank, except in a table of unlabeled texts', () => {
+test('a whitespace-only row is treated as blank, unless the whitespace could be an unlabeled text sample', () => {
   const row = { values: ['\u00A0', ' ', ''], line: 2 };
   const kinds = [{}, { label: undefined }, { hasInlineSamples: true }, { label: undefined, hasInlineSamples: true }];
   assert.deepEqual(
@@ -47,7 +47,7 @@ test('the message about skipped samples counts missing files and missing values 
   });
 });
 
-test('the suggested data.maxBadSamples is the actual fraction, rounded up to two digits', () => {
+test('the value suggested for data.maxBadSamples is the fraction of bad samples, rounded up', () => {
   assert.deepEqual(
     [0.07, 1 / 3, 0.999].map(maxBadSamplesSetting),
     ['0.07', '0.34', '1'].map((limit) => `data.maxBadSamples=${limit}`),

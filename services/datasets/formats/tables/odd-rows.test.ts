@@ -29,7 +29,7 @@ const cases: readonly (readonly [what: string, task: TaskName, header: string, r
 ]; // biome-ignore format: a table
 
 for (const [what, task, header, rowOf, odd] of cases) {
-  test(`one row with ${what} does not change how the others are read`, async (context) => {
+  test(`one table row with ${what} does not affect how the other rows are parsed`, async (context) => {
     const read = (rows: readonly string[]) =>
       readingOf(context, task, 'all.csv', [...(header ? [header] : []), ...rows]);
     const expected = await read(ids.map(rowOf));

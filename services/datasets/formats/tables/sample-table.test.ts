@@ -55,7 +55,7 @@ test('a CSV file with a BOM, CRLF, quoted values and blank lines is parsed corre
   );
 });
 
-test('notes below a table do not affect column detection', async (context) => {
+test('comment rows at the end of a CSV file do not change how its columns are interpreted', async (context) => {
   const remarks = ',,,,,checked\n,,,,,twice\n';
   const sets = 'path,label,Split,a,b,note\n1.png,cat,train,,,\n2.png,dog,test,,,\n';
   const inSets = await listed(context, sets + remarks);
@@ -162,7 +162,7 @@ test('reading 100,000 rows takes at most a few seconds of CPU time', async (cont
   assert.ok(user + system < 10e6, `${(user + system) / 1e6} s`);
 });
 
-test('each time range in a video table becomes a sample, with the video as its group', async (context) => {
+test('each time range in a video table becomes a sample, and samples of one video form one split group', async (context) => {
   const text = 'path,start,end,label\na b.mp4,0,2.5,run\na b.mp4,2.5,4,jump\nc.mp4,1,2,run\n';
   const { samples } = await listed(context, text, undefined, clipModality);
   assert.deepEqual(
@@ -262,7 +262,7 @@ for (const [what, text, message] of [
   });
 }
 
-test('table rows with a duplicate ID are identified by file path instead', async (context) => {
+test('if table rows share an ID, their file paths are used as the sample IDs', async (context) => {
   const named = async (text: string, of: SampleFiles) =>
     (await listed(context, text, undefined, of)).samples.map(({ id, likelyGroup }) => `${id} of ${likelyGroup}`);
   assert.deepEqual(await named('id,path,label\n7,in/a.png,cat\n7,b.png,dog\n', imageModality), [
@@ -275,7 +275,7 @@ test('table rows with a duplicate ID are identified by file path instead', async
   ]);
 });
 
-test('missing files and unlabeled rows are reported in a table with duplicate IDs', async (context) => {
+test('duplicate IDs in a table do not prevent the reporting of missing files and unlabeled rows', async (context) => {
   const folder = await temporaryFolder(context);
   const list = 'id,path,label\n7,a.png,cat\n7,b.png,dog\n8,gone.png,cat\n9,c.png,\n';
   await writeFiles(folder, { 'a.png': '', 'b.png': '', 'set.csv': list });
@@ -306,7 +306,7 @@ test('a table with an end column but no start column is rejected', async (contex
   );
 });
 
-test('runs of older releases still reject array labels and nonstandard column names', async (context) => {
+test('a run resumed from an older release still rejects array labels and nonstandard column names', async (context) => {
   const folder = await folderWith(context, {
     'a.jsonl': '{"path": "a.png", "label": 1}\n{"path": "b.png", "label": ["cat"]}',
     'a.csv': 'file,class\na.png,cat',
@@ -329,7 +329,7 @@ async function readBeside(
   return readSampleTable(path.join(folder, 'set.csv'), field, { of: imageModality, ...options });
 }
 
-test('the table reader reports missing files and empty cells even if no row is usable', async (context) => {
+test('a table with no usable rows still gets a report of its missing files and empty cells', async (context) => {
   const { samples } = await readBeside(context, { 'set.csv': 'path,label\ngone.png,cat\n,dog\n' }, { mayMiss: true });
   assert.deepEqual([samples.missing, samples.lacking], [['gone.png'], [{ id: 'set.csv:3', column: 'path', line: 3 }]]);
 });
@@ -360,7 +360,7 @@ test('the table reader checks the durations of local videos, but not of remote v
   assert.deepEqual(asked, ['A.MP4']);
 });
 
-test('a patient column is used to group samples for splitting only in the dataset given by data.source', async (context) => {
+test("a patient column is automatically used for grouped splitting in a job's main dataset", async (context) => {
   const files = {
     'set.csv': ['path,label,patient', ...Array.from({ length: 12 }, (_, i) => `${i}.png,${i % 2},${i >> 2}`)].join(
       '\n',
@@ -386,7 +386,7 @@ test('a note above a table is not a header, even if it contains the word "label"
   );
 });
 
-test('runs of older releases merge the rows between two stray quotation marks into one text', async (context) => {
+test('a run resumed from an older release still merges table rows between two stray quotation marks', async (context) => {
   const files = { 'set.csv': 'text\tlabel\n"Go\tham\naway"\tspam' };
   assert.deepEqual((await readBeside(context, files, { of: textModality })).samples.labels, ['ham', 'spam']);
   assert.deepEqual((await readBeside(context, files, { of: textModality, dataRules: 3 })).samples.labels, ['spam']);

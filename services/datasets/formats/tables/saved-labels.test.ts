@@ -78,7 +78,7 @@ test('a label such as None or NaN is kept as a class, with a warning', async (co
   assert.deepEqual(ofLabels(warnings), []);
 });
 
-test('a class folder named #REF! or None stays a class, with a warning', async (context) => {
+test('a folder named like a missing value, such as #REF! or None, is read as a class with a warning', async (context) => {
   const names = ['#REF!', 'None', 'cat'];
   const files = names.flatMap((name) => [0, 1, 2].map((i) => [`set/${name}/${i}.png`, name + i]));
   const { manifest, warnings } = await index(context, Object.fromEntries(files), { source: 'file:set' });
@@ -86,7 +86,7 @@ test('a class folder named #REF! or None stays a class, with a warning', async (
   assert.match(warnings.join('\n'), /^"#REF!" \(.*0\.png\), "None" \(.*0\.png\): treated as a class/m);
 });
 
-test('the class names "1" and "1.0" cause a warning about duplicate classes, but "a" and "A" do not', async (context) => {
+test('the labels "1" and "1.0" cause a warning that they are read as two classes', async (context) => {
   assert.match(
     (await index(context, listed(['1', '1.0', '2']))).warnings.join('\n'),
     /^"1" and "1\.0": .*two classes/m,

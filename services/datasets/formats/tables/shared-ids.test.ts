@@ -25,7 +25,7 @@ test('texts with a duplicate id are identified by their line numbers instead', (
   assert.deepEqual([named.groupColumn, named.annotationClasses], ['group', ['calm']]);
 });
 
-test('a group column with no values is not reported as the source of text groups', () => {
+test('texts are not described as grouped if their group column is empty', () => {
   const samples = new SampleList(
     '/d',
     ['a', 'b'].map((id) => ({ id, file: '/d/a.csv', label: '' })),

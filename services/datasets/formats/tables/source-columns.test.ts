@@ -102,7 +102,7 @@ test('a table with session and athlete columns is split by athlete if each athle
   assert.match(crossing.warnings.join(), /^samples with the same "player" .*several splits; data\.split\.group/);
 });
 
-test('a column that might identify a subject causes a leakage warning, but is not used for grouping', async () => {
+test('an unrecognized column that may identify people causes a warning about leakage between splits', async () => {
   const { samples, warnings } = await listWith({ Reiterin: (i) => `R${mixed(i, 7)}` });
   assert.equal(samples.groupColumn, undefined);
   assert.match(warnings.join(), /^samples with the same "Reiterin" .*several splits/);
@@ -128,7 +128,7 @@ test('a column of repeated values can be chosen as the group column even if its 
   assert.equal(times.samples.groupColumn, undefined);
 });
 
-test('the expected group column is chosen when a table has two candidates, such as session and athlete', async () => {
+test('one column is chosen for grouped splitting if a table has two candidates, such as session and athlete', async () => {
   const every = (count: number) => (i: number) => `T${Math.floor(i / count)}`;
   const player = (i: number): string => `P${mixed(i, 23)}`;
   for (const [columns, expected] of [
@@ -153,7 +153,7 @@ function isGroup(name: string, changes: Partial<TableColumns>, ofFile = 1): bool
   );
 }
 
-test('a text table is grouped for splitting only by well-known columns such as patient or speaker', () => {
+test('in a text table, group columns are detected only by well-known names such as patient or speaker', () => {
   const things =
     'patient subject person participant speaker session recording match game athlete player movie film'.split(' ');
   const known = [

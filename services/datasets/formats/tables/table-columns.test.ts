@@ -64,7 +64,7 @@ test('two label columns are rejected, unless the job chooses one', async (contex
   });
 });
 
-test('the table reader can fall back to the path and label columns if the configured columns are missing', async (context) => {
+test('columns named path and label can serve as a fallback if a table lacks the configured columns', async (context) => {
   const options = { columns: { path: 'clip', label: 'kind' }, mayLackNamed: true };
   const own = 'kind,class,clip\nrun,1,a.mp4\n';
   assert.deepEqual(listed(await read(context, own, options)), [['a.mp4', 'run']]);
@@ -142,7 +142,7 @@ test('a row with an empty start time is rejected, naming the start time column',
   });
 });
 
-test('the error for a video listed twice with different frame ranges names the unused start_frame column', async (context) => {
+test('the error for a video listed twice points out that its start_frame column is not used', async (context) => {
   await assert.rejects(read(context, 'path,label,start_frame,end_frame\na.mp4,run,0,20\na.mp4,run,20,40\n'), {
     message: /list\.csv:3: .*"a\.mp4" .*line 2, .*whole files.*"start_frame"/,
   });

@@ -190,7 +190,7 @@ test('NER and language modeling datasets keep their predefined splits', async (c
   );
 });
 
-test('a text that differs only in line endings is reported as a duplicate', async (context) => {
+test('two text files that differ only in line endings are reported as duplicates', async (context) => {
   const files = Object.fromEntries(rows(12, (i) => [`${splitNames[i % 3]}/${i % 2}/${i}.txt`, `Text\n${i}\n`]));
   const { warnings } = await indexFiles(context, task, { ...files, 'test/0/copy.txt': 'Text\r\n0\r\n' });
   assertMessages(warnings, [/copy\.txt = train train\/0\/0\.txt.*line endings/]);
@@ -248,7 +248,7 @@ test('the value -1 is rejected in indicator columns and in multi-hot vectors', a
   );
 });
 
-test("a text's content hash is correct when train.csv, val.csv and test.csv are read together", async (context) => {
+test('a text from test.csv gets the SHA-256 of its own content when read with train.csv and val.csv', async (context) => {
   const tableOf = (split: string, count: number) =>
     ['text,label', ...Array.from({ length: count }, (_, i) => `${split} text ${i},${i % 2}`)].join('\n');
   const files = { 'test.csv': tableOf('test', 4), 'train.csv': tableOf('train', 8), 'val.csv': tableOf('val', 4) };

@@ -66,12 +66,12 @@ test('an unused column causes a warning only if it contains free text', async (c
   assert.deepEqual(otherTexts({ header, rows: list }, new Set()), ['note']);
 });
 
-test('runs of older releases read only one text from a table of text pairs', async (context) => {
+test('a run resumed from an older release still reads only one text of each text pair', async (context) => {
   const { written, arePairs } = await read(context, 'question,sentence,label', { dataRules: 3 });
   assert.deepEqual([written, arePairs], [seconds, false]);
 });
 
-test('a table for inference is read as text pairs only if the model was trained on pairs', async (context) => {
+test('inference reads one text or two per table row, matching how the model was trained', async (context) => {
   const asked = { labels: 'none', mayLackNamed: true } as const;
   const pairs = { ...asked, hasPairs: true, columns: { text: 'a', textPair: 'b' } };
   assert.deepEqual((await read(context, 'a,b,c', pairs, 'x.csv')).written, both);
@@ -94,7 +94,7 @@ test('a text pair whose second text is an array is rejected, naming the column',
   });
 });
 
-test('the first text column of a pair is detected if the job names only the second', async (context) => {
+test('a text pair is read even if the job configures only the column of the second text', async (context) => {
   assert.deepEqual(
     (await read(context, 'premise,hypothesis,label', { columns: { textPair: 'hypothesis' } })).written,
     both,

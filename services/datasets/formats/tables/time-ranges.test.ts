@@ -16,7 +16,7 @@ test('a time range must start before it ends, and may have an open end', () => {
   }
 });
 
-test('a video is treated as already trimmed if the table lists seconds 10 to 20 but the file lasts only 15', async () => {
+test('a video that is much shorter than its listed end time is treated as an already trimmed clip', async () => {
   const columns = { path: 0, timeRange: { start: 1, end: 2, isCertain: false } } as never;
   const timeRanges = (seconds: number | null, ...rows: readonly (readonly string[])[]) =>
     areRangesInFiles(
@@ -30,7 +30,7 @@ test('a video is treated as already trimmed if the table lists seconds 10 to 20 
   assert.equal(await timeRanges(1, ['a', '10', '20'], ['a', '20', '30']), true);
 });
 
-test('the check for already trimmed videos probes only eight evenly spaced files', async () => {
+test('at most eight video files are probed to decide whether a table lists already trimmed clips', async () => {
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: ['2', '1', String(line)], line }));
   const asked: string[] = [];
   const columns = { path: 2, timeRange: { start: 0, end: 1, isCertain: false } } as never;
@@ -38,7 +38,7 @@ test('the check for already trimmed videos probes only eight evenly spaced files
   assert.equal(asked.join(), '0,2,5,7,10,12,15,17');
 });
 
-test('one outlier row does not affect the detection of videos that are already trimmed to their time ranges', async () => {
+test("one unusual table row does not change whether a dataset's videos are treated as already trimmed", async () => {
   const columns = { path: 0, timeRange: { start: 1, end: 2, isCertain: false } } as never;
   const rows = Array.from({ length: 20 }, (_, line) => ({ values: [`${line}.mp4`, '30', '40'], line }));
   const repeated = [...rows, { values: ['3.mp4', '50', '60'], line: 20 }];

@@ -35,7 +35,7 @@ test('a text with several labels is rejected in single-label classification', as
   await assert.rejects(read(context, 'a.jsonl', lines({ text: 'Hi', label: ['ham', 'new'] })), { message });
 });
 
-test('conversations in a text task are rejected with a hint about task: chat, under any column name', async (context) => {
+test('a chat dataset used for a plain text task is rejected with a hint to set "task: chat"', async (context) => {
   const list = lines({
     messages: [
       { role: 'user', content: 'Who?' },
@@ -68,7 +68,7 @@ test('Label Studio choices are read as class labels', async (context) => {
   await assert.rejects(read(context, 'a.jsonl', two), { message });
 });
 
-test('texts that share an id in a table are assigned to the same group', async (context) => {
+test('texts that share an id in a table are grouped for the train/test split', async (context) => {
   const { samples } = await read(context, 'a.csv', 'id,text,label\n100,Hi,ham\n100,Hello,ham\n101,Win,spam\n');
   assert.deepEqual(
     Array.from(samples, ({ id, likelyGroup }) => [id, likelyGroup]),
@@ -96,7 +96,7 @@ test('skipping an unlabeled text does not change the ids of later texts in a JSO
   ]);
 });
 
-test('space-separated lists of frame folders or of multiple labels are rejected with a specific error', async (context) => {
+test('a space-separated video list is rejected if it names frame folders or has several labels per line', async (context) => {
   const folder = await folderWith(context, {
     'frames.txt': 'run/v0 60 0\nrun/v1 60 1\n',
     'labels.txt': 'v0.mp4 1 3\n',
@@ -123,7 +123,7 @@ for (const [what, list, encoding] of [
     'latin1',
   ],
 ] as const) {
-  test(`the dataset digest differs from that of older releases for ${what}`, async (context) => {
+  test(`the dataset digest reflects that ${what} are read differently than in older releases`, async (context) => {
     const folder = await folderWith(context, { 'list.tsv': list });
     const spec = { source: 'file:list.tsv', encoding, split, of: modalityOf('textClassification') };
     const digestBy = async (dataRules?: EarlierRules): Promise<string> => {

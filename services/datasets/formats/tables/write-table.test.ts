@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ModelLabelInfo, SuggestedSample } from '../label-writer.ts';
 import { csvWriter } from './write-table.ts';
 
-test("a written table uses the job's column names, and escapes paths that look like formulas", () => {
+test("predictions exported as CSV use the job's column names and escape paths that look like formulas", () => {
   const written = (changes: Partial<SuggestedSample>, columns?: ModelLabelInfo['columns']): string => {
     const sample = {
       name: '=1.png',

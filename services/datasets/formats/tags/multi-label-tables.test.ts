@@ -122,7 +122,7 @@ it('spaces separate multiple labels only if the labels are numbers', async (cont
   assert.match((await read(context, 'path,label\na.png,run\n')).said, /^no sample .*than one label$/);
 });
 
-it('labels are read from a Python list with escaped quotes, or from a JSON choices object', async (context) => {
+it('a multi-label cell may be a Python list with escaped quotes, or JSON such as {"choices": [...]}', async (context) => {
   assert.deepEqual((await read(context, `path,label\na.png,"['it\\'s', 'b']"\n`)).labels, { 'a.png': "b it's" });
   const choices = '{"path": "a.png", "label": {"choices": ["run", 7]}}';
   assert.deepEqual((await read(context, choices)).labels, { 'a.png': '7 run' });

@@ -35,7 +35,7 @@ const flags: readonly (readonly [what: string, list: CsvRows, labels: string, wi
 ]; // biome-ignore format: a table
 
 for (const [what, list, labels, options] of flags) {
-  test(`detection of 0/1 label columns ${what}`, () => {
+  test(`the detection of 0/1 indicator columns in a multi-label table ${what}`, () => {
     const { header } = withLabelColumn(list, { file, ...options });
     assert.equal(list.header.filter((name) => !header.includes(name)).join(' '), labels);
   });
@@ -107,13 +107,13 @@ test('unlabeled rows in a multi-label table are counted in a notice', () => {
   assert.match(warningsOf('a.png,run', 'b.png,run fast').join(), /than one label; .*separator/);
 });
 
-test('rows with an empty path are not merged into one multi-label sample', () => {
+test('in a multi-label table, rows with an empty path are not treated as rows of the same file', () => {
   const list = listOf('path,label', 'a.png,run', ',sit', ',', 'b.png,', ',fly', 'a.png,jump|run');
   const cells = ['a.png ["run","jump"]', ' ["sit"]', ' ', 'b.png []', ' ["fly"]'];
   assert.deepEqual(cellsOf(taggedRows(list, columns, { file })), cells);
 });
 
-test('identical texts without an id stay separate samples', () => {
+test('in a multi-label table without ids, two rows with the same text stay separate samples', () => {
   const list = listOf('text,label', 'So good,joy', 'So good,love');
   const cells = cellsOf(taggedRows(list, { ...columns, hasInlineSamples: true }, { file }));
   assert.deepEqual(cells, ['So good ["joy"]', 'So good ["love"]']);

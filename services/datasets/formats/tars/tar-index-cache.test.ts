@@ -26,7 +26,7 @@ test('the cached index of a tar is reused until the tar changes', async (context
   );
 });
 
-test('a cached index is not used for another dataset or other read options', async (context) => {
+test('the cached sample index of a tar is not reused for another dataset or with other read options', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const samplesIn = async (root: string, options: Partial<TarOptions>, name: string) => {
     const tar = opened({ [name]: '' });

@@ -35,7 +35,7 @@ for (const [what, files, labels] of [
 ] as const)
   test(what, async (context) => assert.deepEqual(await (await tarWith(context, files))(), { labels, warnings: [] }));
 
-test('tar member names may contain several dots, except in runs of older releases', async (context) => {
+test('tar members with several dots in their names, such as t.1.jpg and t.1.cls, form one labeled sample', async (context) => {
   const list = await tarWith(context, { 'x/t.1.jpg': '', 'x/t.1.cls': 'a' });
   assert.deepEqual([(await list()).labels, (await list({ dataRules: 4 })).labels], ['a', 'x']);
   await assert.rejects(list({ columns: { label: 'kind' } }), /found no labels/);

@@ -148,7 +148,7 @@ test("a job can select one of a sample's images by its suffix, such as .right.jp
   assert.deepEqual([lines, lacking], [['0.tar/x/a.right.jpg '], []]);
 });
 
-test('a .txt caption in a tar is not used as a label if other samples have .cls labels', async (context) => {
+test('in a tar with .cls labels, an image that has only a .txt caption counts as unlabeled', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.txt': 'a caption', 'b.jpg': '', 'b.cls': 'cat' } });
   const { lines, lacking } = await listed(root);
   assert.deepEqual([lines, lacking], [['0.tar/b.jpg cat'], ['0.tar/a.jpg']]);
@@ -193,7 +193,7 @@ test("a sample's .txt and .json files are not parsed if it has a .cls label", as
   assert.deepEqual((await listed(await written(context, { '0.tar': tar }))).lines, ['0.tar/a.jpg cat']);
 });
 
-test('labels are detected even if only one of several tars has label files', async (context) => {
+test('a labeled sample is found in a set of tar shards even if the other shards have no labels', async (context) => {
   const root = await written(context, {
     '0.tar': { 'notes.txt': 'Pets' },
     '1.tar': { 'a.jpg': '' },
@@ -211,7 +211,7 @@ test('a tar of texts is read even if a README, license or class list is next to 
   assert.deepEqual((await listed(root, { of: textModality })).lines, ['0.tar/a.txt ham']);
 });
 
-test('the index of a tar that changed in the last two seconds is not cached', async (context) => {
+test('the sample index of a just-modified tar is not cached', async (context) => {
   const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.cls': 'cat' } });
   const [tar, cacheDirectory] = [path.join(root, '0.tar'), path.join(root, 'cache')];
   await utimes(tar, 1, 1);
@@ -231,7 +231,7 @@ test('a dot in a folder name inside a tar is not mistaken for the start of a fil
   assert.deepEqual(lines, ['0.tar/x/v1.0/a.jpg cat', '0.tar/x/v1.0/b.jpg dog']);
 });
 
-test('tar shards are rejected if, for example, one has labels in .cls files and another in .txt files', async (context) => {
+test('tar shards with missing labels or inconsistent label file types are rejected', async (context) => {
   for (const [tars, message] of [
     [{ '0.tar': { 'cat/a.jpg': '', 'b.jpg': '' } }, /no labels, .*0\.tar\/cat\/a\.jpg/],
     [

@@ -61,12 +61,12 @@ for (const [what, text, lengths] of [
   });
 }
 
-test('the size of the samples cut from a text file grows with the size of the file', async () => {
+test('a larger text file is cut into larger samples', async () => {
   assert.match((await divided(ending(128 * 4096 - 1))).said, /paragraph.* 1 part .*2\.0 kB/);
   assert.match((await divided(ending(128 * 4096))).said, /about 4\.1 kB/);
 });
 
-test('splitting at end-of-text tokens is skipped if a dataset has 128 or more files or an unreadable file', async () => {
+test('files are not cut at end-of-text tokens if the dataset has many files or an unreadable one', async () => {
   await writeFiles(folder, { marked: `${mark}One.`, plain: 'Two.', latin: Buffer.from('Käfer', 'latin1') });
   const warningsOf = async (...names: readonly string[]) => {
     const files = names.map((name, i) => ({ id: String(i), file: `${folder}/${name}`, label: '' }));

@@ -118,7 +118,7 @@ test('a text file is split into one sample per document at end-of-text tokens', 
   }
 });
 
-test('runs of older releases do not split text files at end-of-text tokens', async (context) => {
+test('a run resumed from an older release does not cut text files at end-of-text tokens', async (context) => {
   const files = { 'all.txt': 'A line of words.<|endoftext|>\n\n'.repeat(400) };
   const spec = { source: 'file:all.txt', labels: 'none', dataRules: 3 } as const;
   const data = await indexed(context, files, spec);
@@ -126,7 +126,7 @@ test('runs of older releases do not split text files at end-of-text tokens', asy
   assert.match(data.warnings.join(), /paragraph.*2\.0 kB/);
 });
 
-test('splitting files at end-of-text tokens leaves a long file without such tokens as one sample', async (context) => {
+test('if a dataset marks document ends with end-of-text tokens, a long file without one stays one sample', async (context) => {
   const long = 'A paragraph of some words.\n\n'.repeat(1000);
   const files = {
     'set/a.txt': 'One.<|endoftext|>Two.<|endoftext|>',

@@ -40,7 +40,7 @@ for (const [name, marked] of Object.entries(networks)) {
   });
 }
 
-test('ONNX import defines no unfreezable blocks unless the model repeats a module of several layers', () => {
+test('ONNX import does not divide a model into blocks if it has no repeated multi-layer module', () => {
   for (const modules of ['layers.0.0 layers.0.1', 'layers.0.conv layers.1.conv', 'conv.a conv.b conv2.a conv2.b']) {
     assert.deepEqual(new Set(blocksOf(modules)), new Set([undefined]), modules);
   }

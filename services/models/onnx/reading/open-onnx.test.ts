@@ -58,7 +58,7 @@ async function opened(
   return openModelSource('file:net.onnx', { baseDirectory, inputShape });
 }
 
-test('an ONNX classifier is imported as standard layers, with the backbone ending before the pooling', async (context) => {
+test('an ONNX classifier is imported as standard layers, and its backbone is identified', async (context) => {
   const { graph, defaultCut, preprocessing } = await opened(context, classifier);
   assert.deepEqual(
     graph.layers.map(({ path: own, kind }) => `${own.replace('backbone/', '')} ${kind}`),
@@ -94,7 +94,7 @@ test('ONNX import and re-export preserves input, node and weight names, and weig
   assert.deepEqual(written, source);
 });
 
-test("ONNX import reshapes a backbone's [tokens, channels] output to a [tokens, 1, channels] feature map", async (context) => {
+test("ONNX import reshapes a backbone's token sequence output into a feature map", async (context) => {
   const nodes = [
     ['patches', 'Conv', 'x kernel', { strides: [4, 4] }],
     ['rows', 'ReduceMean', 'patches', { axes: [2], keepdims: [0] }],

@@ -23,14 +23,14 @@ test("no preprocessing is inferred for an ONNX file without Thaw's metadata", as
   assert.deepEqual(await factsOf('pytorch', notes), { warnings: [] });
 });
 
-test("an ONNX model's image processor config may use any interpolation, but must be valid JSON", async (context) => {
+test('ONNX import rejects an image processor config that is not valid JSON', async (context) => {
   const folder = await folderWith(context, { whole: '{"size": 8, "resample": 2}', damaged: '{"size":' });
   const { warnings } = await factsOf('pytorch', {}, path.join(folder, 'whole'));
   assert.deepEqual(warnings, []);
   await assert.rejects(factsOf('pytorch', {}, path.join(folder, 'damaged')), { code: 'ModelInvalid' });
 });
 
-test('ONNX import ignores a model-specific image processor config, with a warning', async (context) => {
+test('ONNX import warns about and ignores an image processor config that it cannot interpret', async (context) => {
   const folder = await temporaryFolder(context);
   for (const [fields, name] of [
     [{ image_processor_type: 'MobileViTImageProcessor' }, 'MobileViT'],

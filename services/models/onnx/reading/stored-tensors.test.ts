@@ -52,7 +52,7 @@ test('the error for an ONNX tensor with an unsupported type or a wrong size name
   }
 });
 
-test("each external data file of an ONNX model's initializers and constants is listed once", () => {
+test('ONNX import finds all external data files that a model refers to, without duplicates', () => {
   const within = (value: string) => aTensor({ external: [{ key: 'location', value }] });
   const nodes = [{ attribute: [{ tensor: null }, { tensor: within('constants') }] }];
   const tensors = [within('weights'), aTensor({}), within('weights')];

@@ -41,11 +41,11 @@ test('padded max pooling after a ReLU is imported as zero padding followed by po
   assert.deepEqual(kinds, ['ReLU', 'ZeroPadding2D', 'MaxPooling2D']);
 });
 
-test('an optional node input with an empty name is treated as absent', () => {
+test('ONNX import treats an operator input with an empty name as omitted', () => {
   assert.deepEqual(kindsOf(['y', 'Clip', ['x', '', 'high'].join(' ')]), ['Clip']);
 });
 
-test('ONNX import drops a Conv node whose output is used only by a Size node', () => {
+test('ONNX import drops a convolution if the model uses just the size of its output', () => {
   const { graph, weights: kept } = networkOf(
     modelOf(['y', 'Conv', 'x kernel'], ['size', 'Size', 'y'], ['scaled', 'Mul', 'x size']),
   );
@@ -65,7 +65,7 @@ test('an ONNX import error identifies an unnamed node by the name of its output'
   }
 });
 
-test('ONNX import fuses a bias Add into a MatMul or Gemm, but not into a Conv with a second consumer', () => {
+test('ONNX import fuses a bias Add into the preceding layer unless the unbiased output is also used', () => {
   const flat: NodeRow[] = [
     ['y', 'Conv', 'x kernel'],
     ['mean', 'GlobalAveragePool', 'y'],

@@ -18,7 +18,7 @@ test("Swin does not shift attention windows vertically if one window covers the 
   assert.deepEqual(configOf('pad')?.padding, [[0, 0], [0, 6]]); // biome-ignore format: two pairs
 });
 
-test('loading Swin with a smaller attention window crops the pretrained relative position bias table', () => {
+test("Swin's pretrained relative position bias is cropped to fit a smaller attention window", () => {
   const { read } = timmModel(tiny)({ height: 8, width: 12 }).stored.get(
     'backbone/block_0_attention/distances',
   ) as StoredWeight;
@@ -34,7 +34,7 @@ test('loading Swin with a smaller attention window crops the pretrained relative
   for (const unfit of [table(1, 1), table(2, 3)]) assert.equal(read(unfit), unfit);
 });
 
-test('Swin adapters use the module names of transformers 5', () => {
+test('LoRA adapters for Swin are named after the modules in transformers v5', () => {
   const modules = torchModules(ofTransformers);
   assert.deepEqual(
     ['query', 'key', 'value', 'output', 'mlp1', 'mlp2'].map((layer) => modules.get(`block_0_${layer}`)?.name),
@@ -44,7 +44,7 @@ test('Swin adapters use the module names of transformers 5', () => {
   );
 });
 
-test("the MAC count of Swin's window attention covers two matmuls per window", () => {
+test("the multiply-accumulate count of Swin's window attention is correct", () => {
   const { graph } = ofTransformers;
   const products = graph.layers.flatMap((layer) => (layer.kind === 'WindowAttention' ? forwardMacs(graph, layer) : []));
   const [windows, places, width] = [4, 9, 4];

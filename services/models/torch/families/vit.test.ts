@@ -37,7 +37,7 @@ for (const [name, file, expected] of [
   });
 }
 
-test('position embeddings are downsampled with antialiasing for a timm model, but not a transformers model', () => {
+test("a ViT's position embeddings are resized as in its source library, timm or transformers", () => {
   const table = { shape: [16, 1], data: Float32Array.from({ length: 16 }, (_, i) => i * i) };
   for (const [build, smooths] of [
     [timmModel('vit_base_patch16_siglip_224'), true],

@@ -54,7 +54,7 @@ test('DINOv2 weights with missing or misshapen position embeddings or class toke
   }
 });
 
-test('position embeddings are downsampled without antialiasing, as in transformers', () => {
+test("DINOv2's position embeddings are downsampled without antialiasing, as in transformers", () => {
   const data = Float32Array.from({ length: 2 * 17 }, (_, i) => i * i);
   const found = read(new Map(written).set('dinov2.embeddings.position_embeddings', { shape: [1, 17, 2], data }));
   assert.deepEqual(

@@ -9,7 +9,7 @@ function ggufOf(changes: object) {
   return facts.family.gguf?.(facts);
 }
 
-test('GGUF export adds 1 to RMSNorm weights and leaves other weights unchanged', () => {
+test("GGUF export converts Gemma's RMSNorm weights to llama.cpp's convention by adding 1", () => {
   const layout = ggufOf({});
   assert.ok(typeof layout === 'object');
   const converted = (layer: string) => layout.convert?.(layer, { shape: [1], data: Float32Array.of(0.5) }).data[0];

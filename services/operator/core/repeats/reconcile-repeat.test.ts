@@ -84,7 +84,7 @@ it('a recurring job starts a single catch-up run for all schedule times missed d
   assert.equal(nights.look('05T11:00:00').begin, null);
 });
 
-it('a recurring job keeps its newest runs and the run whose model is being served', () => {
+it('a recurring job deletes its old runs, except the one whose model is being served', () => {
   const nights = afterFirstNight();
   for (const day of ['02', '03', '04']) {
     nights.look(`${day}T01:00:00`);
@@ -129,7 +129,7 @@ it('a recurring job starts one run per new value of the run-now annotation', () 
   assert.equal(nights.look('01T16:00:00').begin, null, 'taking the annotation away asks for nothing');
 });
 
-it('a recurring job patches its active run only when its spec changes', () => {
+it("changes to a recurring job's spec are applied to its active run", () => {
   const nights = new Nights();
   nights.look('01T12:00:00');
   assert.equal(nights.look('01T12:00:02').change, null);
@@ -177,7 +177,7 @@ for (const [what, repeat, metadata, message] of [
   });
 }
 
-it('a recurring job may have a 26-character name, which gives run names of 40 characters', () => {
+it('the longest allowed name of a recurring job gives run names of 40 characters', () => {
   const nights = new Nights();
   nights.change({}, { name: 'a'.repeat(26) });
   assert.equal(nights.look('01T12:00:00').begin?.length, 40);
@@ -199,7 +199,7 @@ it('the runs of a recurring job inherit its Kueue labels but no other labels', (
   });
 });
 
-it('a limit removed from a recurring job is also removed from its active run', () => {
+it('removing trainers.max from a recurring job also removes it from the active run', () => {
   const nights = new Nights();
   nights.look('01T12:00:00');
   nights.change({ trainers: { ...nights.job.spec.trainers, replicas: 5, min: 3, max: undefined } });
@@ -242,7 +242,7 @@ it('a recurring job never deletes an active run, however old it is', () => {
   assert.deepEqual(nights.look('04T02:00:00').remove, []);
 });
 
-it("a recurring job shows its run's conditions, prefixed with the run's name", () => {
+it("a recurring job's status shows the conditions of its current run", () => {
   const nights = new Nights();
   nights.look('01T12:00:00');
   const conditions = [{ type: 'Running', status: 'False', reason: 'Forbidden', message: 'no' }];
@@ -267,7 +267,7 @@ it('between runs, a recurring job reports why its last run failed', () => {
   );
 });
 
-it('a recurring job omits status.result if the run that trained the served model no longer exists', () => {
+it('a recurring job reports no trained model if the run that produced it has been deleted', () => {
   const nights = afterFirstNight();
   nights.look('02T01:00:00');
   nights.say({ state: 'Succeeded', serving: { isServed: false, reason: 'worse', before: 'digits-251231-010000' } });
@@ -305,7 +305,7 @@ it('a recurring job that is cancelled between runs starts no further run', () =>
   assert.deepEqual([begin, status.state], [null, 'Cancelled']);
 });
 
-it('a recurring job passes its shared feature cache on to its runs', () => {
+it('the runs of a recurring job inherit its setting for a shared feature cache', () => {
   const job = aJob({ trainers: { ...aJob().spec.trainers, cache: { shared: 's3://team/features' } } });
   assert.equal(repeatedRun(job, 'run').spec.trainers.cache?.shared, 's3://team/features');
 });

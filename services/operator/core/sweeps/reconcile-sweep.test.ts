@@ -166,7 +166,7 @@ describe('a sweep on a cluster', () => {
     assert.deepEqual(cluster.done.slice(-2), ['rates-4@end', 'rates-4@test']);
   });
 
-  it('by default starts no new trial while another trial is waiting for cluster capacity', async () => {
+  it('by default waits until a pending trial is scheduled before it starts the next one', async () => {
     const cluster = new Cluster(aSweep(), undefined, 0);
     for (let i = 0; i < 5; i++) await cluster.look();
     assert.equal(cluster.jobs.size, 1);
@@ -191,7 +191,7 @@ describe('a sweep on a cluster', () => {
     assert.match(failures[0] ?? '', /^\[JobInvalid\] data\.views: 2: found 2 without augment/);
   });
 
-  it('completes even if its saved status lists an invalid trial as running', async () => {
+  it('recovers from a stale status that shows an invalid trial as running', async () => {
     const parameters = { 'data.views': { values: [1, 2] }, 'data.augment': { values: [[{ flip: {} }], []] } };
     const { begunWith, trials = [], ...status } = await new Cluster(aSweep({ parameters })).play();
     const before = trials.map(({ failure: _why, ...trial }) => ({
@@ -273,7 +273,7 @@ describe('a sweep on a cluster', () => {
 });
 
 describe('a running sweep', () => {
-  it('makes no progress while its search settings differ from the ones it started with', async () => {
+  it('halts if its search settings are edited, and continues once the edit is reverted', async () => {
     const cluster = new Cluster(aSweep({ atOnce: 1 }));
     await cluster.look();
     cluster.sweep = aSweep({ atOnce: 1, seed: 2 }, cluster.sweep.status);
@@ -292,14 +292,14 @@ describe('a running sweep', () => {
     assert.equal((await cluster.play()).state, 'Complete');
   });
 
-  it('records a hash of its spec as the user wrote it, without default values', async () => {
+  it('records a hash of its original spec, so that later edits can be detected', async () => {
     const spec = { job: { task: 'imageClassification', model: 'file:m', data: 'file:d' }, parameters: seeds };
     const { status } = await new Cluster({ ...aSweep(), spec: spec as never }).look();
     assert.equal(status.begunWith, `spec:${digestOfJson({ ...spec, halving: null })}`);
   });
 });
 
-describe('an inactive sweep', () => {
+describe('a sweep that has stopped training', () => {
   it('keeps its status once it is complete, even when its jobs are gone', async () => {
     const cluster = new Cluster(aSweep({ ...two, testAll: true }));
     const status = await cluster.play();
@@ -333,7 +333,7 @@ describe('an inactive sweep', () => {
   });
 });
 
-describe('a sweep of two trials', () => {
+describe('a sweep', () => {
   it('reports its state and the number of running trials from start to completion', async () => {
     const cluster = new Cluster(aSweep(two));
     const told: string[] = [];
@@ -378,7 +378,7 @@ describe('a sweep of two trials', () => {
     assert.deepEqual([status.state, made], ['Pending', [[2, null]]]);
   });
 
-  it('changes no trials while its spec is invalid', async () => {
+  it('leaves its trials untouched while its spec is invalid', async () => {
     const cluster = new Cluster(aSweep(two));
     await cluster.look();
     const { status, changes } = await cluster.look({ read: { reason: 'JobInvalid', message: 'wrong' } });
@@ -401,7 +401,7 @@ describe('a sweep of two trials', () => {
 });
 
 describe('the jobs of a sweep', () => {
-  it('are not modified while they are up to date', async () => {
+  it('are not patched by the operator if nothing has changed', async () => {
     const cluster = new Cluster(aSweep(two));
     await cluster.look();
     const { status, changes } = await cluster.look();

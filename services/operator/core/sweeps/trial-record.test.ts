@@ -45,7 +45,7 @@ function jobWith(conditions: readonly Partial<Condition>[], paused?: object): Fi
   return { ...aJob(), status: { conditions, ...(paused && { paused }) } as never };
 }
 
-test("a sweep records a trial's score only after the trial's job has paused at the epoch the sweep chose", () => {
+test("a sweep records a trial's intermediate score only once the trial has paused at the requested epoch", () => {
   const at = pauseText(plan, nextPause(plan, trial));
   const suspended = [{ type: 'Suspended', status: 'True' }] as const;
   const paused = { at, epochs: 3, value: 0.75, loss: 0.5, isTrained: false };
@@ -67,7 +67,7 @@ test("a sweep records a trial's score only after the trial's job has paused at t
   assert.deepEqual(after(undefined), ['running', 0, undefined]);
 });
 
-test('with the testAll option, a sweep still scores trials by their validation metric', () => {
+test('a sweep that tests every trial still scores the trials by their validation metric', () => {
   const testing = { ...plan, rules: { ...plan.rules, testAll: true } };
   const after = (metrics: object) => {
     const status = { conditions: [{ type: 'Complete', status: 'True' }], progress: { metrics } };

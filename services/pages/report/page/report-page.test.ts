@@ -215,7 +215,7 @@ describe('the report page', () => {
     ['restoreBest', [8, 5, 7, 6], '80.0 % → 70.0 % −10.0 points validation accuracy'],
   ] as const;
   for (const [onEnter, script, said] of brought) {
-    it(`shows the accuracy before and after a stage (onEnter option: ${onEnter}, scores per epoch: ${script})`, () => {
+    it(`shows a stage's accuracy change (stage entered with "${onEnter}", epoch scores ${script} out of 10)`, () => {
       const { job, ...data } = someData({ script });
       const page = reportPage({ ...data, job: { ...job, stages: job.stages.map((stage) => ({ ...stage, onEnter })) } });
       const cards = [...page.matchAll(/<p class="stat">(.*?)<\/p>/g)].map(([, text]) => text?.replace(/<[^>]*>/g, ''));

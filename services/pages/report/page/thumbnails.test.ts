@@ -144,7 +144,7 @@ it("a thumbnail decoder receives either the file's bytes or the file's path, whi
   assert.deepEqual(given, ['abc cat', path.join(folder, 'any')]);
 });
 
-it('a text preview of 600 emoji is not truncated, because each emoji counts as one character', async () => {
+it('an emoji counts as one character toward the length limit of a text preview', async () => {
   await writeFile(path.join(folder, 'row'), 'a');
   const text = '😀'.repeat(600);
   const modality = { ...textModality, quote: async () => text };

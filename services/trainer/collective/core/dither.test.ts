@@ -40,7 +40,7 @@ describe('stochastically rounded gradients', () => {
   } as const;
 
   for (const [what, [gradient, target]] of Object.entries(places)) {
-    it(`match a plain JavaScript implementation when stored in ${what}`, () => {
+    it(`have the same sum in ${what} as in a plain JavaScript reference implementation`, () => {
       const exponent = 11;
       for (const [start, end] of [
         [0, length],

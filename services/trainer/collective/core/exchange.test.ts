@@ -75,7 +75,7 @@ for (const [frame, message] of violations) {
   });
 }
 
-test('an all-reduce rejects gradient frames from an earlier or later step', () => {
+test('an all-reduce rejects gradient frames that do not belong to the current step', () => {
   const { exchange, lent } = beforeTheSum();
   const refusedAt = (step: number, frame = {}) =>
     refusals(exchange.receive({ ...lent, isLent: false, ...frame, step }));
@@ -145,7 +145,7 @@ test('an all-reduce skips sending all-zero gradients if all members are on one m
   assert.deepEqual([amongOthers(zeros, {}, {}).gives, amongOthers(zeros, {}, { machine: 2n }).gives], [false, true]);
 });
 
-test('a member answers more chunk requests at once if no other member has non-zero gradients', () => {
+test('an all-reduce member may keep more chunks in flight if no other member has gradients to send', () => {
   const answered = (other: Partial<Announcement>): number[] => {
     const { exchange, lent } = amongOthers({}, other);
     exchange.quantized(1, 2);
@@ -166,7 +166,7 @@ test('an all-reduce throws if a step starts twice or before the previous step ha
   assert.throws(() => exchange.quantized(2, 1), /step 2 .*scale/);
 });
 
-test("an all-reduce buffers a peer's step metadata that arrives before its own first step begins", () => {
+test('an all-reduce member keeps step metadata that a peer sends before the member has started', () => {
   const { lent } = beforeTheSum();
   const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, rank: 0 });
   assert.deepEqual(refusals(exchange.receive(lent)), ['aheadStep']);
@@ -218,7 +218,7 @@ test('an all-reduce member asks a peer about a missing chunk only after a receiv
   assert.deepEqual([525, 774, 775].map(exchange.tick), [[], [], request(1)]);
 });
 
-test("a member quantizes gradient chunks ahead of time only if all other members' gradients are zero", () => {
+test('a member quantizes gradients ahead of sending only if it is the sole member with non-zero gradients', () => {
   const isDue = (other: Partial<Announcement>): boolean => {
     const { exchange } = amongOthers({}, other);
     exchange.quantized(1, 1);
@@ -227,7 +227,7 @@ test("a member quantizes gradient chunks ahead of time only if all other members
   assert.deepEqual([isDue({}), isDue(zeros)], [false, true]);
 });
 
-test('a retransmission is requested only after the sender confirms that the missing chunk was sent', () => {
+test('an all-reduce member checks that a missing chunk was already sent before requesting it again', () => {
   const { exchange, lent } = amongOthers({}, {});
   const replies = (kind: number, chunk: number) =>
     exchange

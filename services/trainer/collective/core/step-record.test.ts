@@ -35,7 +35,7 @@ test('a NACK requests missing step metadata before missing gradient chunks', () 
   assert.deepEqual(asked(record), []);
 });
 
-test('an all-reduce member requests a missing sum from a different peer after two unanswered requests', () => {
+test('an all-reduce member asks another peer for a missing result chunk after two unanswered requests', () => {
   const record = recordOf(0);
   record.contributions.fill(3);
   record.sent[1] = 1;
@@ -93,7 +93,7 @@ test("each member's gradient chunk is summed exactly once, despite duplicates an
   }
 });
 
-test('flow control limits the chunks in flight even if only one member has non-zero gradients', () => {
+test('a member that alone has non-zero gradients still limits how many unacknowledged chunks it sends', () => {
   const geometry = geometryOf(2, 2, { ...geometryDefaults, frameBytes: 4, windowChunks: 1 });
   const record = newRecord(1, 0, geometry, { parts: Int32Array.of(5, 6), sums: new Int32Array(2) });
   record.contributors = [0];

@@ -91,7 +91,7 @@ test('dequantizing gives the correctly rounded float32 value at every scale expo
 
 const anyGradient = fc.array(fc.integer({ min: 0, max: infinityBits - 1 }), { minLength: 1, maxLength: 50 });
 
-test('the quantized sum of several shards equals the sum of their quantized values, at any magnitude', () => {
+test('the kernel that quantizes and sums gradients matches a BigInt reference at any magnitude', () => {
   fc.assert(
     fc.property(fc.array(anyGradient, { minLength: 1, maxLength: 4 }), fc.nat(), (bits, signs) => {
       const length = Math.min(...bits.map((shard) => shard.length));
@@ -159,7 +159,7 @@ for (const [[start, end], [where, roomFor]] of ranges.flatMap((range) =>
     );
   });
 
-  test(`integers in the range [${start}, ${end}) of a vector ${where} are unchanged by conversion to int16 and back`, () => {
+  test(`16-bit integers survive conversion to int16 and back (elements [${start}, ${end}) of a vector ${where})`, () => {
     const length = 40_010;
     const [wide, other] = roomFor(2, length).map(
       ({ buffer, byteOffset }) => new Int32Array(buffer, byteOffset, length),

@@ -172,7 +172,7 @@ async function until(happened: () => boolean): Promise<void> {
   while (!happened()) await new Promise((resolve) => setImmediate(resolve));
 }
 
-test('peers keep their partial download if the trainer they download from disconnects', async (context) => {
+test('a blob download continues from the coordinator if the peer that was serving the blob disconnects', async (context) => {
   const bytes = someBytes(6);
   const begun = 4 * pieceBytes;
   const { digest, service, egress } = await originOf(context, bytes);

@@ -30,7 +30,7 @@ async function aTrainer(context: TestContext, blobs: number) {
   return { exchange, cache, said, digests: texts.map((text) => digestOf(text)) };
 }
 
-test('the newest 32 blobs are advertised to the coordinator', async (context) => {
+test('a trainer tells the coordinator about only the 32 blobs that it fetched most recently', async (context) => {
   const { exchange, said, digests } = await aTrainer(context, 33);
   for (const digest of digests) await exchange.fetch(digest);
   assert.deepEqual([said.at(-1)?.stored, said.at(-1)?.fetching], [digests.slice(1), []]);

@@ -31,7 +31,7 @@ test('a checkpoint upload fails if the coordinator computes a different digest',
   assert.equal(offered('offer:1'), null);
 });
 
-test('a trainer falls back to pushing checkpoints for ten minutes if the coordinator refuses to pull one', async (context) => {
+test('a trainer uploads checkpoints itself for ten minutes after the coordinator declines to download one', async (context) => {
   const declining = ['FAILED_PRECONDITION', 'UNIMPLEMENTED', 'PERMISSION_DENIED'] as const;
   const { store, reasons } = await aTrainer(context, (_, reply) => {
     const details = declining[reasons.length] ?? 'INVALID_ARGUMENT';

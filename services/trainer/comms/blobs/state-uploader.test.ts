@@ -149,7 +149,7 @@ it('a checkpoint upload survives a broken connection without losing or duplicati
   assert.deepEqual(calls, ['Pull']);
 });
 
-it('a full disk at the coordinator is reported, without falling back to a push', async (context) => {
+it("a checkpoint upload fails without a second attempt if the coordinator's disk is full", async (context) => {
   const full = new ThawError('StorageFailed', 'no space left');
   const { exchange, calls, failed } = await aTrainer(context, {
     storeOf: (store) => ({ ...store, writer: () => Promise.reject(full) }),

@@ -23,7 +23,7 @@ test('a GPU kernel with an intermediate tensor of 2^31 elements is rejected befo
   });
 });
 
-test('a trainer reports the "loading" phase only while a GPU kernel is first compiled', {
+test('a trainer reports the "loading" phase while it compiles a GPU kernel, but not when it reruns the kernel', {
   skip,
 }, async (context) => {
   const [device, board, phases] = [await aDevice(), progressBoard(newBoardBuffer()), [] as string[]];

@@ -28,7 +28,7 @@ it('the backend frees a buffer when its last reference is disposed', { skip }, a
   assert.equal(tf.backend().refCount(dataId), 0);
 });
 
-it('the backend accepts a tensor created by another engine', { skip }, async () => {
+it('the TensorFlow backend accepts a tensor that the JavaScript backend created', { skip }, async () => {
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   const made = tf.tensor2d([[1, 2, 3]]);
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

@@ -41,7 +41,7 @@ for (const isTransposed of [false, true]) {
   });
 }
 
-test('a matmul is split into column chunks only for a large 16-bit matrix', {
+test('a matmul processes a large 16-bit matrix in chunks, but a small or float32 matrix whole', {
   skip,
 }, async (context) => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

@@ -11,7 +11,7 @@ const skip = await skipWithoutTensorflow();
 const size = 5000;
 
 for (const isBrief of [false, true]) {
-  it(`a ${isBrief ? 'short-lived' : 'long-lived'} compiled graph still runs after one of its weight tensors is disposed`, {
+  it(`a graph compiled for ${isBrief ? 'short-lived' : 'long-lived'} use still runs after the caller disposes of its weights`, {
     skip,
   }, async () => {
     await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

@@ -22,7 +22,7 @@ const inherited = {
 const kept = { PATH: '/bin', THAW_CACHE: '/cache', TF_CPP_MIN_LOG_LEVEL: '0', ONEDNN_VERBOSE: '1' };
 const always = { TF_NUM_INTRAOP_THREADS: '2', TF_NUM_INTEROP_THREADS: '1', TF_ENABLE_ONEDNN_OPTS: '1' };
 
-it("a CPU engine's environment drops variables that affect numerics and hides the GPUs", () => {
+it('CPU training hides the GPUs from TensorFlow and unsets environment variables that affect numerics', () => {
   const env: NodeJS.ProcessEnv = { ...inherited };
   setEnvironment(env, { threads: 2, gpus: 0 });
   assert.deepEqual(env, { ...kept, ...always, CUDA_VISIBLE_DEVICES: '-1' });
@@ -50,7 +50,7 @@ it("the CUDA compiler's folder is quoted in XLA_FLAGS", () => {
   assert.equal(env.XLA_FLAGS, '--xla_gpu_enable_command_buffer= --xla_gpu_cuda_data_dir="/a b/\\"c\\"\\\\d"');
 });
 
-it("TensorFlow logging is silenced by default, while the user's CUDA library variables are preserved", () => {
+it("configuring TensorFlow preserves the user's CUDA logging and allocator environment variables", () => {
   const own = { TF_GPU_ALLOCATOR: 'cuda_malloc_async', CUBLAS_LOGINFO_DBG: '1', CUDNN_LOGLEVEL_DBG: '3' };
   const env: NodeJS.ProcessEnv = { ...own };
   setEnvironment(env, { threads: 2, gpus: 0 });

@@ -38,7 +38,9 @@ it('TensorFlow keeps computing while the process receives signals', { skip }, as
   assert.deepEqual(how, [0, null]);
 });
 
-it("the process exits normally while TensorFlow's threads are still running", { skip }, async (context) => {
+it("a process that uses TensorFlow exits without crashing while TensorFlow's threads are still running", {
+  skip,
+}, async (context) => {
   const args = [await compiledScript(context, program)];
   const { stdout } = await promisify(execFile)(process.execPath, args); // throws for a signal
   assert.equal(stdout, 'CPU\n');

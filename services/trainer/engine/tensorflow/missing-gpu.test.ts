@@ -60,7 +60,7 @@ it('the error for a missing TensorFlow library gives the reason', async (context
   });
 });
 
-it('GPU detection finds a GPU that is listed after the CPU', { skip }, async (context) => {
+it('a GPU is detected even if it is not the first device that TensorFlow lists', { skip }, async (context) => {
   setForTest(context, {});
   await loadTensorflow({ kind: 'tensorflow', threads: 1, gpus: 0 });
   const hasGpuAmong = (...kinds: string[]): boolean =>

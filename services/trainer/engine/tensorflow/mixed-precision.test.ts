@@ -10,7 +10,7 @@ import { isLargeMatmul, withBfloat16Matmul } from './mixed-precision.ts';
 const lacksThem = !readFileSync('/proc/cpuinfo', 'utf8').includes('_bf16') && 'the CPU has no bfloat16';
 const skip = (await skipWithoutTensorflow()) || lacksThem;
 
-test('mixed precision uses bfloat16 only for matmuls with at least 16 rows', {
+test('mixed precision computes large matmuls in bfloat16 and small ones in float32', {
   skip,
 }, async () => {
   await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });

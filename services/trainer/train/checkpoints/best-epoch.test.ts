@@ -67,7 +67,7 @@ test('the best checkpoint is uploaded only once, even if the upload is requested
   assert.deepEqual([sent, seen.started], [[2, 3, 3].map((revision) => reportOf(1, revision)), [1]]);
 });
 
-test('every trainer keeps a copy of the best checkpoint, so that it can take over the upload', async () => {
+test('a trainer can upload the best checkpoint in place of the trainer that was first asked to', async () => {
   const { best, train, follow, finish, sent, seen } = aMember();
   await follow({ member: other });
   await best.uploaded();
@@ -89,7 +89,7 @@ test('a trainer frees its in-memory copy of the best checkpoint when the job no 
   assert.deepEqual([best.weights(), seen.disposed, weights.disposed], [null, [1], [1]]);
 });
 
-test("a trainer keeps no copy of the best epoch's weights for testing unless a test evaluation is planned", async () => {
+test('a trainer holds no weights for a test evaluation if the job plans none', async () => {
   const { best, follow } = aMember();
   await follow({ member: other });
   assert.equal(best.weights(), null);

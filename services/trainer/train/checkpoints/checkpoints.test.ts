@@ -65,7 +65,7 @@ test('a requested checkpoint is taken once, after all trainers have acknowledged
   assert.deepEqual(sent, [{ ...position, ...blobOf(3), stateDigest: 'state 3', pauseSeconds: 0.25 }]);
 });
 
-test('a trainer not chosen to store a checkpoint reports only a hash of its training state', async () => {
+test('when another trainer uploads the checkpoint, a trainer reports just a hash of its training state', async () => {
   const { after, open, sent, seen } = aTrainer();
   open(1, 0);
   await after(1);
@@ -94,7 +94,7 @@ test('when uploads of large checkpoints fall behind, only the newest waiting che
   );
 });
 
-test('training pauses at the next checkpoint if three small checkpoints have not finished uploading', async () => {
+test('training waits before taking another checkpoint if too many uploads are pending', async () => {
   const { after, finish, seen } = aTrainer('small');
   for (const step of [1, 2, 3]) await after(step, { endStoredBy: 1 });
   const fourth = after(4, { endStoredBy: 1 });
@@ -135,7 +135,7 @@ test('an on-demand checkpoint is not uploaded if an identical checkpoint is alre
   assert.deepEqual(seen.started, [1, 2, 2]);
 });
 
-test('an on-demand checkpoint replaces a periodic checkpoint in the upload queue, but not the best checkpoint', async () => {
+test('an on-demand checkpoint cancels a queued periodic upload, while the best checkpoint is still uploaded', async () => {
   const { checkpoints, uploads, after, finish, state, seen } = aTrainer();
   for (const step of [1, 2]) await after(step, { endStoredBy: 1 });
   state.changes = 3;
@@ -150,7 +150,7 @@ for (const [size, started, disposed] of [
   [undefined, [2], [1]],
   ['small', [1, 2], []],
 ] as const) {
-  test(`a new on-demand checkpoint ${size ? 'keeps a small' : 'skips a large'} older one that is still being copied from the GPU`, async () => {
+  test(`after an on-demand checkpoint, the upload queue ${size ? 'keeps a small' : 'skips a large'} earlier checkpoint that is still on the GPU`, async () => {
     const { checkpoints, after, finish, state, seen } = aTrainer(size);
     state.downloaded = turn();
     await after(1, { endStoredBy: 1 });
@@ -168,7 +168,7 @@ test('the time for which a checkpoint pauses training is measured', async () => 
   assert.deepEqual(calls, ['spend on checkpoints', 'report the best epoch', 'send']);
 });
 
-test('a request to halt training takes effect only once all trainers have acknowledged it', async () => {
+test('a trainer obeys a request to pause training only after all trainers have acknowledged the request', async () => {
   const { checkpoints, after, halt, seen, sent } = aTrainer();
   halt(3, 5);
   const isAgreed = (revision: number, acknowledgedSyncPoint: number) =>
@@ -178,7 +178,7 @@ test('a request to halt training takes effect only once all trainers have acknow
   assert.deepEqual([seen.copied, sent], [[], []]);
 });
 
-test('a trainer saves no checkpoint for a request that a newer request has replaced', async () => {
+test('a trainer drops a pending checkpoint request when the coordinator asks it to pause instead', async () => {
   const { after, open, halt, seen, sent } = aTrainer();
   open(2, 1);
   await after(1, { acknowledgedSyncPoint: 1 });

@@ -23,7 +23,7 @@ test('checkpoints are uploaded one at a time, in the order in which they were ta
   assert.deepEqual(await Promise.all(copies.map((copy) => copy.upload())), [1, 2, 3].map(blobOf));
 });
 
-test('two checkpoints of an unchanged training state share one copy in memory', async () => {
+test('taking a second checkpoint makes no new in-memory copy if the training state has not changed', async () => {
   const { uploads, seen } = slowUploads();
   const [one, other] = [await uploads.copy(), await uploads.copy()];
   one.release();
@@ -50,7 +50,7 @@ for (const [size, started, disposed] of [
   ['large', [1, 3], [2]],
   ['small', [1, 2, 3], []],
 ] as const) {
-  test(`a queued ${size} checkpoint that is no longer needed is ${size === 'large' ? 'skipped' : 'uploaded'}`, async () => {
+  test(`when uploads fall behind, an outdated ${size} checkpoint is ${size === 'large' ? 'skipped' : 'uploaded'}`, async () => {
     const queue = slowUploads(size);
     for (const _ of [1, 2]) (await uploadNext(queue)).release();
     await uploadNext(queue);

@@ -32,7 +32,7 @@ function aPass() {
   return { inbox, reports, extracted, uploads, ended, assign };
 }
 
-test("the next chunk's features are extracted while the previous chunk is still uploading", async () => {
+test('feature extraction continues while earlier features are still uploading', async () => {
   const { reports, extracted, uploads, assign } = aPass();
   await assign([2, 1]);
   await assign([2, 1]);
@@ -42,13 +42,13 @@ test("the next chunk's features are extracted while the previous chunk is still 
   assert.deepEqual(reports.at(-1), [0, 2]);
 });
 
-test('feature extraction skips samples whose features are already stored, and reports the work as done', async () => {
+test('a trainer does not extract features that are already stored', async () => {
   const { reports, extracted, assign } = aPass();
   await assign([0]);
   assert.deepEqual([reports, extracted], [[[0], [0]], []]);
 });
 
-test('a trainer ignores work that was assigned in an earlier feature extraction run', async () => {
+test('a trainer ignores an outdated assignment to extract features', async () => {
   const { inbox, extracted, ended, assign } = aPass();
   await assign([1], 7);
   inbox.receive({ kind: 'directive', directive: { revision: 8 } as never });

@@ -27,13 +27,13 @@ const dependencies: Readonly<Record<string, (block: Uint8Array, row: number) => 
 };
 
 for (const [what, featureOf] of Object.entries(dependencies)) {
-  test(`the determinism check fails if a sample's features depend on ${what}`, () => {
+  test(`the determinism check fails if a sample's frozen-layer output depends on ${what}`, () => {
     const message = new RegExp(`depend on ${what}\\)`);
     assert.throws(() => verified(featureOf, false), { code: 'EngineUnavailable', message });
   });
 }
 
-test('the determinism check lets features vary by batch position if samples never change position', () => {
+test("features may depend on a sample's batch position if every sample has a fixed position", () => {
   assert.deepEqual(
     verified((_, row) => row, true),
     [...input.keys()],
@@ -49,7 +49,7 @@ test("the determinism check fails if a batch's features differ between two runs"
   assert.throws(() => verified(() => rows++, true), { message: /prefix differs/ });
 });
 
-test('the determinism check computes the outputs of consecutive frozen layers in a single forward pass', () => {
+test('the determinism check covers several frozen layers with one shared forward pass', () => {
   const passes: string[] = [];
   const prefixProgram = ({ targets }: PrefixPass) => {
     passes.push(targets.map(({ boundary }) => boundary).join());
@@ -61,7 +61,7 @@ test('the determinism check computes the outputs of consecutive frozen layers in
   assert.deepEqual(passes, ['c,b,a']);
 });
 
-test("a layer's features are checked for determinism only once", ({ mock }) => {
+test('the determinism check does not recompute the features of a layer that it has already checked', ({ mock }) => {
   const [tick, features] = [mock.fn(), mock.fn((block: Uint8Array) => Float32Array.from(block))];
   const model = { graph: { layers: [] } } as unknown as EngineModel;
   const featuresOf = prefixFeatures({ model, partitions: [], input, hasFixedPositions: false, tick });

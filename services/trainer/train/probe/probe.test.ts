@@ -155,7 +155,7 @@ test('stages with the same trainable tensors and micro-batch size share one dete
   );
 });
 
-test("a stage's determinism check result does not depend on the other stages", async () => {
+test('the determinism check gives a stage the same hash whichever other stages the job has', async () => {
   const probed = (stages: readonly Stage[]) =>
     runProbe({ model: aModel().model, context: aContext(stages), loadBlock, tick: () => {} });
   const { digest, stageDigests } = await probed(headThenAll);
@@ -177,7 +177,7 @@ const unfreezing: readonly Stage[] = [
   { select: ['head/**'], microBatch: 2 },
 ];
 
-test('the determinism check of a multi-stage job runs the frozen layers twice in total, not twice per stage', async () => {
+test("all stages of a job share the determinism check's forward passes through the frozen layers", async () => {
   const { model, seen } = aModel();
   const { tensors } = engine.memory();
   const { stageDigests } = await runProbe({ model, context: aContext(unfreezing), loadBlock, tick: () => {} });
@@ -329,7 +329,7 @@ for (const { what, said, spoil } of unstable) {
   });
 }
 
-test("the determinism check's hash changes if a feature, loss or gradient differs slightly", async () => {
+test('the determinism check detects a tiny difference in a feature, loss or gradient', async () => {
   const digestOf = async (spoil?: (program: StageProgram) => Partial<StageProgram>) =>
     (await runProbe({ model: aModel(spoil).model, context: aContext(headThenAll), loadBlock, tick: () => {} })).digest;
   const honest = await digestOf();
@@ -387,12 +387,12 @@ test("the determinism check's hash changes if batch norm statistics differ sligh
   assert.equal(new Set(digests).size, 3);
 });
 
-test('the determinism check builds a long test video by concatenating short clips', () => {
+test('the determinism check builds its input for a long-video model by concatenating short clips', () => {
   const rows = Float32Array.of(1, 10, 2, 20, 3, 30);
   assert.deepEqual([...withWindows(rows, { blockSize: 3, windows: 2 })], [1, 10, 2, 20, 2, 20, 3, 30, 3, 30, 1, 10]);
 });
 
-test('a cached determinism check is keyed by samples, labels, model and training settings', async () => {
+test('the cache key of a determinism check covers the samples, labels, model and training settings', async () => {
   const context = aContext([{ select: ['head/**'], microBatch: 4 }]);
   const keyOf = async (changes: object, options: Partial<ProbeOptions> = {}) => {
     const cache = { keyOf: (facts: object) => JSON.stringify(facts), find: (key: string) => key, keep: () => {} };
@@ -421,7 +421,7 @@ test('a cached determinism check is keyed by samples, labels, model and training
   );
 });
 
-test('a repeated determinism check loads samples only if the dataset or the augmentation has changed', async (t) => {
+test('a cached determinism check reads no samples unless the dataset or the augmentation has changed', async (t) => {
   const proofs = new Map<string, string>();
   const cache = { keyOf: JSON.stringify, find: proofs.get.bind(proofs), keep: proofs.set.bind(proofs) };
   const context = aContext(headThenAll);

@@ -17,7 +17,7 @@ const decodingTo = (value: number) => async (refs: readonly SampleRef[]) => ({
   present: refs.map(() => true),
 });
 
-test('the samples chosen to verify decoding include every file format in the dataset', () => {
+test('the runtime fingerprint decodes one sample of each additional file format in the dataset', () => {
   const ids = ['a.jpg', 'b.JPG', 'c.webp', 'd.webp', 'e.mp4#3', 'row 7', 'version 1.25'];
   assert.deepEqual(
     samplesOfOtherFormats(aContext(ids)).map(({ index }) => ids[index]),
@@ -25,7 +25,7 @@ test('the samples chosen to verify decoding include every file format in the dat
   );
 });
 
-test('the runtime fingerprint changes if any file format is decoded differently', async () => {
+test('the runtime fingerprint changes if a WebP image in a mixed dataset decodes to different pixels', async () => {
   const mixed = aContext(['a.jpg', 'b.webp']);
   assert.notEqual(await checkRuntime(mixed, decodingTo(1)), await checkRuntime(mixed, decodingTo(2)));
 });

@@ -106,7 +106,7 @@ test("a text's features do not depend on the other texts in the batch", { skip }
   }
 });
 
-test('the current training stage has no cache misses even if the feature cache is nearly full', {
+test('a feature cache with limited space gives priority to the features of the current training stage', {
   skip,
 }, async (t) => {
   const train = { schedule: { stages: [stageOf('head'), stageOf('last', 'last(1)')] } };

@@ -96,7 +96,7 @@ test("a training stage uses the job's seed, task and loss settings", () => {
   assert.deepEqual(programOptions({ job, graph, lossPositionsMax: 7 } as never, ofStage), expected);
 });
 
-test('a trainer derives the typical and maximum reply length from a chat dataset', async (context) => {
+test('a trainer computes the typical and maximum length of the replies in a chat dataset', async (context) => {
   const { usualWeight, lossPositionsMax } = await fetched(context, new Map(), {
     jobDigest: 'chat',
     manifestDigest: 'replies',

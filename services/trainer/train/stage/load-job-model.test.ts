@@ -34,7 +34,7 @@ test("training samples use the job's augmentation and seed", async (context) => 
   assert.deepEqual([...input.subarray(0, expected.length)], expected);
 });
 
-test("the engine is opened with the job's threads and GPUs", async () => {
+test("a trainer applies the job's thread and GPU counts when it loads the model", async () => {
   const { engine, model } = await opened({ threads: 3 });
   model.dispose();
   assert.deepEqual([engine.engineClass.engine, engine.engineClass.threads], ['cpu', 3]);

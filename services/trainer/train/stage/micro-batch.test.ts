@@ -16,7 +16,7 @@ test("a sample's loss weight is its class weight, or zero if the sample is paddi
   assert.deepEqual([...microBatchOf(context, rows).weights], [1, 0, 1, 0]);
 });
 
-test("a chat sample's loss weight is the reply length divided by the typical reply length", () => {
+test("a chat sample's loss weight is proportional to the length of its reply", () => {
   const weightOf = weightsOf({ job: { ...context.job, task: 'chat' }, usualWeight: 4 });
   assert.equal(weightOf({ kind: 'mask', width: 5, height: 1, classes: Uint8Array.of(0, 1, 1, 0, 1) }), 3 / 4);
 });

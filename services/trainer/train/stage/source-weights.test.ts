@@ -31,7 +31,7 @@ test('a small pretrained tensor is loaded with a regular file read instead of th
   assert.deepEqual(sourceWeightsIn(file, { job, graph: smallGraph(), log: { warn: () => undefined }, map }), tensors);
 });
 
-test('a large frozen matrix is memory-mapped, while a vector of the same size is copied into memory', async (context) => {
+test('a trainer memory-maps large frozen matrices, but not one-dimensional tensors', async (context) => {
   const file = path.join(await temporaryFolder(context), 'blob');
   const data = new Float32Array(2 ** 15);
   const tensors = { kernel: { shape: [2, 2 ** 14], data }, vector: { shape: [2 ** 15], data } };

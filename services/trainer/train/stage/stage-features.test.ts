@@ -149,7 +149,7 @@ for (const [what, stages, given, passes] of routes) {
   });
 }
 
-test("caching one layer's output as float16 leaves the cached outputs of earlier layers in float32", async () => {
+test("the feature cache can store one layer's output as float16 and another's as float32", async () => {
   const plain = smallGraph();
   const layers = plain.layers.map((one) =>
     one.path === 'head/pool' ? { ...one, config: { ...one.config, stored_as: 'float16' } } : one,
@@ -162,7 +162,7 @@ test("caching one layer's output as float16 leaves the cached outputs of earlier
   );
 });
 
-test("on a GPU, computing one sample's features loads no other samples", async () => {
+test("on a GPU, computing a sample's features does not load extra samples to fill the batch", async () => {
   for (const boundary of ['pool', 'input'] as const) {
     assert.deepEqual(new Set((await through([boundary], { device: 'GPU' })).loaded), new Set([sample]));
   }
@@ -188,7 +188,7 @@ const keyed: readonly (readonly [what: string, one: Given, other: Given, changed
 ];
 
 for (const [what, one, other, changed] of keyed) {
-  test(`switching to ${what} changes the feature cache key of ${changed.join() || 'nothing'}`, async () => {
+  test(`switching to ${what} invalidates ${changed.join() || 'nothing'} in the feature cache`, async () => {
     const [before, after] = [await through(['pool'], one), await through(['pool'], other)];
     assert.deepEqual(
       after.levels.filter(({ key }, i) => key !== before.levels[i]?.key).map(({ name }) => name),

@@ -174,7 +174,7 @@ test('the error for non-finite weights names the stage by index and name', async
   });
 });
 
-test('the frozen-weight check passes after a training step but detects a modified frozen tensor', async () => {
+test('a trainer detects that a frozen tensor was modified', async () => {
   const { model, stages } = await theStages();
   apply(stages.enter(0, { resetOptimizer: false, revision: 1 }), 1);
   assert.equal(stages.assertFrozenIntact(), true);
@@ -348,7 +348,7 @@ test('adapting batch norm statistics invalidates the cached features', async () 
   await assertFresh(stages.enter(1, { resetOptimizer: false, revision: 3 }));
 });
 
-test('the frozen-weight check detects an unexpected change to batch norm running statistics', async () => {
+test('a trainer detects corrupted batch norm running statistics', async () => {
   for (const batchNorm of ['train', 'adapt'] as const) {
     const { model, stages } = await theStages([aStage('a', ['head/**', 'last(1)'], batchNorm)]);
     const { adapted } = stages.enter(0, { resetOptimizer: false, revision: 1 }).statistics;
@@ -412,7 +412,7 @@ for (const [sent, open] of [
   [0, 1],
   [1, 0],
 ] as const) {
-  test(`a trainer in stage ${open} that receives the state of a peer in stage ${sent} gets the peer's weights`, async () => {
+  test(`a trainer adopts a peer's weights through a state transfer (receiver in stage ${open}, sender in stage ${sent})`, async () => {
     const [sender, taker] = [await theStages(withMomentum), await theStages(withMomentum)];
     apply(sender.stages.enter(sent, entering), 1);
     const runtime = taker.stages.enter(open, entering);
@@ -427,7 +427,7 @@ for (const [sent, open] of [
   });
 }
 
-test("a trainer that receives a peer's state discards its own updates to tensors that the peer never trained", async () => {
+test('a state transfer also resets tensors that only the receiving trainer had trained', async () => {
   const [sender, taker] = [await theStages(), await theStages()];
   sender.stages.enter(0, entering);
   for (const index of [1, 0]) apply(taker.stages.enter(index, entering), 1);
@@ -435,7 +435,7 @@ test("a trainer that receives a peer's state discards its own updates to tensors
   assert.equal(taker.stages.digest(), sender.stages.digest());
 });
 
-test("the training state's change counter increases on a weight update, a bit flip or a checkpoint restore", async () => {
+test('a weight update, a bit flip and a checkpoint restore each mark the training state as changed', async () => {
   const { model, stages } = await theStages([aStage('a', ['head/output'])]);
   const runtime = stages.enter(0, entering);
   const start = encodeState(stages.current());
@@ -453,7 +453,7 @@ test("the training state's change counter increases on a weight update, a bit fl
   }
 });
 
-test("the training state's change counter increases on an optimizer reset or a transfer from a peer", async () => {
+test('an optimizer reset and a transfer from a peer each mark the training state as changed', async () => {
   const { stages } = await theStages(withMomentum);
   const runtime = stages.enter(0, entering);
   apply(runtime, 1);
@@ -484,7 +484,7 @@ test('a stage derives its step count, feature map shapes and batch norm settings
   assert.deepEqual(measure(runtime, moments, 3), shardStatistics(rule, moments, 3));
 });
 
-test('the coordinator can cancel feature extraction in a restarted stage', async ({ mock }) => {
+test('feature extraction can still be canceled after a trainer enters the same stage again', async ({ mock }) => {
   const { stages, link } = await theStages([aStage('whole', ['**'])]);
   mock.method(link, 'check', (revision: number) => assert.fail(`${revision} is superseded`));
   stages.enter(0, entering);

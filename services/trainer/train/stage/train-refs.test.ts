@@ -13,7 +13,7 @@ function aJob(augment: readonly object[]) {
 
 const flipped = [{ kind: 'flip', axis: 'horizontal' }];
 
-test('with flips as the only augmentation, a sample has at most two distinct views', () => {
+test('with flips as the only augmentation, at most two versions of each sample need to be cached', () => {
   const data = aJob(flipped);
   const [refsOf, newIn] = [trainRefs(data), rowsNewIn(data)];
   const named = new Set<string>();
@@ -28,7 +28,7 @@ test('with flips as the only augmentation, a sample has at most two distinct vie
   assert.equal(distinctViews(data.job), 2);
 });
 
-test('with brightness augmentation, every augmented copy of a sample counts as a distinct input', () => {
+test('with random brightness augmentation, each augmented copy of a sample needs its own features', () => {
   const data = aJob([...flipped, { kind: 'brightness', amount: 0.1 }]);
   assert.deepEqual(
     trainRefs(data)(rows.subarray(0, 2), 5),

@@ -92,7 +92,7 @@ test('non-finite or out-of-range batch statistics are reported with their layer'
   }
 });
 
-test('batch norm running statistics can be updated with momentum or overwritten with the batch statistics', () => {
+test("batch norm running statistics can either move toward a batch's statistics or be replaced by them", () => {
   const source = new Map([
     ['bn/moving_mean', { shape: [2], data: Float32Array.of(1, 2) }],
     ['bn/moving_variance', { shape: [2], data: Float32Array.of(3, 4) }],

@@ -5,7 +5,7 @@ import { stateDigest, type TrainState } from './train-state.ts';
 
 const inTests = { THAW_TEST_RUN: 'a run' };
 
-it('THAW_TEST_FLIP_BIT affects only the named trainer', () => {
+it('bit-flip fault injection affects only the trainer named in THAW_TEST_FLIP_BIT', () => {
   const env = { ...inTests, THAW_TEST_FLIP_BIT: 'trainer-1@40' };
   assert.equal(flipBitAfter(env, 'trainer-1'), 40);
   assert.equal(flipBitAfter(env, 'trainer-0'), null);
@@ -17,11 +17,11 @@ const refused: readonly (readonly [NodeJS.ProcessEnv, RegExp])[] = [
   [{ ...inTests, THAW_TEST_FLIP_BIT: 'trainer-1' }, /found "trainer-1"; .*trainer-1@40/],
 ];
 for (const [env, message] of refused) {
-  it(`the bit-flip setting ${JSON.stringify(env)} is rejected`, () =>
+  it(`bit-flip fault injection is rejected if malformed or used outside tests: ${JSON.stringify(env)}`, () =>
     assert.throws(() => flipBitAfter(env, 'trainer-0'), { code: 'SettingInvalid', message }));
 }
 
-it('flipBit changes one bit of a trained tensor, which changes the state digest', () => {
+it("bit-flip fault injection changes one bit of a trained tensor, and so the training state's hash", () => {
   const tensor = (updates: number) => ({ shape: [2], value: Float32Array.of(1, 2), slots: new Map(), updates });
   const state: TrainState = new Map([
     ['held', tensor(0)],

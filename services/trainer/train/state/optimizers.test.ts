@@ -125,9 +125,9 @@ function digestOf(optimizer: Optimizer): string {
   return hash.digest('hex');
 }
 
-describe(`after ${updates} updates`, () => {
+describe(`optimizers after ${updates} updates`, () => {
   for (const { name, optimizer, reference } of cases) {
-    test(`${name} matches its float64 definition`, () => {
+    test(`${name} matches a float64 reference implementation`, () => {
       const { value } = trained(optimizer);
       let [difference, norm] = [0, 0];
       for (const [i, first] of firstValues().entries()) {
@@ -141,7 +141,7 @@ describe(`after ${updates} updates`, () => {
     });
   }
 
-  test('weights and optimizer slots are bitwise identical to the golden digests', async () => {
+  test('the weights and optimizer state are bitwise identical to the recorded values', async () => {
     const digests = Object.fromEntries(cases.map(({ name, optimizer }) => [name, digestOf(optimizer)]));
     assert.deepEqual(Object.fromEntries(cases.map(({ name, optimizer }) => [name, digestOf(optimizer)])), digests);
     const text = `${JSON.stringify(digests, null, 2)}\n`;

@@ -56,6 +56,6 @@ test('the message that carries a small training state is not padded to the maxim
   assert.deepEqual(lengths, [2 + 4, 2 + 3]);
 });
 
-test('a training state transfer fails if the header is larger than one message', () => {
+test('sending a training state to a peer fails if its metadata exceeds the message size limit', () => {
   assert.throws(() => transferred(outlineWords - 1), /outline .* 4\d bytes.* 44/);
 });

@@ -62,7 +62,7 @@ const entries: readonly { first: Optimizer; next: Optimizer; reset: boolean; slo
 ];
 
 for (const { first, next, reset, slots, updates } of entries) {
-  test(`switching from ${first.kind} to ${next.kind} (optimizer state ${reset ? 'reset' : 'kept'}) leaves slots [${slots}] and update count ${updates}`, () => {
+  test(`a switch from ${first.kind} to ${next.kind} (state ${reset ? 'reset' : 'kept'}) leaves the optimizer with buffers [${slots}] at step ${updates}`, () => {
     const state = trainedKernel(first);
     enterStage(state, [kernel, bias], { optimizer: next, reset, source });
     const tensor = state.get(kernel.name) as TensorState;
@@ -171,7 +171,7 @@ test('EMA weights survive saving and loading, and affect the hash of the trainin
   assert.equal(new Set(states.map((state) => stateDigest(state))).size, states.length);
 });
 
-test("a state's bytes and digest do not depend on the insertion order of tensors and slots", () => {
+test('a training state serializes to the same bytes in whatever order its tensors were added', () => {
   const state = trainedKernel(adam);
   enterStage(state, [bias], { optimizer: adam, reset: false, source });
   const reversed: TrainState = new Map(
@@ -180,13 +180,13 @@ test("a state's bytes and digest do not depend on the insertion order of tensors
   assert.deepEqual([stateDigest(reversed), encodeState(reversed)], [stateDigest(state), encodeState(state)]);
 });
 
-test('adding batch norm statistics to a training state does not overwrite existing tensors', () => {
+test('a tensor that is already in the training state is not reset to its pretrained values', () => {
   const state = trainedKernel(sgd);
   holdStatistics(state, [kernel.name, bias.name], source);
   assert.deepEqual(Array.from(state.values(), ({ value, updates }) => [...value, updates]), [[7, 7, 5], [3, 0]]); // biome-ignore format: one tensor a row
 });
 
-test('a stored state keeps the tensor names and metadata that released checkpoints use', () => {
+test('the checkpoint format has the same tensor names and metadata as in earlier releases', () => {
   const state = trainedKernel(momentum);
   (state.get(kernel.name) as TensorState).average = { stage: 2, values: Float32Array.of(3, 4) };
   const { metadata, tensors } = readSafetensors(encodeState(state), 'a state');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { areFinite, updateBlock } from './update-kernels.ts';
 
-test('the check for NaN and infinity covers every element of a tensor and nothing past the end', () => {
+test('the check for NaN and infinity finds a bad value at any index, and ignores unused buffer space', () => {
   const block = updateBlock();
   const places = Array.from({ length: 12 }, (_, place) => place);
   for (const bad of [Number.NaN, Number.NEGATIVE_INFINITY]) {

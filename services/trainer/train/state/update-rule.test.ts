@@ -191,7 +191,7 @@ for (const { name, changes, tensor, message } of nonFinite) {
   });
 }
 
-test('a weight update with zero samples throws an error', () => {
+test('the optimizer refuses to update the weights from a batch with no samples', () => {
   assert.throws(() => update({ weight: 0 }), /an update without samples/);
 });
 

@@ -69,7 +69,7 @@ test('a checkpoint stores the EMA weights and includes them in its checksum', ()
   assert.notEqual(stateDigest(again), stateDigest(state));
 });
 
-test('the EMA weights replace the trained weights only when the next stage begins', () => {
+test('the EMA weights replace the trained weights at the start of the next stage, and not earlier', () => {
   const state = averagedState();
   assert.equal(settleAverages(state, 1).size, 0);
   assert.deepEqual([state.get(spec.name)?.value[0], averagesOf(state).get(spec.name)?.data[0]], [3, 2]);

@@ -102,7 +102,7 @@ test('batch norm statistics are re-estimated from every augmented view of every 
   assert.deepEqual(did, ['dispose after 76 of 76 in features', 'step 6 in exchange, with weights 68,6']);
 });
 
-test('batch norm adaptation asks the data loader to prefetch up to 512 samples', async () => {
+test('batch norm adaptation prefetches a bounded number of upcoming samples', async () => {
   const { found, loaded } = adapting([zeros(18 * 32)]);
   await found;
   assert.deepEqual(

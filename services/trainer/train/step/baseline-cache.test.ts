@@ -17,7 +17,7 @@ function reported(cacheDirectory: string, found: Tested, { weights = 'a', rank =
   return baselineCache({ cacheDirectory, findings, ofJob: { weights } })({ rank }, async () => found);
 }
 
-test('a cached baseline evaluation is reused only for the same weights and trainer rank', async (context) => {
+test('a trainer reuses its own cached evaluation of the pretrained model unless the weights differ', async (context) => {
   const cache = await temporaryFolder(context);
   assert.deepEqual(await reported(cache, tested(1)), tested(1));
   assert.deepEqual(await reported(cache, tested(2)), tested(1));
@@ -25,7 +25,7 @@ test('a cached baseline evaluation is reused only for the same weights and train
   assert.deepEqual(await reported(cache, tested(4), { rank: 1 }), tested(4));
 });
 
-test('a cached baseline evaluation is not reused if samples were unreadable or the cache file is corrupt', async (context) => {
+test('the pretrained model is evaluated again if the cached evaluation is corrupt or had unreadable samples', async (context) => {
   const cache = await temporaryFolder(context);
   await reported(cache, tested(1, 1));
   assert.deepEqual(await reported(cache, tested(2)), tested(2));
@@ -36,7 +36,7 @@ test('a cached baseline evaluation is not reused if samples were unreadable or t
   assert.deepEqual(await reported(cache, tested(4)), tested(3));
 });
 
-test('the baseline evaluation is not cached on a GPU or if the cache folder is unwritable', async (context) => {
+test('the pretrained model is evaluated every time if the cache is disabled or unwritable', async (context) => {
   const file = path.join(await temporaryFolder(context), 'no-folder');
   await writeFile(file, '');
   const onCard = baselineCache({ cacheDirectory: path.dirname(file), findings: null, ofJob: {} });

@@ -83,7 +83,7 @@ test('mixup on features blends each sample with a partner that is reproducible f
   }
 });
 
-test('mixup on images prefetches exactly one micro-batch ahead', async () => {
+test('with mixup on images, a trainer prefetches the next micro-batch and no more', async () => {
   const { make, loaded } = batchesOf({ alpha: 1, at: 'pixels' });
   const places = [[11, 1], [11, 2], [12, 1], [12, 2]] as const; // biome-ignore format: a table
   const all = places.map(([step, shard]) => takenAt(step, shard));

@@ -23,7 +23,7 @@ test('an epoch resumed after any step uses the same samples and ends with the sa
   assert.equal(whole.done.length, perEpoch);
 });
 
-test('an epoch halted by agreement of all trainers can be resumed and completed', async () => {
+test('an epoch that is paused midway can be resumed and completed', async () => {
   const { trained, seen, done } = anEpoch({ plan: (step) => (step < 2 ? 0 : haltingPlan) });
   assert.equal((await trained).appliedStep, 2);
   assert.deepEqual(seen.applied, [1, 2]);
@@ -159,7 +159,7 @@ test("class weights scale each sample's loss but not the sample count used for a
 });
 
 for (const at of ['boundary', 'pixels'] as const) {
-  test(`mixup (at: ${at}) blends features, labels and sample weights with the same ratio`, async () => {
+  test(`mixup blends inputs, labels and sample weights with the same ratio (applied at the ${at})`, async () => {
     const [bad = -1] = samplesOf(1);
     const classWeights = Array.from({ length: 19 }, (_, label) => 1 + label);
     const { trained, seen } = anEpoch({ mixup: { alpha: 5, at }, bad: [bad], classWeights });
@@ -189,7 +189,7 @@ for (const at of ['boundary', 'pixels'] as const) {
   });
 }
 
-test('with pixel-level mixing, each sample is decoded exactly once per epoch', async () => {
+test('CutMix on images does not cause any sample to be loaded twice in an epoch', async () => {
   const { trained, seen } = anEpoch({ mixup: { alpha: 1, at: 'boundary' }, cutmix: { alpha: 1, at: 'pixels' } });
   await trained;
   assert.deepEqual(
@@ -221,7 +221,7 @@ const normalization: StatisticsLayout = {
   length: 2,
 };
 
-test('a shard without readable samples reports zeros for its metrics and statistics', async () => {
+test("a shard with no readable samples contributes zero to a step's metrics and batch norm statistics", async () => {
   const { trained, contributed } = anEpoch({ moved: normalization, bad: samplesOf(1).slice(0, 3) });
   await trained;
   assert.deepEqual(
@@ -267,7 +267,7 @@ const notFinite: readonly {
 for (const { what, agreed, said, tensor } of notFinite) {
   const inStep2 = (step: number): Partial<StepResult> => (step === 2 ? agreed : {});
 
-  test(`a non-finite ${what} fails with its stage and step, and the update is not applied`, async () => {
+  test(`a non-finite ${what} stops training before the update, with an error that names the stage and step`, async () => {
     const { trained, seen } = anEpoch({ moved: normalization, agreed: inStep2 });
     await assert.rejects(trained, (thrown: { code?: string; message?: string; data?: object }) => {
       assert.equal(thrown.code, 'NonFinite');
@@ -292,7 +292,7 @@ for (const { what, agreed, said, tensor } of notFinite) {
   });
 }
 
-test('the displayed loss keeps its previous value if the last step is skipped', async () => {
+test('the displayed loss keeps its previous value when a step is skipped because of NaN', async () => {
   const agreed = (step: number): Partial<StepResult> => (step === perEpoch ? { loss: Number.NaN } : {});
   const { trained, board } = anEpoch({ onNonFinite: 'skipStep', agreed });
   await trained;
@@ -315,11 +315,11 @@ test('an epoch fails if all of its samples are unreadable', async () => {
   });
 });
 
-test('pausing an epoch before any readable sample was seen is not an error', async () => {
+test('an epoch can pause without an error even if all samples so far were unreadable', async () => {
   assert.equal((await anEpoch({ bad: samplesOf(1), plan: () => haltingPlan }).trained).appliedStep, 1);
 });
 
-test('an extremely large but finite loss fails the epoch with a NonFinite error', async () => {
+test('an epoch fails if the loss is too large to accumulate, even though it is finite', async () => {
   const { trained } = anEpoch({ agreed: () => ({ loss: 2 ** 28 }) });
   await assert.rejects(trained, {
     code: 'NonFinite',

@@ -104,7 +104,7 @@ async function naive(program: StageProgram, part: number) {
   return { part, count, badSamples, sums, counts: { confusion: sparseOf(confusion) }, kept: {} };
 }
 
-test('evaluation totals match a per-sample reference, however the data is divided among trainers', async () => {
+test('evaluation on one or several trainers gives the same totals as evaluating samples one at a time', async () => {
   const program = await aProgram();
   const expected = await Promise.all(parts.map((_, part) => naive(program, part)));
   assert.equal(
@@ -175,7 +175,7 @@ function total(counts: EvaluatedPart__Output['counts'], name: string): number {
   return totalOf(counts[name] ?? noCounts);
 }
 
-test('evaluation computes the loss at each candidate calibration temperature', async () => {
+test('evaluation computes the loss for each softmax temperature that calibration tries', async () => {
   const program = await aProgram();
   const temperatures = [2, 0.5, 1];
   const own = [...parts.keys()];
@@ -205,7 +205,7 @@ const spoilt: readonly (readonly [loss: number, said: RegExp])[] = [
 ];
 
 for (const [loss, message] of spoilt) {
-  test(`an evaluation loss of ${loss} fails the job`, async () => {
+  test(`evaluation fails if a sample has the out-of-range loss ${loss}`, async () => {
     const program = await aProgram();
     const evaluated = {
       outputs: new Float32Array(blockSize * smallClasses),

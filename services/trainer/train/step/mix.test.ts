@@ -112,7 +112,7 @@ test("CutMix's label ratio equals the share of the area outside the pasted box",
   );
 });
 
-test('a centered CutMix box leaves a fraction of the image uncovered that matches the mixing ratio', () => {
+test('the mixing ratio determines how much of the original image a centered CutMix box leaves visible', () => {
   const side = 200;
   const grid = { offset: 0, height: side, width: side, channels: 1 };
   for (const share of [0, 0.25, 0.5, 0.9, 1]) {

@@ -75,7 +75,7 @@ test('with local SGD, the displayed step time is per local step, not per synchro
   assert.deepEqual([observation.steps, observation.seconds.compute], [4, 0.25]);
 });
 
-test('with local SGD, a trainer displays its own loss only until the first synchronization', () => {
+test('with local SGD, the displayed loss switches from local to global at the first synchronization', () => {
   const { board, steps, begin, clock } = aTrainer();
   const shown = () =>
     (['step', 'loss', 'gradientNorm', 'samplesPerSecond', 'ownSeconds'] as const).map((field) => board.get(field));

@@ -191,7 +191,7 @@ test('layer ranking fails on a non-finite gradient or without a readable sample'
   });
 });
 
-test("layer ranking reads each shard's samples in the order of the first epoch", async () => {
+test('ranking layers for unfreezing reads the samples in the same order as the first training epoch', async () => {
   const loaded: (readonly SampleRef[])[] = [];
   const loadBlock: RankBlocksWork['loadBlock'] = (refs) => {
     loaded.push(refs);

@@ -27,7 +27,7 @@ test('after a membership change, a trainer keeps the gradients of the shards tha
   assert.deepEqual([3, 6].map(compute), [0, 3]);
 });
 
-test('precomputed gradients are discarded if the step, the stage or the training state changes', () => {
+test('a trainer never reuses gradients that it computed for another step, stage or training state', () => {
   const { gradients, compute, found } = someGradients();
   const drops = [() => gradients.begin(stage, 8, [0]), () => gradients.begin(stage + 1, 7, [0]), gradients.clear];
   for (const drop of drops) {

@@ -152,7 +152,7 @@ test('a crop that covers the whole image leaves it unchanged', async () => {
   assert.deepEqual([...(await augmented([crop], 'a'))], [...original]);
 });
 
-test('image augmentation is deterministic for a given seed, copy index and sample ID', async () => {
+test('image augmentation is reproducible, and differs between seeds, samples and variants of a sample', async () => {
   const all: readonly Augmentation[] = [
     { kind: 'crop', area: [0.5, 1], aspect: [0.75, 1.33] },
     { kind: 'flip', axis: 'horizontal' },

@@ -11,7 +11,7 @@ const [across, upright] = [
   augmentationOf({ flip: { axis: 'vertical' } }),
 ];
 
-test('two augmented copies of an image count as duplicates if they are flipped the same way', () => {
+test('flip-only augmentation detects when a random variant of an image repeats an earlier variant', () => {
   for (const augment of [[across], [across, upright], [across, upright, across]]) {
     const alike = duplicateViews({ ...job, data: { augment, views: 8 } });
     const mirrored = (id: string, view: number): string => {

@@ -110,7 +110,7 @@ test('RandAugment picks operations deterministically from the seed, and can pick
   assert.equal(seen.size, Object.keys(operations).length + 9 - 1);
 });
 
-test('only geometric operations transform the annotations', () => {
+test('RandAugment moves annotations for geometric operations such as rotation, but not for color operations', () => {
   const wide = { ...geometry, width: 331, height: 662 };
   const warp = (name: string) => warpOf({ name, strength: 0.51, sign: -1 }, wide);
   assert.deepEqual(warp('translateX'), { ...identityWarp, left: -76 });

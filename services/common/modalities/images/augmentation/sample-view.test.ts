@@ -12,7 +12,7 @@ function drawing(...shares: number[]): RandomStream {
   return { uniform, below, uint32: () => below(2 ** 32) };
 }
 
-test('image augmentation picks the expected crop, flips and color changes for given random numbers', () => {
+test('image augmentation derives its crop, flips, rotation and color changes from the random stream', () => {
   const augment = [
     augmentationOf({ flip: { axis: 'horizontal' } }),
     augmentationOf({ rotate: { degrees: 30 } }),

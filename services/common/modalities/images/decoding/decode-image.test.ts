@@ -102,7 +102,7 @@ for (const [what, bytes, colour, tolerance] of kinds) {
   });
 }
 
-test('the test images really have the CMYK and 16-bit color spaces that the decoding tests assume', async () => {
+test('the CMYK and 16-bit image fixtures are encoded in their intended color spaces', async () => {
   const metadata = async (image: Sharp): Promise<string> =>
     (await sharp(await image.toBuffer()).metadata()).space ?? '';
   assert.equal(await metadata(plain().toColourspace('cmyk').jpeg()), 'cmyk');
@@ -143,7 +143,7 @@ test('resize mode crop keeps the center', async () => {
     assertNear(colourAt(pixels, square, x, y), green, 25);
 });
 
-test("resize mode crop applies the model's crop fraction", async () => {
+test("a crop fraction of 0.5 keeps the central half of an image's width and height", async () => {
   // 16 wide, of which the 8 in the middle are green.
   const framed = image(16, 16, (x, y) => (x > 3 && x < 12 && y > 3 && y < 12 ? green : red));
   const bytes = await framed.png().toBuffer();
@@ -298,7 +298,7 @@ const notOfTheBytes: readonly (readonly [what: string, decode: () => Promise<unk
 ];
 
 for (const [what, decode, reason] of notOfTheBytes) {
-  test(`${what} is not reported as a bad sample`, async () => {
+  test(`a decoding failure caused by ${what} is not blamed on the image`, async () => {
     await assert.rejects(decode, (thrown) => {
       assert.ok(thrown instanceof Error && !(thrown instanceof BadSample), String(thrown));
       assert.match(thrown.message, reason);

@@ -68,7 +68,7 @@ const readable: readonly (readonly [what: string, bytes: Buffer])[] = [
   ['floating point up to 255', tiff({ values: Float32Array.from(ramp, (share) => share * 255) })],
 ];
 for (const [what, bytes] of readable) {
-  test(`reads a TIFF with ${what}`, async () => {
+  test(`the image decoder reads a TIFF with ${what}`, async () => {
     await requireRange(bytes);
     const levels = await levelsOf(bytes);
     assert.deepEqual([levels[0], levels.at(-1)], [0, 255]);
@@ -92,7 +92,7 @@ const refused: readonly (readonly [what: string, bytes: Buffer, reason: RegExp])
   ],
 ];
 for (const [what, bytes, reason] of refused) {
-  test(`rejects a TIFF with ${what}`, async () => {
+  test(`the image decoder rejects a TIFF with ${what}`, async () => {
     await assert.rejects(levelsOf(bytes), reason);
   });
 }
@@ -126,7 +126,7 @@ test('a floating-point grayscale TIFF is rejected if its values are far outside 
   await assert.rejects(between(0, 15), /black/);
 });
 
-test('a floating-point grayscale image with all values below 1 is a bad sample, unless it is pure black', async () => {
+test('a floating-point grayscale image scaled to 0-1 instead of 0-255 is rejected as too dark', async () => {
   const between = (least: number, most: number) =>
     openImage(tiff({ values: Float32Array.from(ramp, (share) => least + share * (most - least)) }));
   for (const [least, most] of [
@@ -154,7 +154,7 @@ test('a very dark 8-bit TIFF or BMP is decoded instead of being rejected', async
   }
 });
 
-test('reads a JPEG-compressed TIFF in YCbCr', async () => {
+test('the image decoder converts a JPEG-compressed YCbCr TIFF to RGB', async () => {
   const plain = sharp({ create: { width: side, height: side, channels: 3, background: '#c86432' } });
   const bytes = await plain.tiff({ compression: 'jpeg', quality: 80 }).toBuffer();
   assert.equal(tiffTag(bytes, 262), 6, 'its colours are YCbCr');
@@ -195,7 +195,7 @@ test('a BMP file is decoded to RGB pixels', async () => {
   assert.deepEqual([...(await levelsOf(file))], [30, 20, 10]);
 });
 
-test('the transparent background of a pure blue drawing becomes black', async () => {
+test('transparent pixels around a blue drawing are decoded as black', async () => {
   const drawn = sharp(Uint8Array.of(0, 0, 0, 0, 0, 0, 200, 255), { raw: { width: 2, height: 1, channels: 4 } });
   assert.deepEqual([...(await levelsOf(await drawn.png().toBuffer()))], [0, 0, 0, 0, 0, 200]);
 });
@@ -204,13 +204,13 @@ const compression = 259;
 /** A header, and a directory of one entry: the compression, as one short number, is 7. */
 const file = Buffer.from('49492a00 08000000 0100 0301 0300 01000000 07000000'.replaceAll(' ', ''), 'hex');
 
-test('reading a tag from a TIFF truncated at any byte returns undefined', () => {
+test('the TIFF metadata reader returns no value for a truncated file, instead of throwing', () => {
   assert.equal(tiffTag(file, compression), 7);
   for (let length = 0; length < file.length; length++) {
     assert.equal(tiffTag(file.subarray(0, length), compression), undefined, `${length} bytes`);
   }
 });
 
-test('reading a tag from a BigTIFF returns undefined', () => {
+test('the TIFF metadata reader returns no value for the unsupported BigTIFF format', () => {
   assert.equal(tiffTag(Buffer.from(file).fill(43, 2, 3), compression), undefined);
 });

@@ -15,8 +15,8 @@ function targetsOf(boxes: readonly LabeledBox[], output = halves): number[][] {
   return [[...target.subarray(0, 7)], [...target.subarray(7)]];
 }
 
-describe('set prediction targets', () => {
-  it('assign an object to the nearest query, and "no object" to the others', () => {
+describe('DETR target assignment', () => {
+  it('assigns an object to the nearest query, and "no object" to the other queries', () => {
     assert.deepEqual(targetsOf([strip(4, 8)]), [
       [0, 0.25, 0, 0, 0, 0, 0],
       [0.75, 0, 0.75, 0.5, 0.5, 1, 1],
@@ -24,18 +24,18 @@ describe('set prediction targets', () => {
     assert.deepEqual(targetsOf([])[1], [0, 0.5, 0, 0, 0, 0, 0]);
   });
 
-  it('give no loss to queries inside a crowd', () => {
+  it('excludes queries inside a COCO crowd region from the loss', () => {
     assert.deepEqual(targetsOf([{ ...strip(0, 8), isIgnored: true }]).flat(), Array(14).fill(0));
   });
 
-  it('match only the nearest objects if there are more objects than queries', () => {
+  it('leaves the worst-fitting objects unassigned if there are more objects than queries', () => {
     assert.deepEqual(
       targetsOf([strip(3, 5), strip(4, 8), strip(0, 4)]).map((row) => row[2]),
       [0.25, 0.75],
     );
   });
 
-  it('are finite for empty boxes and non-finite outputs', () => {
+  it('produces finite targets even for zero-size boxes or NaN model outputs', () => {
     for (const value of [0, Number.NaN])
       assert.ok(
         targetsOf([strip(0, 0), strip(1, 2)], new Float32Array(12).fill(value))

@@ -11,7 +11,7 @@ test('null fields and a bbox without four numbers are ignored in a COCO annotati
   assert.deepEqual(read({ bbox: [1, 2, 3], segmentation: [[]], iscrowd: true }), { ...cat, isIgnored: true });
 });
 
-test('the rotation attribute of a COCO annotation is applied to the box only if there is no segmentation', () => {
+test("a COCO annotation's rotation attribute rotates its box, unless the annotation has a segmentation", () => {
   const edgesOf = (segmentation: object) =>
     read({ bbox: [2, 3, 6, 2], attributes: { rotation: '90' }, segmentation }).edges?.map(Math.round);
   assert.deepEqual(edgesOf([]), [4, 1, 6, 7]);

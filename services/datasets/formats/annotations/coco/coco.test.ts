@@ -32,7 +32,7 @@ test('the COCO reader labels boxes by category name and keeps images that have n
   assert.deepEqual(found.warnings, ['1 class never occurs: cat']);
 });
 
-test('a COCO file with 150,000 missing images is read', async (context) => {
+test('the COCO reader reports 150,000 missing images without crashing', async (context) => {
   const root = await temporaryFolder(context);
   const many = Array.from({ length: 150_000 }, (_, i) => i + 10);
   const lost = many.map((id) => ({ id, file_name: `${id}.jpg` }));
@@ -119,7 +119,7 @@ test('a Roboflow COCO export keeps its train, valid and test folders as splits',
   assert.deepEqual(warnings, ['1 class never occurs: cat']);
 });
 
-test('a COCO dataset is split again, with a warning, if some images are outside its train and valid folders', async (context) => {
+test("a COCO dataset's train and valid folders are not used as splits if some images are in neither", async (context) => {
   const root = await temporaryFolder(context);
   const setsOf = async (): Promise<unknown> => (await loadImages(root)).taken.map(({ set }) => set);
   for (const set of ['train', 'valid', 'more']) {

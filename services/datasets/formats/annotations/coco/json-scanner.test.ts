@@ -58,7 +58,7 @@ test('the JSON scanner reports a missing key or value with its byte offset', asy
   await assert.rejects(openJson(gone), { code: 'SourceNotFound', message: `${gone} cannot be read (ENOENT)` });
 });
 
-test('the JSON scanner reads a number from a UTF-16 file without a BOM', async (context) => {
+test('the JSON scanner can read a UTF-16 file without a BOM', async (context) => {
   const root = await folderWith(context, { 'a.json': Buffer.from('{"id": 12 }', 'utf16le') });
   const json = await openJson(`${root}/a.json`);
   const [start, end] = json.fields().get('id') ?? [0, 0];

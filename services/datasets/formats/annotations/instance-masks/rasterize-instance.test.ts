@@ -28,7 +28,7 @@ test('YOLO polygons become instance masks, and an object with only a box is igno
   assert.deepEqual(Object.keys((await guessJob(root)).alternatives ?? {}), ['instanceSegmentation']);
 });
 
-test('a dataset with only boxes is rejected, suggesting object detection', async (context) => {
+test('instance segmentation rejects a dataset that has only boxes, suggesting object detection', async (context) => {
   const root = await folderWith(context, { 'a.jpg': image, 'classes.txt': 'cat\n', 'a.txt': '0 0.5 0.5 0.2 0.25\n' });
   await assert.rejects(loadImages(root, 'outlines'), /1 box .*task: objectDetection/);
 });

@@ -68,7 +68,7 @@ test('a mask for a large image is downscaled to at most 1,024 pixels per side', 
   }
 });
 
-test('the smaller object is drawn in front for any mix of polygons, boxes and scaled RLE', () => {
+test('a mask shows the smaller of two overlapping objects on top, whether they are polygons, boxes or RLE', () => {
   const forms = (value: number, from: number, to: number) => [
     { value, polygons: [[from, 0, to, 0, to, 1, from, 1]] },
     { value, edges: [from, 0, to, 1] as const },

@@ -80,7 +80,7 @@ test('a segmentation job is rejected with example file names if its masks match 
   await assert.rejects(indexFiles(context, task, files), { code: 'DataInvalid', message: /b\/10\.png and a\/x0\.png/ });
 });
 
-test('semantic segmentation is suggested as an alternative for a dataset with both boxes and masks', async (context) => {
+test('task inference offers semantic segmentation as an alternative if a dataset has both boxes and masks', async (context) => {
   const box = '<bndbox><xmin>1</xmin><ymin>1</ymin><xmax>5</xmax><ymax>5</ymax></bndbox>';
   const files = await drawFiles(6, (i) => ({
     [`JPEGImages/${i}.jpg`]: noise(`${i}`),

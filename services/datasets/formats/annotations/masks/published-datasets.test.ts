@@ -50,7 +50,7 @@ test('ADE20K class names are read from objectInfo150.txt', async (context) => {
   assert.deepEqual([manifest.classes, counts, warnings], [['screen', 'screen, blind', 'wall'], [8, 3, 3], []]);
 });
 
-test('Pascal VOC gets its standard class names, but another dataset in the VOC layout does not', async (context) => {
+test('the standard Pascal VOC class names are not applied to other datasets that use the same layout', async (context) => {
   const index = async (prefix: string) => {
     const names = Array.from({ length: 20 }, (_, i) => `${prefix}${100000 + i}`);
     const files = await drawFiles(names.length, (i) => ({

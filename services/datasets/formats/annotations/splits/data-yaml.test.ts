@@ -97,7 +97,7 @@ test('a data.yaml may refer to images outside its own folder', async (context) =
   });
 });
 
-test('runs of older releases ignore the splits in data.yaml', async (context) => {
+test('a run resumed from an older release still ignores the splits in data.yaml', async (context) => {
   const root = await temporaryFolder(context);
   const yaml = 'train: images/first\nval: images/second\nnames: [cat]\n';
   await writeFiles(root, { ...labeled('images/first/a.jpg', 'images/second/b.jpg'), 'data.yaml': yaml });
@@ -141,7 +141,7 @@ test('the keys valid and test in data.yaml define the validation and test splits
   for (const yaml of ['train: [a', 'train: a\0']) assert.deepEqual(await placesIn(yaml), []);
 });
 
-test('a data.yaml in the parent folder provides class names but not splits', async (context) => {
+test('a subfolder of a YOLO dataset inherits the class names in data.yaml, but not the splits', async (context) => {
   const root = await temporaryFolder(context);
   const yaml = 'train: one/images/a\nval: one/images/b\nnames: [cat]';
   await writeFiles(root, { ...labeled('one/images/a/1.jpg', 'one/images/b/1.jpg'), 'data.yaml': yaml });

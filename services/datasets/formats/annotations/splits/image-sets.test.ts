@@ -103,7 +103,7 @@ test('images that no Pascal VOC split file lists are skipped with a warning', as
   assert.equal(boxLines(before).length, 3);
 });
 
-test('the entry v1/a.jpg in train.txt does not match v2/a.png, except in runs of older releases', async (context) => {
+test('the entry v1/a.jpg in train.txt does not match the image v2/a.png', async (context) => {
   const root = await temporaryFolder(context);
   const texts = { 'train.txt': 'v1/a.jpg\nb\n', 'val.txt': Buffer.from('\uFEFFc\r\n', 'utf16le') };
   await writeFiles(root, texts);
@@ -119,7 +119,7 @@ test('the entry v1/a.jpg in train.txt does not match v2/a.png, except in runs of
   assert.deepEqual(await known(false), ['train', 'none', 'test', 'validation']);
 });
 
-test('images that no split file lists are skipped if both train.txt and valid.txt or test.txt exist', async (context) => {
+test('an image that no split file lists is skipped if there is a train.txt and a second split file', async (context) => {
   const root = await folderWith(context, { 'train.txt': ' a \n', 'valid.txt': 'b\n', 'test.txt': 'c\n' });
   const images = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
   const inNone = async (...files: readonly string[]) => {
@@ -156,7 +156,7 @@ test('the split files named in data.yaml take precedence over other split files'
   assert.deepEqual(images.filter((await readImageSets(source, { images, splitPaths })).isInNone), ['b.jpg', 'd.jpg']);
 });
 
-test('runs of older releases ignore split files in subfolders', async (context) => {
+test('a run resumed from an older release still ignores a train.txt in a subfolder', async (context) => {
   const root = await folderWith(context, { 'in/train.txt': 'a' });
   const source = { root, files: ['in/train.txt'], wanted: 'boxes', isAsBefore: true } as const;
   assert.equal((await readImageSets(source, { images: ['in/a.jpg'] })).setOf('in/a.jpg'), undefined);

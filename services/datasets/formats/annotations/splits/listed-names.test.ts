@@ -68,7 +68,7 @@ for (const [what, lines, sets] of lists) {
   });
 }
 
-test("an image name without an extension in a split list matches only images in the list's folder", () => {
+test('a bare image name in a split file does not match same-named images in other folders', () => {
   for (const extension of 'jpg JPEG jpe jfif png bmp tif tiff webp gif heic heif hif avif'.split(' ')) {
     const all = ['v', 'x/v', 'v2'].map((folder) => `${folder}/0.${extension}`);
     const listed = new ListedNames(all);

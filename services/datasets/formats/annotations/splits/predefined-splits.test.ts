@@ -13,7 +13,7 @@ const cases: readonly (readonly [sets: readonly (SplitName | undefined)[], warne
 ];
 
 for (const [sets, warned] of cases) {
-  test(`images assigned to the splits ${sets.map((set) => set ?? 'none').join(', ')} cause ${warned.source === '^$' ? 'no' : 'a'} warning`, () => {
+  test(`${warned.source === '^$' ? 'no' : 'a'} warning is given for images with the predefined splits [${sets.map((set) => set ?? 'none').join(', ')}]`, () => {
     assert.match(predefinedSplitWarnings(sets.map((set) => ({ set }))).join(), warned);
   });
 }

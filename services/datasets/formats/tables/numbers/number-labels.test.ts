@@ -106,7 +106,7 @@ for (const [code, others] of [
   ['-999', usual],
   ['999', usual.map((label) => String(Number(label) / 10))],
 ] as const) {
-  test(`the missing-value code ${code} is reported as an outlier`, () => {
+  test(`a regression label of ${code}, a common placeholder for missing data, is reported as an outlier`, () => {
     const { warnings } = readNumbers(column([...others, code], ','), 'spec.data.source');
     assert.match(warnings.join('\n'), new RegExp(`^${code} \\(list\\.csv:42\\): outlier`));
   });
@@ -119,7 +119,7 @@ test('the extremes of a long-tailed, symmetric or uniform distribution are not o
   for (const labels of [tail, angles, ages]) assert.deepEqual(readNumbers(column(labels, ','), 'x').warnings, []);
 });
 
-test('strict number parsing rejects a regression label that is blank, infinite or has a decimal comma', () => {
+test('the parser for plain numbers rejects a blank label, "Infinity" and "1,5"', () => {
   assert.deepEqual(['1.250', ' -3e2 '].map(parsePlainNumber), [1.25, -300]);
   for (const label of [' ', '1,5', 'Infinity'])
     assert.throws(() => parsePlainNumber(label), {
@@ -152,7 +152,7 @@ test('a label such as 1,250 is read as 1.25 or 1250 depending on the CSV delimit
   }
 });
 
-test('up to three regression labels that are very far from the median are reported as outliers', () => {
+test('regression labels far from the median are reported as outliers, unless there are more than three', () => {
   const near = Array.from({ length: 11 }, (_, i) => 100 + i);
   const far = (...others: readonly number[]) => findOutliers(Float64Array.from([...near, ...others]));
   // The median is 105 or 106, and the others are within 6 of it.

@@ -30,7 +30,7 @@ testCases('a grouped convolution applies each filter group to its own input chan
   ['Conv', [of([1, 2, 3, 4], [5, 6, 7, 8]), [[[10, 1]], [[1, 10]]]], of([12, 34], [65, 87]), { group: 2, strides: [2] }],
 ]);
 
-test('a single-channel convolution is imported as an ungrouped Conv2D', () => {
+test('an ONNX Conv with one input channel is imported as a regular Conv2D, not a depthwise one', () => {
   const net = modelBuilder();
   translated('Conv', [symbolicInput([1, 1, 5], net), digits], { net });
   const { kind, config } = net.latest();

@@ -54,7 +54,7 @@ test('a MatMul shape mismatch is reported with both shapes', () => {
   assert.throws(() => translated('MatMul', [symbolicInput([2, 3]), ab]), refusal);
 });
 
-test('an ONNX Gemm can be imported even if its weight or bias is not a constant', () => {
+test('ONNX import supports a Gemm whose weight or bias is computed at run time', () => {
   const net = modelBuilder();
   const row = symbolicInput([1, 2], net);
   translated('Gemm', [row, ab, reshaped(net, row, [2])], { net });

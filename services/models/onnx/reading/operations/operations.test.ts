@@ -13,12 +13,12 @@ function modelOf(...operations: readonly string[]): OnnxModel {
 const refuses = (model: OnnxModel, message: RegExp): void =>
   assert.throws(() => requireOperations(model, 'net.onnx'), { code: 'NotSupported', message });
 
-test('standard operators are accepted at opset 7, with or without the ai.onnx domain', () => {
+test('ONNX import accepts standard operators with or without the ai.onnx domain name', () => {
   assert.doesNotThrow(() => requireOperations(modelOf('Relu', 'ai.onnx:Relu'), 'net.onnx'));
   refuses(modelOf('ai.onnx.ml:Relu'), /unsupported .*\(ai\.onnx\.ml\.Relu, /);
 });
 
-test('the unsupported-operator error names a quantized or fused operator in preference to others', () => {
+test('an ONNX model with several unsupported operators is rejected for the quantized or fused one first', () => {
   for (const name of ['QLinearConv', 'DynamicQuantizeLinear', 'ConvInteger', 'MatMulNBits', 'MatMulBnb4']) {
     refuses(modelOf('Loop', 'Attention', name), new RegExp(`quantized .* \\(${name}, first at the node "2"\\)`));
   }

@@ -25,7 +25,7 @@ for (const [what, operation, constant, kind, isLearned, weights] of [
   ['a stored table that is multiplied', 'mul', stored(2, 3), 'Arithmetic', false, { table: 'w' }],
   ['a computed per-channel factor', 'mul', someNumbers([3]), 'Arithmetic', false, undefined],
 ] as const) {
-  test(`${what} ${isLearned === false ? 'is imported as frozen' : 'is imported as a named trainable weight'}`, () => {
+  test(`in an ONNX model, ${what} ${isLearned === false ? 'is imported as frozen' : 'is imported as a named trainable weight'}`, () => {
     const net = modelBuilder();
     combined(net, operation, symbolicInput([2, 3], net), constant);
     const { kind: found, config } = net.latest();

@@ -95,12 +95,12 @@ test('an ONNX reshape rejects negative and fractional dimensions', () => {
   assert.deepEqual(reshaped(net, someNumbers([0]), [2, 0]).shape, [2, 0]);
 });
 
-test('concatenating a tensor with empty tensors returns it unchanged', () => {
+test('ONNX import ignores empty tensors in a Concat', () => {
   const { net, x } = started();
   assert.equal(concatenated(net, [someNumbers([0, 6, 3]), x], 0), x);
 });
 
-test('ONNX import keeps the memory layout of a tensor for a Reshape that merges two transposed axes', () => {
+test('ONNX import does not reorder data for a Reshape that merges two transposed axes', () => {
   const { net, x } = started();
   const merged = reshaped(net, transposed(x, [0, 2, 1]), [12, 6]) as SymbolicTensor;
   assert.deepEqual(memoryOrder(merged), [1, 0]);
@@ -112,7 +112,7 @@ test('ONNX import adds no extra layer for a no-op gather, zero-width padding or 
   assert.equal(arranged(net, x, [2, 0, 1]), arranged(net, x, [2, 0, 1]));
 });
 
-test('ONNX import keeps the memory layout of a tensor for a Reshape that inserts an axis of size 1', () => {
+test('ONNX import does not reorder data for a Reshape that inserts an axis of size 1', () => {
   const { net, x } = started();
   assert.deepEqual(memoryOrder(reshaped(net, x, [4, 6, 1, 3]) as SymbolicTensor, [2]), [0, 1, 2, 3]);
 });

@@ -132,7 +132,7 @@ test('the near-duplicates section shows the similar pairs and the number of samp
   assert.match(words, / 99\.87 % similar test: a train: b$/);
 });
 
-test('the ranking section shows the gradient-to-weight ratio of each model block', () => {
+test('the report shows the gradient-to-weight ratio by which each model block was ranked', () => {
   const ranking = { samples: 64, blocks: [{ block: 'top', ratio: 0.25, gradient: 0.5, weights: 2 }] };
   const [section] = rankingSection(data({ ranking }));
   assert.match(section ? wordsOf(section) : '', / 64 training samples, .* top 0\.25 0\.5 2$/);
@@ -180,7 +180,7 @@ test("the model card's example code preprocesses images as in training", () => {
   assert.doesNotMatch(inOrder.join(), /::-1|reverse/);
 });
 
-test('the calibration section warns of miscalibrated bins even if mean confidence equals mean accuracy', () => {
+test('the calibration section warns about overconfident and underconfident bins even if they cancel out', () => {
   const calibration = [
     { count: 0, correct: 0, confidence: 0 },
     { count: 10, correct: 8, confidence: 0.6 },
@@ -354,7 +354,7 @@ test("a detector's test section has a precision-recall curve that marks its conf
   assert.match(words, /precision 80\.0 %, recall 50\.0 %.* marks confidence 0\.31.* validation set/);
 });
 
-test('with more than twenty classes, the report lists the thirty most confused class pairs', () => {
+test('the report lists the most confused class pairs for a dataset with many classes', () => {
   const section = (classes: number, changes = {}) =>
     testResultsSection(data({}, { ...someTest(Array.from({ length: classes }, (_, i) => `c${i}`)), ...changes }));
   assert.match(wordsOf(section(31)), / 31 classes .* 30 most .* of 31;/);

@@ -39,7 +39,7 @@ for (const [what, onEnter, undone, said] of [
   ],
   ['no baseline if all earlier stages were rolled back', 'restoreBest', { 0: null, 1: null }, '70.0 %'],
 ] as const) {
-  it(`a stage's accuracy improvement is measured against ${what} (onEnter option: ${onEnter})`, () => {
+  it(`a stage's accuracy gain is measured against ${what} (stage entered with "${onEnter}")`, () => {
     const brought = broughtByLast(onEnter, undone);
     assert.equal(brought.split(' validation accuracy')[0], said);
   });

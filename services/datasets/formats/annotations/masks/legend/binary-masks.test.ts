@@ -123,7 +123,7 @@ test('an anti-aliased mask in a dataset of binary masks is converted to binary',
   await assert.rejects(loadImages(root, 'masks'), /04\.png: .*value 2 at 2, 1; .*0 and 255/);
 });
 
-test('runs of older releases read anti-aliased gray levels as classes', async (context) => {
+test("a run resumed from an older release still reads a mask's anti-aliased gray levels as classes", async (context) => {
   const root = await folderWith(context, { 'images/a.jpg': image, 'masks/a.png': drawn(grays) });
   assert.deepEqual((await loadImages(root, 'masks', 3)).names, ['background', '64', '100']);
 });
@@ -170,7 +170,7 @@ test('nearly black or white areas in a mask with JPEG artifacts do not become cl
   }
 });
 
-test('a gray level is kept as a class if any mask in the dataset has a solid area of that gray', async () => {
+test('a gray level counts as a class, not as anti-aliasing, if it fills a solid area in any mask', async () => {
   const [hard, soft] = [maskValues([0, 255]), maskValues([0, 100, 255])];
   const withArea = maskValues(Array(9).fill(100), { width: 3 });
   assert.deepEqual(await readAfter([soft, withArea], soft), [0, 100, 255]);

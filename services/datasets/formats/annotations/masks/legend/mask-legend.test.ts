@@ -84,7 +84,7 @@ for (const [what, files, values, classes] of meanings) {
 
 const gray = { kind: 'grey', palette: [] } as const;
 
-test('one mask with unusual pixel values does not change the classes of the other masks', async (context) => {
+test("one mask with unusual pixel values does not change a dataset's mapping of pixel values to classes", async (context) => {
   const lists = [{}, listOf(2), listOf(3), { 'classes.txt': 'sky\nroad\nwood' }];
   const usual = [
     [0, 255],

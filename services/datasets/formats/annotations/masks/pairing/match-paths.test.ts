@@ -48,7 +48,7 @@ test('a mask whose image is missing is not paired with another image', () => {
   assert.deepEqual([...matchPaths(['train/a.jpg', 'train/c.jpg'], masks).imagesOf.keys()], ['train/a_mask.png']);
 });
 
-test('a mask that matches several files is paired with the file in an image folder such as rgb/', () => {
+test('the mask gt/1.png is paired with the image rgb/1.png rather than depth/1.png', () => {
   assert.deepEqual(matchPaths(['depth/1.png', 'rgb/1.png'], ['gt/1.png']).imagesOf.get('gt/1.png'), ['rgb/1.png']);
   const { imagesOf, ambiguous } = matchPaths(['A/1.png', 'B/1.png'], ['gt/1.png']);
   assert.deepEqual([imagesOf.size, [...ambiguous]], [0, ['gt/1.png']]);
