@@ -9,7 +9,9 @@ import { stateVectors } from './gpu-memory.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 
 /** Node.js, TensorFlow and its compilers, and 0.3 GB for NVIDIA's libraries, which the null driver does not load. */
-const processBytes = 1.25e9;
+const processBytes = 1.1e9;
+/** The larger graphs of a stage that trains layers of the backbone. */
+const backboneGraphBytes = 0.15e9;
 /** Gradient-sized vectors: the state's values, the engine's, and the determinism check's, with their pinned buffers. */
 const trainableCopies = 5;
 /** Gradient-sized vectors of the all-reduce. */
@@ -42,7 +44,9 @@ export function gpuHostBytes(prepared: PreparedJob, planned: PreparedStage, size
   const vectors = gradientBytes * (trainableCopies + (Math.min(trainers.max, data.shards) > 1 ? exchangeCopies : 0));
   const copies = isStreamed ? streamedCopies * data.shards : microBatchCopies;
   const batches = Math.min(batchBytesMax, copies * planned.stage.microBatch * sampleBytes);
-  return Math.ceil(processBytes + weightBytes(prepared) + states + vectors + featureOverhead * featureBytes + batches);
+  const graphs = planned.trainable.every(({ name }) => name.startsWith('head/')) ? 0 : backboneGraphBytes;
+  const samples = featureOverhead * featureBytes + batches;
+  return Math.ceil(processBytes + graphs + weightBytes(prepared) + states + vectors + samples);
 }
 
 /** The pretrained weights, which are mapped in the dtype of their file. */

@@ -35,7 +35,9 @@ export function gpuMemoryBytes(prepared: PreparedJob, planned: PreparedStage): n
   const shareOf = chunkShares(prepared.job.task, graph);
   const inference = (paths: readonly string[]) => floatBytes * blockSizeOf(graph) * largestLive(graph, paths, shareOf);
   const suffix = graph.layers.filter(({ path }) => partition.suffix.includes(path));
-  const activations = floatBytes * stage.microBatch * savedFloats(graph, suffix, planned);
+  // The backward pass begins with all saved activations, and has a gradient for each tensor that it is working on.
+  const sampleFloats = savedFloats(graph, suffix, planned) + largestLive(graph, partition.suffix, shareOf);
+  const activations = floatBytes * stage.microBatch * sampleFloats;
   const { vectors, waiting, update } = stepVectorBytes(prepared, planned, gradient);
   // Gradients replace activations during the backward pass, and are then copied into one vector.
   const backward = waiting + Math.max(activations, 2 * gradient);
@@ -97,12 +99,12 @@ function weightBytes({ graph, weights }: PreparedJob, { trainable }: PreparedSta
   );
 }
 
-/** A frozen layer has a second copy of its kernel, with the batch normalization that follows it folded in. */
-function foldedBytes({ layers }: Graph, { trainable }: PreparedStage): number {
-  const trained = new Set(trainable.map(({ name }) => name));
-  const frozen = layers.filter(({ weights }) => !weights.some(({ name }) => trained.has(name)));
-  const normalized = new Set(frozen.flatMap(({ kind, inputs }) => (kind === 'BatchNormalization' ? inputs : [])));
-  return floatBytes * parametersOf(frozen.filter(({ path }) => normalized.has(path)));
+/** A layer has a second copy of its kernel, with the frozen batch normalization that follows it folded in. */
+function foldedBytes({ layers }: Graph, { statistics }: PreparedStage): number {
+  const unfolded = new Set(statistics.moved.entries.map(({ path }) => path));
+  const folded = layers.filter(({ kind, path }) => kind === 'BatchNormalization' && !unfolded.has(path));
+  const normalized = new Set(folded.flatMap(({ inputs }) => inputs));
+  return floatBytes * parametersOf(layers.filter(({ path }) => normalized.has(path)));
 }
 
 /** Floats per sample that the forward pass saves for the backward pass. */
