@@ -32,12 +32,14 @@ export function paceMeter(): PaceMeter {
   let subject = '';
   let group = { trainers: 0, since: 0 };
 
-  const ofMembers = (state: JobState): History[] => {
+  const forgetOtherWork = (state: JobState): void => {
     const current = `${operationOf(state, [])} ${state.cursor.stage}`;
     if (current !== subject) histories.clear();
     subject = current;
-    return (state.generation?.members ?? []).flatMap(({ incarnation }) => histories.get(incarnation) ?? []);
   };
+
+  const ofMembers = ({ generation }: JobState): History[] =>
+    (generation?.members ?? []).map(({ incarnation }) => histories.get(incarnation)).filter((one) => one !== undefined);
 
   const measurePass = (state: JobState, now: number): void => {
     const trainers = state.generation?.members.length ?? 0;
@@ -51,11 +53,12 @@ export function paceMeter(): PaceMeter {
 
   return {
     observe(state, from, beat, now) {
-      ofMembers(state);
+      forgetOtherWork(state);
       histories.set(from, nextHistory(histories.get(from), beat));
       if (state.directive?.work.kind === 'pass') measurePass(state, now);
     },
     read(state) {
+      forgetOtherWork(state);
       const members = ofMembers(state);
       return {
         rowsPerSecond: pass.rowsPerSecond,
