@@ -16,7 +16,7 @@ export function outputLayer({ layers, output }: Pick<Graph, 'layers' | 'output'>
 export function modelOutput(graph: Pick<Graph, 'layers' | 'output'>): OutputSpec {
   const { kind, config = {}, outputShape = [] } = outputLayer(graph) ?? {};
   const { scale, offset = 0, decoding } = config;
-  const hasDecoding = decoding === 'queries' || decoding === 'voting';
+  const hasDecoding = decoding === 'queries' || decoding === 'voting' || decoding === 'viterbi';
   const isScaled = kind === 'Rescaling' && typeof scale === 'number' && typeof offset === 'number';
   const skeleton = config.skeleton === undefined ? undefined : skeletonSchema.safeParse(config.skeleton).data;
   return {

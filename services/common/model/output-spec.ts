@@ -19,8 +19,11 @@ export interface OutputSpec {
 export interface GridSize {
   readonly height: number;
   readonly width: number;
-  /** A detector's decoding, if it is not plain NMS: NMS with box voting, or one object query per cell. */
-  readonly decoding?: 'voting' | 'queries';
+  /**
+   * A detector's decoding, if it is not plain NMS: NMS with box voting, or one object query per cell. For a token
+   * classifier, `viterbi` selects the most probable valid tag sequence instead of each word's most probable tag.
+   */
+  readonly decoding?: 'voting' | 'queries' | 'viterbi';
 }
 
 /** The transform of a final Rescaling layer: scale * x + offset. */

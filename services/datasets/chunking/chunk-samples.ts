@@ -16,7 +16,7 @@ import { type DataManifest, type SplitName, splitNames } from '@thaw/common/data
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { hasThirdDefaults } from '@thaw/common/job/defaults-version.ts';
+import { hasFourthDefaults, hasThirdDefaults } from '@thaw/common/job/defaults-version.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { Chunker, Modality, ResolvedSamples, TokenizerFiles } from '@thaw/common/modalities/modality.ts';
@@ -107,6 +107,7 @@ export async function openChunkerFor(
     areParts: data.areParts === true,
     arePairs: data.arePairs,
     mayBucket: hasThirdDefaults(spec),
+    mayJoinIdentifiers: hasFourthDefaults(spec),
     encoding: spec.data.encoding,
     dataRules,
     some: (most) => sampleTrainingSet(data.manifest, readerOf(data), most),

@@ -52,7 +52,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
   // The separator tokens of a pair add to its length.
   const separatorTokens = hasQuestions || arePairs ? tokenizer.between : [];
   const tokens = await chooseSequenceLength(requested, (bytes) => encode(bytes).length + separatorTokens.length);
-  const keepsTokens = hasWordTokens(requested);
+  const words = wordRules(requested);
   // The loss of question answering is a softmax over all positions, so it depends on the padding.
   const hasBuckets = (requested.mayBucket && !isConcatenated && !hasQuestions) || undefined;
   const counted = { texts: 0, cutOff: 0 };
@@ -70,7 +70,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
   };
   const tagged: ChunkSample = (id, bytes, regions) => {
     const { boxes } = unpackAnnotations(regions as Uint8Array) as Extract<Annotations, { kind: 'boxes' }>;
-    const rows = wordSequences(read(bytes), tokens, { ...tokenizer, keepsTokens });
+    const rows = wordSequences(read(bytes), tokens, { ...tokenizer, ...words });
     return rows.map((row, i) => {
       const mask = tagsOfSequence(row, boxes);
       const packedTags = packAnnotations({ kind: 'mask', width: tokens, height: 1, mask });
@@ -83,19 +83,19 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
   // Token types change the model but not the sequences. They are in the key so that a resumed run can detect the data
   // rules that it started with.
   const hasTypes = requested.graph.layers.some(({ kind }) => kind === 'TokenTypes') || undefined;
-  const options = { ...tokenizer, keepsTokens, tokens, encoding, mayLack, counted: questions };
+  const options = { ...tokenizer, ...words, tokens, encoding, mayLack, counted: questions };
   return {
     settings: {
       ...{ ...requested.settings, tokens },
       ...(hasEntities && { hasWords: true }),
       ...(arePairs && { hasPairs: true }),
       ...(hasQuestions && { questions: { mayLack } }),
-      ...(keepsTokens && { keepsTokens }),
+      ...words,
       ...(hasBuckets && { hasBuckets }),
     },
     key: digestOfJson([
       ...[chunkingRules, tokenizer.digest],
-      { tokens, areParts, encoding, labels, mayLack, keepsTokens, hasTypes, arePairs, hasBuckets },
+      { tokens, areParts, encoding, labels, mayLack, ...words, hasTypes, arePairs, hasBuckets },
       ...(isConcatenated ? joined.key : []),
     ]),
     vocabularyWarnings: () => unknownTokenWarnings(requested.some, read, tokenizer),
@@ -213,12 +213,15 @@ async function hasSystemPrompt({ some, all = some }: Options): Promise<boolean> 
 /** Version of the conversation preprocessing; part of the cache key. */
 const conversationRules = 'conversations 3';
 
-/** Returns whether words are tokenized in context. Models and runs that tokenized each word separately continue to. */
-function hasWordTokens({ settings, labels, dataRules }: Options): true | undefined {
+/** Returns how texts are split into words. Trained models and resumed runs keep the rules that they started with. */
+function wordRules(options: Options): Pick<TextSettings, 'keepsTokens' | 'joinsIdentifiers'> {
+  const { settings, labels, dataRules, mayJoinIdentifiers } = options;
   const { textLayout } = labelRules(labels);
-  if (textLayout !== 'words' && textLayout !== 'question') return undefined;
+  if (textLayout !== 'words' && textLayout !== 'question') return {};
   const isLearned = settings.hasWords || settings.questions;
-  return (isLearned ? settings.keepsTokens : !isReadBy(3, dataRules)) || undefined;
+  const keepsTokens = isLearned ? settings.keepsTokens : !isReadBy(3, dataRules);
+  const joinsIdentifiers = isLearned ? settings.joinsIdentifiers : textLayout === 'words' && mayJoinIdentifiers;
+  return { ...(keepsTokens && { keepsTokens }), ...(joinsIdentifiers && { joinsIdentifiers }) };
 }
 
 /** Throws HeadMismatch if the tokenizer does not support text pairs. */

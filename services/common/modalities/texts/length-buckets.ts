@@ -26,12 +26,13 @@ interface Encoded {
 }
 
 export async function openFullLengthTexts(settings: TextSettings, graph: Graph): Promise<FullLengthReader | null> {
-  const { tokens, tokenizer: files, hasWords, hasPairs, keepsTokens, tokensMax = sequenceLengthMax } = settings;
+  const { tokens, tokenizer: files, hasWords, hasPairs, tokensMax = sequenceLengthMax } = settings;
+  const { keepsTokens, joinsIdentifiers } = settings;
   const maxLength = Math.min(inferenceLengthMax(tokens, graph), tokensMax);
   if (!files) return null;
   const tokenizer = await openTokenizer(files);
   const encoded = (text: string): Encoded => {
-    if (hasWords) return truncateAtWord(text, maxLength, { ...tokenizer, keepsTokens });
+    if (hasWords) return truncateAtWord(text, maxLength, { ...tokenizer, keepsTokens, joinsIdentifiers });
     if (hasPairs) {
       const { ids, all } = encodePair(text, maxLength, tokenizer);
       return { ids: [...ids].filter((id) => id >= 0), tokens: all };

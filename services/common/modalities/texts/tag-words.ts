@@ -1,19 +1,22 @@
 // Splits a text into words and aligns span labels with their tokens. A word's label is predicted at its first subword
 // token, as in the transformers examples.
 
-import { ignoreIndex, type LabeledBox, type Mask, type WordTokens } from '../../labels/label.ts';
+import { ignoreIndex, type LabeledBox, type Mask, type TextWord, type WordTokens } from '../../labels/label.ts';
 import { tagOf } from '../../objectives/token-classification/bio-tags.ts';
 import type { Word } from '../../objectives/token-classification/decode-entities.ts';
 import { charactersIn } from '../../text/characters.ts';
 import { type EncodedWord, encodedWords, type PartEncoder } from './encode-words.ts';
 import { normalizeNewlines } from './read-text.ts';
 import type { TextSettings } from './text-settings.ts';
+import { identifiersIn } from './word-segmentation.ts';
 
 export interface WordEncoder extends PartEncoder {
   /** The special tokens before and after a text. */
   readonly ends: readonly [begin: readonly number[], end: readonly number[]];
   /** Whether words are tokenized in context. Models trained by earlier releases tokenize each word separately. */
   readonly keepsTokens?: boolean | undefined;
+  /** Whether a mention, a hashtag or a name with underscores is one word. */
+  readonly joinsIdentifiers?: boolean | undefined;
 }
 
 export interface TokenSequence {
@@ -29,11 +32,11 @@ export interface TokenSequence {
 export function wordSequences(
   text: string,
   tokens: number,
-  { encodePart, unknown, ends: [begin, end], keepsTokens, overlap = 0 }: WordEncoder & { readonly overlap?: number },
+  { overlap = 0, ...encoder }: WordEncoder & { readonly overlap?: number },
 ): TokenSequence[] {
+  const [begin, end] = encoder.ends;
   const room = tokens - begin.length - end.length;
-  const encoded = keepsTokens ? encodedWords(text, { encodePart, unknown }) : encodeWordsSeparately(text, encodePart);
-  const words = encoded.map(({ ids, ...word }) => ({ ...word, ids: ids.slice(0, room) }));
+  const words = encodeWords(text, encoder).map(({ ids, ...word }) => ({ ...word, ids: ids.slice(0, room) }));
   const sizeOf = (position: number): number => words[position]?.ids.length ?? 0;
   const sequences: TokenSequence[] = [];
   let next = 0;
@@ -47,6 +50,28 @@ export function wordSequences(
     for (first = next; first > 0 && shared + sizeOf(first - 1) <= sharedMax; first--) shared += sizeOf(first - 1);
   }
   return sequences;
+}
+
+function encodeWords(text: string, { encodePart, unknown, keepsTokens, joinsIdentifiers }: WordEncoder): EncodedWord[] {
+  if (!keepsTokens) return encodeWordsSeparately(text, encodePart);
+  const words = encodedWords(text, { encodePart, unknown });
+  return joinsIdentifiers ? joinWords(words, identifiersIn(text)) : words;
+}
+
+/** Merges the words of each span, and keeps their tokens. Both lists are in text order. */
+function joinWords(words: readonly EncodedWord[], spans: readonly TextWord[]): EncodedWord[] {
+  const joined: { start: number; end: number; ids: number[] }[] = [];
+  let next = 0;
+  for (const { start, end, ids } of words) {
+    while ((spans[next]?.end ?? Infinity) <= start) next++;
+    const last = joined.at(-1);
+    const continuesSpan = (spans[next]?.start ?? Infinity) < start;
+    if (last && continuesSpan && last.end === start) {
+      last.end = end;
+      for (const id of ids) last.ids.push(id);
+    } else joined.push({ start, end, ids: [...ids] });
+  }
+  return joined;
 }
 
 /** Matches a run of letters and digits, or any other single non-space character. */
@@ -67,11 +92,11 @@ function encodeWordsSeparately(text: string, encodePart: WordEncoder['encodePart
 /** Returns the words of the first sequence, which the model reads, with character offsets into the original text. */
 export function visibleWords(
   text: string,
-  { tokens, keepsTokens }: Pick<TextSettings, 'tokens' | 'keepsTokens'>,
+  { tokens, keepsTokens, joinsIdentifiers }: Pick<TextSettings, 'tokens' | 'keepsTokens' | 'joinsIdentifiers'>,
   { encodePart, ...others }: WordEncoder,
 ): Word[] {
-  const encoder = { ...others, encodePart: (part: string) => encodePart(normalizeNewlines(part)), keepsTokens };
-  const [first] = wordSequences(text, tokens, encoder);
+  const encoder = { ...others, encodePart: (part: string) => encodePart(normalizeNewlines(part)) };
+  const [first] = wordSequences(text, tokens, { ...encoder, keepsTokens, joinsIdentifiers });
   let [at, before] = [0, 0];
   return (first?.words ?? []).map(({ start, end, token }) => {
     const word = text.slice(start, end);

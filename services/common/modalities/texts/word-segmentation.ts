@@ -1,5 +1,5 @@
 // Word segmentation. A word is a run of letters and digits, or any other single non-space character. In scripts written
-// without spaces, each letter is a word.
+// without spaces, each letter is a word. NER also treats a whole identifier as one word.
 
 import type { TextWord } from '../../labels/label.ts';
 
@@ -12,6 +12,16 @@ const [endsInWord, beginsInWord] = [new RegExp(`${spaced}$`, 'v'), new RegExp(`^
 
 export function wordsIn(text: string): TextWord[] {
   return Array.from(text.matchAll(wordPattern), ({ 0: word, index }) => ({ start: index, end: index + word.length }));
+}
+
+const identifierCharacter = `[${spaced}_]`;
+const identifierPattern = new RegExp(`(?:(?<!${identifierCharacter})[@#])?${identifierCharacter}+`, 'gv');
+
+/** Finds the words that may consist of several: `@mention`, `#hashtag` and `user_name`. */
+export function identifiersIn(text: string): TextWord[] {
+  return Array.from(text.matchAll(identifierPattern))
+    .filter(([identifier]) => /[@#_]/.test(identifier))
+    .map(({ 0: identifier, index }) => ({ start: index, end: index + identifier.length }));
 }
 
 /** Returns whether an index is inside a word, so that no span can start or end there. */

@@ -1,6 +1,8 @@
 // Decodes per-token predictions to entity spans with character offsets.
 
+import type { GridSize } from '../../model/output-spec.ts';
 import { entitiesIn, typeName, typeOf } from './bio-tags.ts';
+import { decodeTags } from './decode-tags.ts';
 
 /** A word, and the position of the token that carries its prediction. */
 export interface Word {
@@ -25,12 +27,10 @@ export function decodeEntities(
   outputs: Float32Array,
   names: readonly string[],
   words: readonly Word[],
+  decoding?: GridSize['decoding'],
 ): PredictedEntity[] {
-  const best = words.map(({ token }) => {
-    const own = outputs.subarray(token * names.length, (token + 1) * names.length);
-    const tag = own.reduce((most, one, i) => (one > (own[most] as number) ? i : most), 0);
-    return { tag, probability: own[tag] as number };
-  });
+  const rows = words.map(({ token }) => outputs.subarray(token * names.length, (token + 1) * names.length));
+  const best = decodeTags(rows, decoding).map((tag, word) => ({ tag, probability: rows[word]?.[tag] as number }));
   return entitiesIn(best.map(({ tag }) => tag)).map(({ type, start, end }) => {
     const own = best.slice(start, end);
     const [first, last] = [words[start] as Word, words[end - 1] as Word];

@@ -12,18 +12,18 @@ import type { OutputSpec } from '../../model/output-spec.ts';
 import { none } from '../../text/number-text.ts';
 import type { Accumulator, EvaluationRequest, Expected, TestedSamples } from '../objective.ts';
 import { type Entity, entitiesIn, typeName } from './bio-tags.ts';
+import { decodeTags } from './decode-tags.ts';
 
 /** The three consecutive counts stored for each entity type. */
 const kinds = ['labelled', 'predicted', 'correct'] as const;
 
-export function entityAccumulator({ outputs: classes, isTest }: EvaluationRequest): Accumulator<Mask> {
+export function entityAccumulator({ outputs: classes, grid, isTest }: EvaluationRequest): Accumulator<Mask> {
   return {
     add(part, { sample, label: { classes: tags }, outputs }) {
       const positions = [...tags.keys()].filter((position) => tags[position] !== ignoreIndex);
       const truth = positions.map((position) => tags[position] as number);
-      const prediction = positions.map((position) =>
-        likeliest(outputs.subarray(position * classes, (position + 1) * classes)),
-      );
+      const rows = positions.map((position) => outputs.subarray(position * classes, (position + 1) * classes));
+      const prediction = decodeTags(rows, grid?.decoding);
       const correct = truth.filter((tag, i) => tag === prediction[i]).length;
       part.count('words', 0, correct);
       part.count('words', 1, truth.length - correct);
@@ -42,10 +42,6 @@ export function entityAccumulator({ outputs: classes, isTest }: EvaluationReques
 
 function keyOf({ type, start, end }: Entity): string {
   return `${type} ${start} ${end}`;
-}
-
-function likeliest(probabilities: Float32Array): number {
-  return probabilities.reduce((best, one, i) => (one > (probabilities[best] as number) ? i : best), 0);
 }
 
 export function entityProblem({ parts }: Evaluated__Output, { outputs, samples }: Expected): string | null {

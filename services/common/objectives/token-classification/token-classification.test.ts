@@ -66,9 +66,29 @@ test("an entity's confidence comes from its words, and a text's uncertainty from
   assert.deepEqual(answer('a', outputs, names, undecided).shown, [], 'of equally probable classes the first counts');
 });
 
+test('evaluation and prediction both use Viterbi decoding if the model has it', () => {
+  const outputs = [...[0, 0.6, 0, 0.4, 0], ...[0, 0, 0.1, 0, 0.9]];
+  const label = { kind: 'mask', width: 2, height: 1, classes: Uint8Array.from(numbersOf('B-PER I-PER')) } as const;
+  const words = [
+    { text: 'Jack', start: 0, end: 4, token: 0 },
+    { text: 'London', start: 5, end: 11, token: 1 },
+  ];
+  const resultsOf = (decoding) => {
+    const spec = { outputs: 5, scale, grid: { height: 1, width: 2, decoding } };
+    const { shown } = tokenClassification.predictions.format('a', Float32Array.from(outputs), names, {
+      ...spec,
+      words,
+    });
+    return [evaluated(tokenClassification, spec, [{ label, outputs }]).metrics.entityF1, shown.map(([text]) => text)];
+  };
+  assert.deepEqual(resultsOf('viterbi'), [1, ['PER: Jack London']]);
+  assert.deepEqual(resultsOf(undefined), [0, ['LOC: Jack', 'PER: London']]);
+});
+
 test('the NER output layer matches the token classifier of the transformers library', () => {
-  assert.deepEqual(tokenClassification.output({ names, values: [] }, { kind: 'crossEntropy' }), [
-    { kind: 'dense', units: 5, activation: 'softmax', useBias: true, deviation: 0.02 },
-  ]);
+  const layer = { kind: 'dense', units: 5, activation: 'softmax', useBias: true, deviation: 0.02 };
+  const outputOf = (defaults) => tokenClassification.output({ names, values: [] }, { kind: 'crossEntropy' }, defaults);
+  assert.deepEqual(outputOf(undefined), [{ ...layer, decoding: 'viterbi' }]);
+  assert.deepEqual(outputOf(3), [layer], 'runs of 0.3.0 keep their decoding');
   assert.deepEqual(typesIn(names), ['LOC', 'PER']);
 });

@@ -3,6 +3,7 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../../errors/thaw-error.ts';
+import { hasFourthDefaults } from '../../job/defaults-version.ts';
 import { ignoreIndex, type Mask } from '../../labels/label.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
 import { classLosses, lossesOfClasses, plainCrossEntropy } from '../classification/losses.ts';
@@ -26,7 +27,10 @@ export const tokenClassification: Objective<Mask> = {
     entityF1: { title: 'entity F1', better: 'more', shown: 'percent' },
     tokenAccuracy: { title: 'word accuracy', better: 'more', shown: 'percent' },
   },
-  output: ({ names }) => [{ kind: 'dense', units: names.length, activation: 'softmax', useBias: true, deviation }],
+  output({ names }, _loss, defaults) {
+    const layer = { kind: 'dense', units: names.length, activation: 'softmax', useBias: true, deviation } as const;
+    return [hasFourthDefaults({ defaults }) ? { ...layer, decoding: 'viterbi' } : layer];
+  },
   grid: { stride: 1, microBatch: 4, layers: ['dense', 'dropout', 'activation'], head: () => [] },
   linearProbe: { labeledPositions: ({ classes }) => [...classes.keys()].filter((at) => classes[at] !== ignoreIndex) },
   learning: {
@@ -48,7 +52,7 @@ export const tokenClassification: Objective<Mask> = {
     format(sample, outputs, names, context) {
       if (!outputs.every(Number.isFinite))
         throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
-      const entities = decodeEntities(outputs, names, context?.words ?? []);
+      const entities = decodeEntities(outputs, names, context?.words ?? [], context?.grid?.decoding);
       return {
         fields: { entities },
         shown: entities.map(({ class: name, text, score }) => [`${name}: ${text}`, score.toFixed(2)]),
@@ -59,7 +63,8 @@ export const tokenClassification: Objective<Mask> = {
       const uncertainties = words.map(({ token }) =>
         marginUncertainty(outputs.subarray(token * names.length, (token + 1) * names.length)),
       );
-      const label = { kind: 'entities', entities: decodeEntities(outputs, names, words) } as const;
+      const entities = decodeEntities(outputs, names, words, context?.grid?.decoding);
+      const label = { kind: 'entities', entities } as const;
       return { doubt: maxUncertainty(uncertainties), label };
     },
   },

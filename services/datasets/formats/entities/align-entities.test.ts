@@ -47,6 +47,11 @@ test('the warning about entities that end inside a word quotes at most three exa
   assert.match(said, /^4 entities .*inside a word, .*: 4 X, such as a:0 "x{40}", a:1 "y{40}…", a:2 "An"$/);
 });
 
+test('an entity that covers only part of a hashtag causes a warning', () => {
+  assert.match(placed([['in #Rome', [4, 8]]]).said, /^1 entity starts or ends inside a word, .* "Rome"$/);
+  assert.equal(placed([['in #Rome', [3, 8]]]).said, '');
+});
+
 test('an entity is reported as misaligned if its offsets are invalid or do not match its quoted text', () => {
   for (const [name, expected] of [
     [[-1, 3], / -1 to 3 .* 8 characters$/],

@@ -3,7 +3,7 @@
 // boundaries across all texts.
 
 import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
-import { isWithinWord } from '@thaw/common/modalities/texts/word-segmentation.ts';
+import { identifiersIn, isWithinWord } from '@thaw/common/modalities/texts/word-segmentation.ts';
 import {
   charactersIn,
   hasAmbiguousOffsets,
@@ -46,6 +46,9 @@ export class EntityAligner {
   align({ text, names }: ListedText, id: string): AlignedText {
     const plain = normalizeNewlines(text);
     const defaultConverter = offsetConverter(text, this.#counting, true);
+    const identifiers = identifiersIn(plain);
+    const splitsWord = (index: number): boolean =>
+      isWithinWord(plain, index) || identifiers.some(({ start, end }) => start < index && index < end);
     const found: AlignedEntity[] = [];
     for (const listed of names) {
       const span = spanOf(listed, defaultConverter, plain) ?? spanInAnyUnit(listed, text, plain);
@@ -56,7 +59,7 @@ export class EntityAligner {
         this.#blank.add(listed.classes[0], `${id} at ${listed.start}`);
         continue;
       }
-      if (isWithinWord(plain, span.start) || isWithinWord(plain, span.end)) {
+      if (splitsWord(span.start) || splitsWord(span.end)) {
         this.#within.add(listed.classes[0], `${id} ${quoted(shown)}`);
       }
       for (const name of listed.classes) found.push({ name, ...span });
