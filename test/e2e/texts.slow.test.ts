@@ -38,6 +38,9 @@ it('an NER model learns a synthetic task, with bitwise identical weights for 1 a
     entities.map(({ class: name, text }) => `${name} ${text}`),
     ['PER DAB', 'LOC ce7'],
   );
+  const stored = (name: string) => readFile(path.join(folder, 'names', name), 'utf8');
+  assert.match(await stored('model/graph.json'), /"decoding": ?"viterbi"/);
+  assert.match(await stored('preprocessing.json'), /"joinsIdentifiers": ?true/);
   const evaluated = await runThaw(['evaluate', 'names', 'names.jsonl', '--json'], { cwd: folder });
   assert.equal((JSON.parse(evaluated.stdout) as { readonly entityF1: number }).entityF1, 1);
 });

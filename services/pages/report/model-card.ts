@@ -75,6 +75,7 @@ export function modelCard(
     modalityOf(job.task).resizing(job.model.preprocessing),
     ...clipShapeLines(job),
     `The output is ${predictions.output}.`,
+    ...viterbiLines(job),
     ...(predictions.code ? ['', '```python', withThreshold(predictions.code, report).trimEnd(), '```'] : []),
     ...calibrationLines(report, job.output.formats),
     '',
@@ -108,6 +109,14 @@ function clipShapeLines({ task, model: { preprocessing } }: ResolvedJob): string
   if (segments === 1) return [];
   const [frames] = modalityOf(task).inputShape(preprocessing);
   return [`The input's time axis has ${frames} frames: \`segments\` x \`frames\` in \`preprocessing.json\`.`];
+}
+
+function viterbiLines({ model: { head } }: ResolvedJob): string[] {
+  if (!head.some((layer) => layer.kind === 'dense' && layer.decoding === 'viterbi')) return [];
+  return [
+    "The metrics use each word's first token, and Viterbi decoding of the most probable valid BIO sequence.",
+    'Punctuation separates words, except in `@mention`, `#hashtag` and `user_name`.',
+  ];
 }
 
 function withThreshold(code: string, { test: { operatingPoint } }: Report): string {

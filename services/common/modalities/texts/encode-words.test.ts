@@ -98,15 +98,15 @@ test('runs and models from older releases keep their word-by-word tokenization',
 });
 
 test('NER treats a mention, a hashtag or a name with underscores as one word, with unchanged tokens', () => {
-  const text = '@ada_l, see #Rome_2 and _x_ in C# at a@b.org or #北京 @ me';
+  const text = '@ada_l, see #Rome_2 and _x_ in C# at a@b.org or #北京 @ me ☀️#sun';
   const encoder = { encodePart: encoderOf(dividing), ends: [[], []] as const };
   const words = visibleWords(text, { tokens: 40, keepsTokens: true, joinsIdentifiers: true }, encoder);
   assert.equal(
     words.map((word) => word.text).join('|'),
-    '@ada_l|,|see|#Rome_2|and|_x_|in|C|#|at|a|@|b|.|org|or|#|北京|@|me',
+    '@ada_l|,|see|#Rome_2|and|_x_|in|C|#|at|a|@|b|.|org|or|#|北京|@|me|☀|#sun',
   );
-  const idsOf = (joinsIdentifiers) =>
-    wordSequences(text, 40, { ...encoder, keepsTokens: true, joinsIdentifiers })[0].ids;
+  const idsOf = (joinsIdentifiers: boolean) =>
+    wordSequences(text, 40, { ...encoder, keepsTokens: true, joinsIdentifiers })[0]?.ids;
   assert.deepEqual(idsOf(true), idsOf(false));
 });
 
@@ -116,18 +116,23 @@ test('a trained NER model keeps the word boundaries that it was trained with', a
   const [tokenizer, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
     path.join(folder, 'bert', name),
   );
-  const joins = async (settings, mayJoinIdentifiers) => {
+  const joins = async (settings: Omit<TextSettings, 'tokens'>, mayJoinIdentifiers?: boolean) => {
     const chunker = await openTextChunker({
-      ...{ settings: { tokens: 16, ...settings }, input: { tokens: 16 }, graph: { layers: [] }, mayJoinIdentifiers },
-      ...{ tokenizer: { tokenizer, config }, labels: 'entities', classes: [], areParts: false },
+      ...{
+        settings: { tokens: 16, ...settings },
+        input: { tokens: 16 },
+        graph: { layers: [] } as unknown as Graph,
+        mayJoinIdentifiers,
+      },
+      ...{ tokenizer: { tokenizer, config } as TokenizerFiles, labels: 'entities', classes: [], areParts: false },
       some: async function* () {},
     });
     return chunker.settings.joinsIdentifiers;
   };
   assert.deepEqual([await joins({}, true), await joins({}, false)], [true, undefined]);
-  const trained = { hasWords: true, keepsTokens: true };
+  const trained = { hasWords: true, keepsTokens: true } as const;
   assert.equal(await joins(trained, true), undefined);
-  assert.equal(await joins({ ...trained, joinsIdentifiers: true }, undefined), true);
+  assert.equal(await joins({ ...trained, joinsIdentifiers: true }), true);
 });
 
 test('word offsets refer to the original text', () => {

@@ -14,8 +14,8 @@ export function wordsIn(text: string): TextWord[] {
   return Array.from(text.matchAll(wordPattern), ({ 0: word, index }) => ({ start: index, end: index + word.length }));
 }
 
-const identifierCharacter = `[${spaced}_]`;
-const identifierPattern = new RegExp(`(?:(?<!${identifierCharacter})[@#])?${identifierCharacter}+`, 'gv');
+/** A prefix does not count after a letter or digit, as in an email address or in `C#7`. */
+const identifierPattern = new RegExp(`(?:(?<![[${spaced}_]--\\p{M}])[@#])?[${spaced}_]+`, 'gv');
 
 /** Finds the words that may consist of several: `@mention`, `#hashtag` and `user_name`. */
 export function identifiersIn(text: string): TextWord[] {

@@ -73,22 +73,26 @@ test('evaluation and prediction both use Viterbi decoding if the model has it', 
     { text: 'Jack', start: 0, end: 4, token: 0 },
     { text: 'London', start: 5, end: 11, token: 1 },
   ];
-  const resultsOf = (decoding) => {
-    const spec = { outputs: 5, scale, grid: { height: 1, width: 2, decoding } };
+  const resultsOf = (decoding?: 'viterbi') => {
+    const size = { width: 2, height: 1 };
+    const spec = { outputs: 5, scale, grid: { ...size, ...(decoding && { decoding }) } };
     const { shown } = tokenClassification.predictions.format('a', Float32Array.from(outputs), names, {
       ...spec,
+      size,
+      placement: { ...size, map: identityAffine },
       words,
     });
     return [evaluated(tokenClassification, spec, [{ label, outputs }]).metrics.entityF1, shown.map(([text]) => text)];
   };
   assert.deepEqual(resultsOf('viterbi'), [1, ['PER: Jack London']]);
-  assert.deepEqual(resultsOf(undefined), [0, ['LOC: Jack', 'PER: London']]);
+  assert.deepEqual(resultsOf(), [0, ['LOC: Jack', 'PER: London']]);
 });
 
 test('the NER output layer matches the token classifier of the transformers library', () => {
   const layer = { kind: 'dense', units: 5, activation: 'softmax', useBias: true, deviation: 0.02 };
-  const outputOf = (defaults) => tokenClassification.output({ names, values: [] }, { kind: 'crossEntropy' }, defaults);
-  assert.deepEqual(outputOf(undefined), [{ ...layer, decoding: 'viterbi' }]);
-  assert.deepEqual(outputOf(3), [layer], 'runs of 0.3.0 keep their decoding');
+  const outputOf = (mayUseViterbi: boolean) =>
+    tokenClassification.output({ names, values: [] }, { kind: 'crossEntropy' }, { mayUseViterbi });
+  assert.deepEqual(outputOf(true), [{ ...layer, decoding: 'viterbi' }]);
+  assert.deepEqual(outputOf(false), [layer], 'runs of 0.3.0 keep their decoding');
   assert.deepEqual(typesIn(names), ['LOC', 'PER']);
 });

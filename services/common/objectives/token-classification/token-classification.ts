@@ -3,7 +3,6 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '../../errors/thaw-error.ts';
-import { hasFourthDefaults } from '../../job/defaults-version.ts';
 import { ignoreIndex, type Mask } from '../../labels/label.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
 import { classLosses, lossesOfClasses, plainCrossEntropy } from '../classification/losses.ts';
@@ -27,9 +26,9 @@ export const tokenClassification: Objective<Mask> = {
     entityF1: { title: 'entity F1', better: 'more', shown: 'percent' },
     tokenAccuracy: { title: 'word accuracy', better: 'more', shown: 'percent' },
   },
-  output({ names }, _loss, defaults) {
+  output({ names }, _loss, options) {
     const layer = { kind: 'dense', units: names.length, activation: 'softmax', useBias: true, deviation } as const;
-    return [hasFourthDefaults({ defaults }) ? { ...layer, decoding: 'viterbi' } : layer];
+    return [options?.mayUseViterbi ? { ...layer, decoding: 'viterbi' } : layer];
   },
   grid: { stride: 1, microBatch: 4, layers: ['dense', 'dropout', 'activation'], head: () => [] },
   linearProbe: { labeledPositions: ({ classes }) => [...classes.keys()].filter((at) => classes[at] !== ignoreIndex) },

@@ -21,6 +21,16 @@ test('CoNLL export tags the first word of an entity with B- and the following wo
   assert.equal(written(conllWriter, ['PER', 'LOC']), '🙂\tO\nAda\tB-PER\nLovelace\tI-PER\nRome\tB-LOC\n\n');
 });
 
+test('CoNLL export keeps a mention or hashtag on one line, unless an entity covers only part of it', () => {
+  const entities = [
+    { class: 'PER', text: '@ada_l', score: 1, start: 0, end: 6 },
+    { class: 'LOC', text: 'Rome', score: 1, start: 14, end: 18 },
+  ];
+  const sample = { name: 'a', doubt: 0, texts: ['@ada_l #trip #Rome'], label: { kind: 'entities', entities } } as const;
+  const [file] = conllWriter.write([sample], { model: 'm', classes: ['PER', 'LOC'] });
+  assert.equal(file?.content, '@ada_l\tB-PER\n#trip\tO\n#\tO\nRome\tB-LOC\n\n');
+});
+
 test('an entity class that contains a space can be exported to Doccano but not to CoNLL', () => {
   const classes = ['PER', 'old town'] as const;
   assert.throws(() => written(conllWriter, classes), {

@@ -1,7 +1,7 @@
 // Writes texts with predicted entities, as Doccano JSONL or in CoNLL format.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { wordsIn } from '@thaw/common/modalities/texts/word-segmentation.ts';
+import { identifiersIn, wordsIn } from '@thaw/common/modalities/texts/word-segmentation.ts';
 import { offsetConverter } from '@thaw/common/text/characters.ts';
 import { type LabelWriter, labelOf, type SuggestedSample } from '../label-writer.ts';
 
@@ -33,10 +33,16 @@ export const conllWriter: LabelWriter = {
   },
 };
 
-/** Returns one line per word, with its BIO tag. */
+/** Returns one line per word, with its BIO tag. An identifier is one word, unless an entity starts or ends inside it. */
 function taggedWords(sample: SuggestedSample): string[] {
   const { text, names } = entitiesIn(sample);
-  return wordsIn(text).map(({ start, end }) => {
+  const boundaries = names.flatMap(({ start, end }) => [start, end]);
+  const identifiers = identifiersIn(text).filter(({ start, end }) => !boundaries.some((at) => start < at && at < end));
+  const others = wordsIn(text).filter(
+    (word) => !identifiers.some(({ start, end }) => start <= word.start && word.start < end),
+  );
+  const words = [...identifiers, ...others].sort((a, b) => a.start - b.start);
+  return words.map(({ start, end }) => {
     const entity = names.find((name) => start < name.end && end > name.start);
     const tag = entity ? `${entity.start >= start ? 'B' : 'I'}-${entity.name}` : 'O';
     return `${text.slice(start, end)}\t${tag}\n`;
