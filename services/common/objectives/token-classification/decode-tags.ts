@@ -1,6 +1,7 @@
 // Chooses one BIO tag per word from the model's probabilities.
 
 import type { GridSize } from '../../model/output-spec.ts';
+import { argmax } from '../classification/argmax.ts';
 import { tagOf, typeOf } from './bio-tags.ts';
 
 /** Keeps a probability that underflowed to 0 from making all sequences equally unlikely. */
@@ -41,10 +42,4 @@ const logOf = (probability: number): number => Math.log(Math.max(probability, pr
 function bestOfEntity(scores: readonly number[], inside: number): number {
   const begin = tagOf(typeOf(inside), true);
   return (scores[inside] as number) > (scores[begin] as number) ? inside : begin;
-}
-
-function argmax(values: ArrayLike<number>): number {
-  let best = 0;
-  for (let i = 1; i < values.length; i++) if ((values[i] as number) > (values[best] as number)) best = i;
-  return best;
 }
