@@ -10,7 +10,7 @@ import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 
 /** Node.js, TensorFlow and its compilers, and 0.3 GB for NVIDIA's libraries, which the null driver does not load. */
 const processBytes = 1.1e9;
-/** The larger graphs of a stage that trains layers of the backbone. */
+/** Additional memory for the compiled graphs of a stage that trains the backbone. */
 const backboneGraphBytes = 0.15e9;
 /** Gradient-sized vectors: the state's values, the engine's, and the determinism check's, with their pinned buffers. */
 const trainableCopies = 5;

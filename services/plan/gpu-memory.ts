@@ -35,7 +35,7 @@ export function gpuMemoryBytes(prepared: PreparedJob, planned: PreparedStage): n
   const shareOf = chunkShares(prepared.job.task, graph);
   const inference = (paths: readonly string[]) => floatBytes * blockSizeOf(graph) * largestLive(graph, paths, shareOf);
   const suffix = graph.layers.filter(({ path }) => partition.suffix.includes(path));
-  // The backward pass begins with all saved activations, and has a gradient for each tensor that it is working on.
+  // The backward pass holds the saved activations, and the gradients of the activations that are live at once.
   const sampleFloats = savedFloats(graph, suffix, planned) + largestLive(graph, partition.suffix, shareOf);
   const activations = floatBytes * stage.microBatch * sampleFloats;
   const { vectors, waiting, update } = stepVectorBytes(prepared, planned, gradient);

@@ -14,10 +14,10 @@ export function wordsIn(text: string): TextWord[] {
   return Array.from(text.matchAll(wordPattern), ({ 0: word, index }) => ({ start: index, end: index + word.length }));
 }
 
-/** A prefix does not count after a letter or digit, as in an email address or in `C#7`. */
+/** `@` and `#` do not start an identifier after a letter or digit, as in an email address or in `C#7`. */
 const identifierPattern = new RegExp(`(?:(?<![[${spaced}_]--\\p{M}])[@#])?[${spaced}_]+`, 'gv');
 
-/** Finds the words that may consist of several: `@mention`, `#hashtag` and `user_name`. */
+/** Returns the spans of mentions, hashtags and names with underscores, which wordsIn() splits at punctuation. */
 export function identifiersIn(text: string): TextWord[] {
   return Array.from(text.matchAll(identifierPattern))
     .filter(([identifier]) => /[@#_]/.test(identifier))
