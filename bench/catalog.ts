@@ -56,9 +56,10 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     'text-accuracy': {
       summary: 'Text tasks with few labels vs. transformers',
-      note: 'Takes 70 minutes of CPU time.',
+      note: 'Takes 70 minutes of CPU time. Results accumulate.',
       options: { cases: 'classes-200,classes-2000,ner,answers,pairs', passes: '3 (seeds)' },
       load: async () => (await import('./text/text-accuracy.ts')).benchTextAccuracy,
+      accumulates: true,
     },
     rcnn: {
       summary: 'Instance masks and keypoints vs. torchvision',
@@ -85,6 +86,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     'time-to-result': {
       summary: 'A whole staged job vs. PyTorch DDP',
+      note: 'VGG16 takes 25 minutes or more. Results accumulate.',
       options: {
         images: '256',
         networks: 'vgg16,mobilenetV2',
@@ -93,6 +95,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
         workers: '1 (DataLoader processes per PyTorch process)',
       },
       load: async () => (await import('./images/time-to-result.ts')).benchTimeToResult,
+      accumulates: true,
     },
     texts: {
       summary: 'Steps and epochs of distilgpt2 vs. PyTorch',

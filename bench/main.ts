@@ -1,10 +1,9 @@
 // `npm run bench -- NAME [options]`: runs one benchmark and writes bench/results/NAME.json.
 
 import path from 'node:path';
-import packageFile from '../package.json' with { type: 'json' };
 import { parseCommand } from './command-line.ts';
 import { UsageError } from './harness/benchmark.ts';
-import { resultFile, writeResults } from './harness/result-file.ts';
+import { currentOrigin, resultFile, writeResults } from './harness/result-file.ts';
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
@@ -25,7 +24,7 @@ async function main(args: readonly string[]): Promise<void> {
   if (entry.accumulates) return print(`written to ${path.relative(process.cwd(), resultFile(name))}`);
   const file = await writeResults(name + (entry.fileSuffix?.(options) ?? ''), {
     benchmark: name,
-    version: packageFile.version,
+    ...currentOrigin(),
     // The docs show these options, so they must not contain a local path.
     options: { ...options, folder: options.folder && 'FOLDER' },
     results,

@@ -4,47 +4,79 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import packageFile from '../../package.json' with { type: 'json' };
 import { repositoryRoot } from '../../services/setup/locations.mjs';
 import type { BenchmarkOptions } from './benchmark.ts';
 
-interface Contents {
-  readonly benchmark: string;
-  /** Thaw's version. Absent if the results come from several versions. */
+interface Machine {
+  readonly cpu: string;
+  readonly cores: number;
+  readonly node: string;
+}
+
+/** The version of Thaw and the machine that produced a measurement. */
+interface Origin {
   readonly version?: string | undefined;
+  readonly machine: Machine;
+}
+
+/** A result has the file's origin unless it has its own. A file with results of several versions has no version. */
+export interface ResultFile<Result = object> extends Origin {
+  readonly benchmark: string;
   readonly options: BenchmarkOptions;
-  readonly results: readonly object[];
+  readonly results: readonly (Result & { readonly version?: string | undefined; readonly measuredOn?: Machine })[];
 }
 
 export const resultFile = (name: string): string => path.join(repositoryRoot, 'bench', 'results', `${name}.json`);
 
+export const currentOrigin = (): Origin => ({
+  version: packageFile.version,
+  machine: { cpu: os.cpus()[0]?.model ?? 'unknown', cores: os.availableParallelism(), node: process.version },
+});
+
 /** Returns the file's path. */
-export async function writeResults(name: string, { benchmark, version, options, results }: Contents): Promise<string> {
-  const machine = { cpu: os.cpus()[0]?.model ?? 'unknown', cores: os.availableParallelism(), node: process.version };
+export async function writeResults(name: string, contents: ResultFile): Promise<string> {
   const file = resultFile(name);
   await mkdir(path.dirname(file), { recursive: true });
-  await writeFile(file, `${JSON.stringify({ benchmark, version, machine, options, results }, null, 2)}\n`);
+  await writeFile(file, `${JSON.stringify(contents, null, 2)}\n`);
   return file;
 }
 
-/** Adds a result and Thaw's version to a benchmark's file, in place of an earlier one with the same values of `keys`. */
+/** Adds a result to a benchmark's file, in place of an earlier one with the same values of `keys`. */
 export async function saveResult<Result extends object>(
   name: string,
   result: Result,
   keys: readonly (keyof Result)[],
 ): Promise<void> {
-  const { version } = packageFile;
-  const saved = await readResults<Result & Pick<Contents, 'version'>>(name);
-  const others = saved.filter((other) => keys.some((key) => other[key] !== result[key]));
-  await writeResults(name, {
-    benchmark: name,
-    version: others.every((other) => other.version === version) ? version : undefined,
+  await writeResults(name, withResult(await readResultFile<Result>(name), result, keys, currentOrigin()));
+}
+
+/** The other results keep their order and their origin. */
+export function withResult<Result extends object>(
+  file: ResultFile<Result>,
+  result: Result,
+  keys: readonly (keyof Result)[],
+  { version, machine }: Origin,
+): ResultFile<Result> {
+  const added = { ...result, version, ...(isDeepStrictEqual(machine, file.machine) ? {} : { measuredOn: machine }) };
+  const saved = file.results.map((other) => ({ ...other, version: other.version ?? file.version }));
+  const index = saved.findIndex((other) => keys.every((key) => other[key] === result[key]));
+  const results = index < 0 ? [...saved, added] : saved.with(index, added);
+  return {
+    benchmark: file.benchmark,
+    version: results.every((other) => other.version === version) ? version : undefined,
+    machine: file.machine,
     options: {},
-    results: [...others, { ...result, version }],
-  });
+    results,
+  };
 }
 
 export async function readResults<Result>(name: string): Promise<Result[]> {
-  if (!existsSync(resultFile(name))) return [];
-  return (JSON.parse(await readFile(resultFile(name), 'utf8')) as { results: Result[] }).results;
+  return [...(await readResultFile<Result>(name)).results];
+}
+
+async function readResultFile<Result>(name: string): Promise<ResultFile<Result>> {
+  if (!existsSync(resultFile(name))) return { benchmark: name, ...currentOrigin(), options: {}, results: [] };
+  return JSON.parse(await readFile(resultFile(name), 'utf8')) as ResultFile<Result>;
 }

@@ -8,6 +8,7 @@ import type { Python } from '../../test/support/python.ts';
 import { torchPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, chosenCases, inFolder, type Print } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
+import { readResults, saveResult } from '../harness/result-file.ts';
 import { timedRun } from '../harness/thaw-run.ts';
 import { type BenchStage, type NetworkName, weightsFile, writeBenchJob } from './bench-job.ts';
 import { writeImages } from './synthetic-images.ts';
@@ -38,16 +39,15 @@ export async function benchTimeToResult(options: BenchmarkOptions, print: Print)
   const python = await requirePython(torchPython());
   const { images = 256 } = options;
   const chosen = chosenCases(casesOf(options), options);
-  const results: TimeToResult[] = [];
   print('model          size  images   PyTorch s    Thaw s   Thaw / PyTorch   accuracy: PyTorch    Thaw');
   for (const one of chosen) {
     await inFolder(async (folder) => {
       const result = await measure(folder, one, { images, workers: options.workers ?? 1, python });
       print(lineOf(result));
-      results.push(result);
+      await saveResult('time-to-result', result, ['network', 'size']);
     });
   }
-  return results;
+  return readResults('time-to-result');
 }
 
 function casesOf({ epochs }: BenchmarkOptions): Case[] {

@@ -7,6 +7,7 @@ import { reportIn } from '../../test/support/determinism.ts';
 import { textPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print, reportFailure } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
+import { readResults, saveResult } from '../harness/result-file.ts';
 import { meanOf, percentage } from '../harness/statistics.ts';
 import { runCommand, testMetric } from '../harness/thaw-run.ts';
 import { type AccuracyCase, accuracyCases } from './accuracy-cases.ts';
@@ -35,16 +36,15 @@ export async function benchTextAccuracy(
   print: Print,
 ): Promise<AccuracyResult[]> {
   const seeds = Array.from({ length: passes }, (_, i) => i + 1);
-  const results: AccuracyResult[] = [];
   for (const [name, one] of namedCases(accuracyCases, cases)) {
     const result = await inFolder((folder) => compare(folder, one, seeds));
     const [thaw, transformers] = [meanOf(result.thaw), meanOf(result.transformers)];
     print(`${name}: Thaw ${percentage(thaw)}%, transformers ${percentage(transformers)}%`);
     if (Math.abs(thaw - transformers) > differenceMax)
       reportFailure(`${name}: the means differ by more than ${percentage(differenceMax)} points`);
-    results.push(result);
+    await saveResult('text-accuracy', result, ['title', 'samples']);
   }
-  return results;
+  return readResults('text-accuracy');
 }
 
 async function compare(folder: string, one: AccuracyCase, seeds: readonly number[]): Promise<AccuracyResult> {

@@ -6,7 +6,7 @@ import path from 'node:path';
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
 import type { ProductsResult } from '../../../bench/engine/products.ts';
 import type { Start } from '../../../bench/engine/start.ts';
-import type { BenchmarkOptions } from '../../../bench/harness/benchmark.ts';
+import type { ResultFile } from '../../../bench/harness/result-file.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
 import type { ForgettingResult } from '../../../bench/images/forgetting.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
@@ -20,13 +20,7 @@ import { monitoringTable } from './monitoring-table.ts';
 import { briefEventsTable, qualityTable, unfreezingTable } from './quality-tables.ts';
 import { type Summary, summaries } from './summary-tables.ts';
 
-interface BenchmarkFile {
-  readonly benchmark: string;
-  readonly version?: string;
-  readonly machine: { readonly cpu: string; readonly cores: number };
-  readonly options: BenchmarkOptions;
-  readonly results: readonly never[];
-}
+type BenchmarkFile = ResultFile<never>;
 
 const folder = path.join('bench', 'results');
 
@@ -152,13 +146,15 @@ async function summaryText(root: string, { header, parts }: Summary): Promise<st
 function sourcesText(files: readonly BenchmarkFile[]): string {
   const command = ({ benchmark, options }: BenchmarkFile): string =>
     `\`${['npm run bench --', benchmark, ...Object.entries(options).map(optionText)].join(' ')}\``;
-  const machines = rowsByGroup(
-    files,
-    ({ machine, version }) =>
-      `${version ? `Thaw ${version} on ` : ''}${machine.cores} cores (${machine.cpu.replace(/\(R\)| Processor/g, '')})`,
-    (machine, all) => [...all.map(command), machine],
-  );
-  return `${machines.map((words) => words.join(', ')).join('; ')}\n`;
+  const origins = rowsByGroup(files, originText, (origin, all) => [...all.map(command), origin]);
+  return `${origins.map((words) => words.join(', ')).join('; ')}\n`;
+}
+
+function originText({ version, machine, results }: ResultFile): string {
+  const machines = results
+    .map((result) => result.measuredOn ?? machine)
+    .map(({ cores, cpu }) => `${cores} cores (${cpu.replace(/\(R\)| Processor/g, '')})`);
+  return `${version ? `Thaw ${version} on ` : ''}${[...new Set(machines)].join(' and ')}`;
 }
 
 /** Returns the README's table. */
