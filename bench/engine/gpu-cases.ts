@@ -26,7 +26,8 @@ interface Unit {
 
 export const shards = 8;
 const imageBytes = 224 * 224 * 3;
-const clipBytes = 8 * 112 * 112 * 3;
+/** The default sampling takes three segments from a video of ten seconds. */
+const clipBytes = 3 * 8 * 112 * 112 * 3;
 const textBytes = 128 * 4;
 const featureBytes = 2048 * 4;
 const smollmVocabulary = 49_152;
@@ -89,6 +90,6 @@ export const gpuCases = {
       stages: head(8, 1),
     },
     isTimed: true,
-    units: [block('V-JEPA 2 frozen, 8 clips', 8 * clipBytes)],
+    units: [block('V-JEPA 2 frozen, 4 clips', 4 * clipBytes)],
   },
 } satisfies Record<string, GpuCase>;

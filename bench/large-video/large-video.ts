@@ -37,7 +37,7 @@ const simulatedGpu = (slowdown: number): NodeJS.ProcessEnv => ({
 
 const cases: Readonly<Record<string, Case>> = {
   async speedup(measure, setup, { members = [1, 4, 8] }) {
-    const slowed = { ...setup, gpu: simulatedGpu(2500) };
+    const slowed = { ...setup, gpu: simulatedGpu(750) };
     const planned = await plannedSeconds(slowed);
     for (const replicas of members) await measure('speedup', slowed, { replicas }, planned.get(replicas));
   },
@@ -47,7 +47,7 @@ const cases: Readonly<Record<string, Case>> = {
   async elastic(measure, setup) {
     const { workspace } = await measure(
       'scaled',
-      { ...setup, gpu: simulatedGpu(400) },
+      { ...setup, gpu: simulatedGpu(120) },
       { replicas: 1, disturb: scaleAndKill },
     );
     // Another learning rate keeps the job from reusing the first one's trained stage.
@@ -89,6 +89,8 @@ export function benchLargeVideo(options: BenchmarkOptions, print: Print): Promis
       gpu: simulatedGpu(1),
       clips: options.images ?? 4000,
       classes: 40,
+      // As in Kinetics. V-JEPA 2 samples three segments of such a clip.
+      clipSeconds: 10,
       clipBytes: 1e6,
       latencyMilliseconds: 60,
     };

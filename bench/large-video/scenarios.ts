@@ -22,6 +22,8 @@ export interface Setup extends Omit<BucketOptions, 'videos'> {
   readonly model: object;
   /** The null driver's settings; absent for CPU trainers. */
   readonly gpu?: NodeJS.ProcessEnv;
+  /** The duration of each clip, which determines the default number of segments. By default 3, for one segment. */
+  readonly clipSeconds?: number;
   /** Extra seconds that a trainer's decoder takes for each video. */
   readonly decodeSeconds?: number;
 }
@@ -59,7 +61,7 @@ async function withBucket<T>(setup: Setup, work: (bucket: SimulatedBucket) => Pr
   // One video more than there are classes gives the clips of a class different contents.
   for (let i = 0; i <= setup.classes; i++) {
     const file = path.join(setup.folder, 'clip.mp4');
-    const source = `testsrc2=s=128x112:r=4:d=3,hue=h=${(360 * i) / (setup.classes + 1)}`;
+    const source = `testsrc2=s=128x112:r=4:d=${setup.clipSeconds ?? 3},hue=h=${(360 * i) / (setup.classes + 1)}`;
     await ffmpeg(['-y', '-f', 'lavfi', '-i', source, '-pix_fmt', 'yuv420p', '-movflags', '+faststart', file]);
     videos.push(await readFile(file));
   }

@@ -49,12 +49,25 @@ def entities_in(tags):
     return found
 
 
+def viterbi(logits, tags):
+    """The most probable sequence in which every I- tag continues an entity of its type, which is how Thaw decodes."""
+    best = {"O": (0.0, [])}
+    for word in logits:
+        before, best = best, {}
+        for tag, logit in zip(tags, word):
+            allowed = [one for last, one in before.items() if not tag.startswith("I-") or last[2:] == tag[2:]]
+            if allowed:
+                score, sequence = max(allowed)
+                best[tag] = (score + float(logit), [*sequence, tag])
+    return max(best.values())[1]
+
+
 def f1(answers, rows, tags):
     labelled = found = right = 0
     for answer, row in zip(answers, rows):
         positions = [position for position, label in enumerate(row["labels"]) if label != -100]
         truth = entities_in([tags[row["labels"][position]] for position in positions])
-        named = entities_in([tags[int(answer[position].argmax())] for position in positions])
+        named = entities_in(viterbi(answer[positions], tags))
         labelled, found, right = labelled + len(truth), found + len(named), right + len(truth & named)
     return 2 * right / (labelled + found)
 
