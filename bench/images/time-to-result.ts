@@ -44,7 +44,7 @@ export async function benchTimeToResult(options: BenchmarkOptions, print: Print)
     await inFolder(async (folder) => {
       const result = await measure(folder, one, { images, workers: options.workers ?? 1, python });
       print(lineOf(result));
-      await saveResult('time-to-result', result, ['network', 'size']);
+      await saveResult('time-to-result', { ...result, options }, ['network', 'size']);
     });
   }
   return readResults('time-to-result');
