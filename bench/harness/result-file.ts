@@ -21,7 +21,7 @@ interface Origin {
   readonly machine: Machine;
 }
 
-/** A result has the file's origin unless it has its own. A file with results of several versions has no version. */
+/** A result's `version` and `measuredOn` override the file's. A file with mixed versions omits `version`. */
 export interface ResultFile<Result = object> extends Origin {
   readonly benchmark: string;
   readonly options: BenchmarkOptions;
@@ -52,7 +52,7 @@ export async function saveResult<Result extends object>(
   await writeResults(name, withResult(await readResultFile<Result>(name), result, keys, currentOrigin()));
 }
 
-/** The other results keep their order and their origin. */
+/** Returns the file with one result added or replaced. The other results keep their order, version and machine. */
 export function withResult<Result extends object>(
   file: ResultFile<Result>,
   result: Result,

@@ -89,7 +89,7 @@ export function benchLargeVideo(options: BenchmarkOptions, print: Print): Promis
       gpu: simulatedGpu(1),
       clips: options.images ?? 4000,
       classes: 40,
-      // As in Kinetics. V-JEPA 2 samples three segments of such a clip.
+      // Kinetics clips have this duration. V-JEPA 2 samples three segments of such a clip.
       clipSeconds: 10,
       clipBytes: 1e6,
       latencyMilliseconds: 60,
