@@ -82,6 +82,17 @@ test("the data sanity check reads only a clip's own bytes from a tar, not the wh
   assert.deepEqual(found, ['a 1.5-2 0.tar 512+7']);
 });
 
+test('the data sanity check downloads a sample once, however many checks read it', async (context) => {
+  const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
+  const train = { ids: ['a'], paths: ['a.png'], labels: [0], byteLengths: [1] };
+  const read = context.mock.fn(async () => Buffer.from('a'));
+  const found = await sampleWarnings(
+    { warnings: (_, samples) => Promise.all([...samples, ...samples].map(async (one) => String(await one.read()))) },
+    { sets: { train, validation: none, test: none }, root: '/', remote: { read } },
+  );
+  assert.deepEqual([found, read.mock.callCount()], [['a', 'a'], 1]);
+});
+
 test('a dataset that passed the sanity check is checked again only after the data or settings change', async (context) => {
   const seen = { cacheDirectory: await temporaryFolder(context), data: digestOf('data'), settings: { side: 8 } };
   const isLookedAt = async (changes: object, warnings: string[] = []): Promise<boolean> => {

@@ -33,7 +33,7 @@ export async function inspectUnlessPassed(
   { cacheDirectory, keepsDigests: keeps, data, settings }: InspectionKey,
   inspect: () => Promise<string[]>,
 ): Promise<string[]> {
-  const findings = new DigestCache({ cacheDirectory, name: 'sound-samples-1', keeps });
+  const findings = new DigestCache({ cacheDirectory, name: 'sound-samples-2', keeps });
   const key = findings.keyOf({ data, settings });
   if (findings.find(key)) return [];
   const warnings = await inspect();
@@ -57,12 +57,18 @@ export async function sampleWarnings(
     const samples = chosen.map((row) => ({
       id: ids.at(row) as string,
       timeRange: timeRangeOf(sets[set], row),
-      read: () => {
+      read: once(() => {
         const sample = { ...sampleFile({ sets }, root, { set, index: row }), content: undefined };
         return remote ? remote.read({ ...sample, path: paths.at(row) as string }) : readSampleFile(sample);
-      },
+      }),
     }));
     found.push(...(await warnings(set, samples)));
   }
   return found;
+}
+
+/** Lets several checks share one download. */
+function once(read: () => Promise<Uint8Array>): () => Promise<Uint8Array> {
+  let bytes: Promise<Uint8Array> | undefined;
+  return () => (bytes ??= read());
 }

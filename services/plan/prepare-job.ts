@@ -38,6 +38,7 @@ import { defaultFormats } from '@thaw/models/require-formats.ts';
 import { pretrainedOutputs } from '@thaw/models/sources/pretrained-head.ts';
 import { buildTrainableModel, type TrainableModel } from './build-model.ts';
 import { type SamplingOptions, samplingWarnings, typicalSeconds } from './clip-sampling.ts';
+import { centerCropOf, cropWarnings } from './crop-warnings.ts';
 import { withDetectionDefaults } from './detection-defaults.ts';
 import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
 import { jobWarnings } from './job-warnings.ts';
@@ -268,14 +269,18 @@ function inspectSamples(
 ): Promise<string[]> {
   const { preprocessing } = job.model;
   const modality = modalityOf(job.task);
+  const crop = centerCropOf(job);
   const inspector: Pick<typeof modality, 'warnings'> = {
-    warnings: (set, samples) => modality.warnings(set, samples, preprocessing),
+    warnings: async (set, samples) => [
+      ...(await modality.warnings(set, samples, preprocessing)),
+      ...(crop && set === 'train' ? await cropWarnings(crop, modality, samples) : []),
+    ],
   };
   const inspectionKey = {
     cacheDirectory,
     keepsDigests,
     data: manifest.digest,
-    settings: { task: job.task, preprocessing },
+    settings: { task: job.task, preprocessing, crop },
   };
   return inspectUnlessPassed(inspectionKey, () => sampleWarnings(inspector, { sets: manifest.sets, root, remote }));
 }

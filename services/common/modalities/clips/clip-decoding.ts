@@ -51,6 +51,12 @@ export class ClipDecoding {
     this.timelines = new TimelineCache(shells);
   }
 
+  /** Returns a frame's width / height as a player shows it, or null for an unreadable video. */
+  async aspectRatio(video: Content): Promise<number | null> {
+    const header = await this.#header(video).catch(() => null);
+    return header?.aspectRatio ?? null;
+  }
+
   async #measure(video: Content): Promise<FileSeconds> {
     if (isFrameFolder(video)) return frameVideoSeconds((await listFrames(video)).length);
     const stated = (await isStreamRecording(video)) ? null : statedSeconds(await this.#header(video));

@@ -56,6 +56,7 @@ export const clipModality = {
     const seconds = await (await import('./clip-decoding.ts')).clipDecoding.fileSeconds(file);
     return typeof seconds === 'number' ? seconds : null;
   },
+  aspectRatioOf: async (bytes) => (await import('./clip-decoding.ts')).clipDecoding.aspectRatio(bytes),
   sourceOf: videoOfClip,
   fields: { input: clipInputSchema, augment: clipAugmentations },
   problems: (spec) => [...imageProblems(spec), ...samplingProblems(spec.input)],

@@ -58,6 +58,8 @@ export interface VideoHeader {
   /** The first timestamp, in seconds. */
   readonly start: number;
   readonly videoStreams: number;
+  /** Width / height of the first video stream as a player shows it; absent if the header has no frame size. */
+  readonly aspectRatio?: number;
 }
 
 /** Parses the header of a run's first input. Throws BadSample if there is no video stream. */
@@ -68,7 +70,20 @@ export function headerOf(stderr: string): VideoHeader {
   const [, hours, minutes, seconds] = /^\[info\] +Duration: (\d+):(\d+):([\d.]+)/m.exec(stderr) ?? [];
   const [, start = 0] = /^\[info\] +Duration: [^,]*, start: (-?[\d.]+)/m.exec(stderr) ?? [];
   const duration = hours === undefined ? null : Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds);
-  return { format, seconds: duration, start: Number(start), videoStreams };
+  const aspectRatio = displayAspectRatio(stderr);
+  return { format, seconds: duration, start: Number(start), videoStreams, ...(aspectRatio > 0 && { aspectRatio }) };
+}
+
+/** Applies the pixel aspect ratio and the rotation to the first video stream's size. Returns NaN if it has no size. */
+function displayAspectRatio(stderr: string): number {
+  const [stream = ''] = videoStreamsOf(stderr);
+  // The container's ratio follows the codec's, and overrides it.
+  const stated = [...stream.matchAll(/\bDAR ([1-9]\d*):([1-9]\d*)/g)].at(-1);
+  const [, width, height] = stated ?? /, ([1-9]\d*)x([1-9]\d*)/.exec(stream) ?? [];
+  const [details = ''] = stderr.slice(stderr.indexOf(stream) + stream.length).split(/^\[info\] +Stream /m, 1);
+  const [, degrees = 0] = /: rotation of (-?[\d.]+) degrees/.exec(details) ?? [];
+  const isSideways = Math.abs(Math.round(Number(degrees))) % 180 === 90;
+  return isSideways ? Number(height) / Number(width) : Number(width) / Number(height);
 }
 
 /** Splits a log into the descriptions of its inputs. */

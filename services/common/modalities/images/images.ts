@@ -58,6 +58,10 @@ export const imageModality: Modality<ImageTypes> = {
   coordinateTransformer: ({ settings, augment }) => imageTransformer(settings, augment),
   gridInput,
   sizeOf: async (file) => (await import('./decoding/image-size.ts')).imageSize(file),
+  async aspectRatioOf(bytes) {
+    const size = await (await import('./decoding/image-size.ts')).imageSize(bytes);
+    return size && size.width / size.height;
+  },
   open: async (samples) => (await import('./open-reader.ts')).openImageReader(samples),
   openCheck: async () => (await import('./open-reader.ts')).imageCheck,
   warnings: async (set, samples) => (await import('./image-warnings.ts')).imageWarnings(set, samples),
