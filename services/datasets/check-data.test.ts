@@ -213,3 +213,18 @@ test('the data check warns about flip augmentation if no left/right keypoint pai
     assert.equal(warnings.join().includes('flip_idx'), isWarned);
   }
 });
+
+test('the data check warns about a flip of mirrored classes', async (context) => {
+  const folder = await temporaryFolder(context);
+  for (let i = 0; i < 20; i++) {
+    await writeFiles(folder, {
+      [`signs/${i % 2 ? 'left' : 'right'}/${i}.jpg`]: await photograph({ width: 4 + i, height: 4 }),
+    });
+  }
+  const { warnings } = await checkData(
+    specOf('imageClassification', { source: 'file:signs', augment: [{ flip: {} }] }),
+    { baseDirectory: folder, cacheDirectory: `${folder}/cache` },
+    () => undefined,
+  );
+  assert.match(warnings.join(), /horizontal flip.*"left" and "right"/);
+});

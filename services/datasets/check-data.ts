@@ -7,6 +7,8 @@ import { readSampleFile, requireOpenable, sampleFile } from '@thaw/common/data/s
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import { mirroredClassWarnings } from '@thaw/common/labels/mirrored-classes.ts';
+import type { ChosenAugmentation } from '@thaw/common/modalities/images/input-fields.ts';
 import { readConcurrency } from '@thaw/common/modalities/read-concurrency.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { type ChunkingOptions, openChunkerFor, type UnchunkedData } from './chunking/chunk-samples.ts';
@@ -143,15 +145,13 @@ export async function checkData(
     isEnough: over.length === 0,
     over,
     reading: data.reading,
-    warnings: [
-      ...warnings,
-      ...data.listingWarnings,
-      ...flipWarnings(
-        data.manifest.skeleton,
-        spec.data.augment.some((one) => 'flip' in one),
-      ),
-    ],
+    warnings: [...warnings, ...data.listingWarnings, ...augmentationWarnings(spec, data.manifest)],
   };
+}
+
+function augmentationWarnings({ data }: JobSpec, { skeleton, classes }: DataManifest): string[] {
+  const axes = data.augment.flatMap(({ flip }: ChosenAugmentation) => (flip ? [flip.axis] : []));
+  return [...flipWarnings(skeleton, axes.length > 0), ...mirroredClassWarnings(classes, axes)];
 }
 
 /** Returns a function that adds a sample's label and line number to a finding. */

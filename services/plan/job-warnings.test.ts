@@ -56,7 +56,7 @@ test('a keypoint job warns if it flips images without swapping keypoints', () =>
     layers: plain.layers.map((layer) => ({ ...layer, config: { ...layer.config, skeleton } })),
   };
   const warnings = (...kinds: string[]) => {
-    const job = resolved({ data: { shards: 1, augment: kinds.map((kind) => ({ kind })) } });
+    const job = resolved({ data: { shards: 1, augment: kinds.map((kind) => ({ kind, axis: 'horizontal' })) } });
     return jobWarnings(aJob({}), job as never, { graph, trainSamples: 25 }).length;
   };
   assert.deepEqual([warnings(), warnings('crop'), warnings('crop', 'flip')], [0, 0, 1]);
@@ -67,4 +67,12 @@ test('a job gets a warning if it asks to cache extra features for layers that th
   const warnings = jobWarnings(aJob({}), job, { graph: tinyGraph(), trainSamples: 25 });
   assert.equal(warnings.length, 1);
   assert.match(warnings.join(), /^trainers\.cache\.alsoFor .*found "last\(4\)"/);
+});
+
+test('a job warns if it flips along the axis that distinguishes its classes', () => {
+  const warnings = (axis: string) => {
+    const job = resolved({ data: { shards: 8, augment: [{ kind: 'flip', axis }] } });
+    return jobWarnings(aJob({}), job as never, { graph: tinyGraph(), trainSamples: 25, classes: ['left', 'right'] });
+  };
+  assert.deepEqual([warnings('horizontal').length, warnings('vertical').length], [1, 0]);
 });

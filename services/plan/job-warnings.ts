@@ -2,6 +2,8 @@
 
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import { mirroredClassWarnings } from '@thaw/common/labels/mirrored-classes.ts';
+import { flipAxes } from '@thaw/common/modalities/images/augmentation/flips.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import { selectionProblem } from '@thaw/common/model/stages/select.ts';
@@ -11,9 +13,15 @@ import { mixWarnings } from './mixing.ts';
 interface WarningContext {
   readonly graph: Graph;
   readonly trainSamples: number;
+  /** The dataset's class or tag names. */
+  readonly classes?: readonly string[];
 }
 
-export function jobWarnings(parsed: ParsedJob, job: ResolvedJob, { graph, trainSamples }: WarningContext): string[] {
+export function jobWarnings(
+  parsed: ParsedJob,
+  job: ResolvedJob,
+  { graph, trainSamples, classes = [] }: WarningContext,
+): string[] {
   return [
     ...engineWarnings(parsed, job),
     ...stepWarnings(job, trainSamples),
@@ -22,6 +30,7 @@ export function jobWarnings(parsed: ParsedJob, job: ResolvedJob, { graph, trainS
       modelOutput(graph).skeleton,
       job.data.augment.some(({ kind }) => kind === 'flip'),
     ),
+    ...mirroredClassWarnings(classes, flipAxes(job.data.augment)),
     ...otherJobsWarnings(job, graph),
   ];
 }

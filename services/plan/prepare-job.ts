@@ -216,7 +216,7 @@ async function assemble(
     ...data.warnings,
     ...(await inspectSamples(job, data, options)),
     ...(await samplingWarnings(job, source, sampling)),
-    ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train }),
+    ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train, classes: manifest.classes }),
     ...learningRateWarnings(parsed.job.spec, graph, stages),
     ...stages.flatMap((stage) => stage.warnings),
   ];

@@ -103,7 +103,7 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   const measured = buildReport(state, facts);
   const concerns = concernsOf(measured);
   const baseReport = { ...measured, ...(concerns.length > 0 && { concerns }) };
-  const advice = adviceFor(prepared.job, baseReport, prepared.hasPreset);
+  const advice = adviceFor(prepared.job, { ...baseReport, classes: prepared.manifest.classes }, prepared.hasPreset);
   const report = { ...baseReport, ...datasetFields(prepared), ...(advice && { advice }) };
   const plain = withoutPackedAttention(withoutAdapters(withoutStandardization(prepared.graph)));
   const { job, manifest, tokenizer, transformersConfig } = prepared;

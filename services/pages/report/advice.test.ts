@@ -38,6 +38,13 @@ test('the report suggests augmentation for overfitting, or more data if augmenta
   assert.equal(varied?.set, undefined);
 });
 
+test('the report suggests no flip for videos or mirrored classes', () => {
+  const metrics = trained([[0.99, 0.9, 0.7]]);
+  const forVideos = adviceFor({ ...job('**'), task: 'videoClassification' }, metrics);
+  const forArrows = adviceFor(job('**'), { ...metrics, classes: ['left', 'right'] });
+  for (const advice of [forVideos, forArrows]) assert.deepEqual(advice?.set, ['data.augment=[{crop: {}}]']);
+});
+
 test('the report warns that nine validation samples are too few, instead of diagnosing overfitting', () => {
   const { stages, samples } = trained([[0.9, 1, 0.7], [0.95, 1, 0.78]]); // biome-ignore format: a table
   for (const { validation } of stages[0]?.history ?? []) Object.assign(validation ?? {}, { count: 9 });

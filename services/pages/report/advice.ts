@@ -3,6 +3,7 @@
 
 import type { EpochRecord, Metrics } from '@thaw/common/evaluation/measurements.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import { mirroredClasses } from '@thaw/common/labels/mirrored-classes.ts';
 import { mainMetric, metricText } from '@thaw/common/results/metric-text.ts';
 import type { Advice, Report, StageReport } from '@thaw/common/results/report.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
@@ -19,10 +20,13 @@ interface Finished {
   readonly last: StageReport;
   /** The epoch whose weights were exported. */
   readonly best: EpochRecord;
+  readonly classes: readonly string[];
 }
 
 type RunMetrics = Pick<Report, 'stages' | 'samples' | 'concerns'> & {
   readonly test?: Pick<Report['test'], 'classes' | 'confusedPairs' | 'accuracy'>;
+  /** The dataset's class or tag names, for any task. */
+  readonly classes?: readonly string[];
 };
 
 /** Returns advice for a finished job, or null if its metrics suggest none. */
@@ -32,7 +36,7 @@ export function adviceFor(job: ResolvedJob, metrics: RunMetrics, hasPreset = fal
   const [stage, last] = [job.stages[index], stages[index]];
   const best = last?.history.find(({ epoch }) => epoch === last.best.epoch);
   if (!stage || !last || !best?.validation) return null;
-  const finished = { job, hasPreset, stage, last, best };
+  const finished = { job, hasPreset, stage, last, best, classes: metrics.classes ?? [] };
   if (metrics.concerns?.some(({ kind }) => kind !== 'withinNoise')) return failureAdvice(finished, metrics);
   return (
     confusedClassesAdvice(test, shareOfWrongLabels) ??
@@ -136,7 +140,7 @@ function trainsOnlyHead({ select }: ResolvedStage): boolean {
 }
 
 /** Explains the first of the final stages that were rolled back. */
-function rollbackAdvice({ job, last, best }: Finished, { stages }: RunMetrics): Advice | null {
+function rollbackAdvice({ job, last, best, classes }: Finished, { stages }: RunMetrics): Advice | null {
   const undone = stages[stages.lastIndexOf(last) + 1];
   if (!undone || isPerfectScore(best.validation)) return null;
   const found = `stage "${undone.name}" was rolled back because it`;
@@ -144,14 +148,20 @@ function rollbackAdvice({ job, last, best }: Finished, { stages }: RunMetrics): 
     return { reason: `${found} forgot the previous task; lower its learning rate or unfreeze fewer layers` };
   if ((undone.history.at(-1)?.loss ?? 0) >= best.loss)
     return { reason: `${found} raised even the training loss; lower its learning rate` };
-  return regularizingAdvice(job, `${found} overfitted: only the training loss improved`);
+  return regularizingAdvice(job, classes, `${found} overfitted: only the training loss improved`);
 }
 
-function regularizingAdvice(job: ResolvedJob, reason: string): Advice {
+function regularizingAdvice(job: ResolvedJob, classes: readonly string[], reason: string): Advice {
   const isAugmented = job.data.augment.length > 0 || !('flip' in modalityOf(job.task).fields.augment);
   return isAugmented
     ? { reason: `${reason}; more training data or another pretrained model would help most` }
-    : { reason, set: ['data.augment=[{crop: {}}, {flip: {}}]'] };
+    : { reason, set: [`data.augment=${safeAugmentations(job, classes)}`] };
+}
+
+/** A flip reverses the direction of motion, which can decide a video's class even if no class name shows it. */
+function safeAugmentations({ task }: ResolvedJob, classes: readonly string[]): string {
+  const canFlip = !modalityOf(task).hasTimeRanges && mirroredClasses(classes, 'horizontal').length === 0;
+  return canFlip ? '[{crop: {}}, {flip: {}}]' : '[{crop: {}}]';
 }
 
 function isPerfectScore(metrics: object | null | undefined): boolean {
@@ -164,7 +174,7 @@ const gapMin = 0.1;
 /** Training accuracy above which the training set counts as memorized. */
 const memorizedAccuracyMin = 0.9;
 
-function overfittingAdvice({ job, best }: Finished): Advice | null {
+function overfittingAdvice({ job, best, classes }: Finished): Advice | null {
   const { accuracy = 0, validation } = best;
   const validationAccuracy = validation?.accuracy ?? 1;
   const count = validation?.count ?? 1;
@@ -174,7 +184,7 @@ function overfittingAdvice({ job, best }: Finished): Advice | null {
   if (accuracy < memorizedAccuracyMin || gap < Math.max(gapMin, noiseMargin)) return null;
   const points = Math.round(100 * gap);
   const reason = `the model is overfitting: training accuracy is ${points} points above validation accuracy`;
-  return regularizingAdvice(job, reason);
+  return regularizingAdvice(job, classes, reason);
 }
 
 /** Minimum relative loss improvement in the last epoch for more epochs to be worthwhile. */

@@ -16,6 +16,11 @@ export function flipOutcomes(augment: readonly Variation[]): FewOutcomes | null 
   return { count: 2 ** axes.size, of: (stream) => outcomeOf(augment, stream) };
 }
 
+/** Returns the axis of each flip among the augmentations. */
+export function flipAxes(augment: readonly Variation[]): Flip['axis'][] {
+  return augment.filter(isFlip).map(({ axis }) => axis);
+}
+
 function isFlip(one: Variation): one is Flip {
   return one.kind === 'flip';
 }
