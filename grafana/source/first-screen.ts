@@ -5,7 +5,8 @@ import { BigValueTextMode, ReduceDataOptionsBuilder } from '@grafana/grafana-fou
 import type { DashboardBuilder } from '@grafana/grafana-foundation-sdk/dashboard';
 import { type Bottleneck, operations } from '@thaw/common/results/outlook.ts';
 import { isTerminalPhase, phases } from '@thaw/common/results/phase.ts';
-import { inState, jobMetric, latest, rate } from './job-queries.ts';
+import { metricRules } from '@thaw/common/tasks.ts';
+import { inState, jobMetric, lastScraped, latest, rate } from './job-queries.ts';
 import {
   type Limits,
   type PanelOptions,
@@ -202,6 +203,43 @@ const details = [
   ),
 ];
 
+const plainMetrics = [...metricRules].flatMap(([name, { shown }]) => (shown === 'percent' ? [] : [name]));
+
+/** One value per stage, named like "2 lora: accuracy (rolled back)". */
+function byStage(title: string, description: string, metric: string) {
+  const joined = `label_join(${lastScraped(metric)}, "name", ";", "number", "stage", "metric", "outcome")`;
+  const named = `label_replace(${joined}, "name", "$1 $2: $3 ($4)", "name", "(.*?);(.*);(.*);(.*)")`;
+  return stat(
+    { title, unit: 'percentunit', width: 10, description },
+    `max by (name) (${named}) or on () label_replace(vector(-1), "name", "stages", "", "")`,
+    { legend: '{{name}}', mappings: [textMapping({ [-1]: 'None' })] },
+  )
+    .withOverride({
+      matcher: { id: 'byRegexp', options: `/: (${plainMetrics.join('|')}) \\(/` },
+      properties: [{ id: 'unit', value: 'none' }],
+    })
+    .textMode(BigValueTextMode.ValueAndName)
+    .reduceOptions(new ReduceDataOptionsBuilder().calcs(['lastNotNull']));
+}
+
+const stages = [
+  stat(
+    { title: 'Current stage', unit: 'none', description: 'None before and after training.' },
+    `max by (stage) (${jobMetric('thaw_coordinator_stage_info')}) or on () label_replace(vector(-1), "stage", "None", "", "")`,
+    { legend: '{{stage}}', mappings: [textMapping({ [-1]: 'None' })] },
+  ).textMode(BigValueTextMode.Name),
+  byStage(
+    'Best validation by stage',
+    "The main validation metric at each stage's best epoch.",
+    'thaw_coordinator_stage_metric',
+  ),
+  byStage(
+    'Gain by stage',
+    'The difference from the last accepted stage, in percentage points for metrics such as accuracy. The first stage has none.',
+    'thaw_coordinator_stage_metric_change',
+  ),
+];
+
 const resourceSeconds = rate('thaw_trainer_resource_seconds_total');
 
 const charts = [
@@ -231,6 +269,6 @@ const charts = [
 
 export function withFirstScreen(board: DashboardBuilder): DashboardBuilder {
   board.withRow(row('Status and progress'));
-  for (const panel of [...answers, ...details, ...charts]) board.withPanel(panel);
+  for (const panel of [...answers, ...details, ...stages, ...charts]) board.withPanel(panel);
   return board;
 }

@@ -32,6 +32,17 @@ export function latest(metric: string): string {
   return `${series} or on () (${last} and ${endedLast}) or on () topk(1, ${last})`;
 }
 
+/**
+ * Like `latest`, for a metric with several series: those of the coordinator's last scrape. Series that ended earlier,
+ * such as those of a deleted job with the same name, are left out.
+ */
+export function lastScraped(metric: string): string {
+  const [series, heartbeat] = [jobMetric(metric), jobMetric('thaw_coordinator_stages')];
+  const lastSeen = (selector: string): string => `max_over_time(timestamp(${selector})[$__range:10s])`;
+  const isLast = `${lastSeen(series)} == scalar(max(${lastSeen(heartbeat)}))`;
+  return `${series} or on () (last_over_time(${series}[$__range]) and (${isLast}))`;
+}
+
 export function dashboardOfJob(uid: string, title: string, description: string): DashboardBuilder {
   return dashboard(uid, title, description)
     .withVariable(jobVariable('namespace', 'Namespace', 'namespace', ''))

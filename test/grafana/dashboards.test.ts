@@ -121,6 +121,34 @@ describe('the job dashboard', { skip: skipWithoutPrometheus() }, () => {
     .flatMap(({ targets = [] }) => targets)
     .map(({ expr }): Expectation => [`count(${expr})`, [{ labels: '{}', value: 1 }]]);
 
+  const gain = (number: number, outcome: string): string =>
+    coordinator('stage_metric_change', `number="${number}", stage="s", metric="accuracy", outcome="${outcome}"`);
+  const gains = firstScreen(job).find(({ title }) => title === 'Gain by stage')?.targets?.[0]?.expr ?? '';
+
+  for (const [name, rest] of [
+    ['a running job', 'x7'],
+    ['a job that has ended', 'x2 stale'],
+  ]) {
+    it(`shows each stage's gain once, with its last outcome, for ${name}`, (context) => {
+      const input = {
+        [coordinator('stages')]: `3x2 3${rest}`,
+        [gain(2, 'accepted')]: `0.25x2 0.25${rest}`,
+        [gain(3, 'training')]: '-0.75x2 stale',
+        [gain(3, 'rolled back')]: `_x3 -0.5${rest}`,
+      };
+      const expected = [
+        { labels: '{name="2 s: accuracy (accepted)"}', value: 0.25 },
+        { labels: '{name="3 s: accuracy (rolled back)"}', value: -0.5 },
+      ];
+      return evaluate(context, input, [[gains, expected]]);
+    });
+  }
+
+  it('hides the gains of an earlier job with the same name', (context) => {
+    const input = { [gain(2, 'accepted')]: '0.25x2 stale', [coordinator('stages')]: '_x5 2x5' };
+    return evaluate(context, input, [shows(['Gain by stage', 'None'])]);
+  });
+
   for (const name of operations) {
     it(`fills every top panel even if a job has reported nothing but its current activity (${name})`, (context) =>
       evaluate(context, { [operation(name)]: '1x10' }, oneSeriesEach));

@@ -170,7 +170,7 @@ it('the run summary reports the number of test-time crops per sample', () => {
 });
 
 it('the run summary shows the stage table only if the table fits or the terminal width is unknown', () => {
-  const header = 'stage       epochs  steps  best validation   seconds';
+  const header = 'stage       epochs  steps  best validation                  seconds';
   const hasTable = (columns: number): boolean => {
     const { stream, writes } = fakeTerminal({ columns: 200, rows: 40 });
     writeEnding(succeeded, { stdout: Object.assign(stream, { columns }), stderr: stream });

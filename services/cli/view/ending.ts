@@ -5,7 +5,13 @@ import { splitNames } from '@thaw/common/data/manifest.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import { uncertaintyText } from '@thaw/common/results/concerns.ts';
 import type { ExportCheck } from '@thaw/common/results/export-check.ts';
-import { metricChangesText, metricText, metricTitle, operatingPointText } from '@thaw/common/results/metric-text.ts';
+import {
+  metricChangesText,
+  metricDeltaText,
+  metricText,
+  metricTitle,
+  operatingPointText,
+} from '@thaw/common/results/metric-text.ts';
 import type { Report, StageReport } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
@@ -301,7 +307,9 @@ function nameOf({ name, rolledBack }: StageReport): string {
   return rolledBack ? `${name} (rolled back)` : name;
 }
 
-/** The best value of the stage's monitored metric. */
-function bestText({ best: { metric, value } }: StageReport): string {
-  return `${metricTitle(metric)} ${metricText(metric, value)}`;
+/** The main metric at the stage's best epoch, and its change. Older reports have only the monitored metric. */
+function bestText({ best, gain }: StageReport): string {
+  const { metric, value } = gain ?? best;
+  const change = gain && gain.change !== null ? ` (${metricDeltaText(metric, gain.change)})` : '';
+  return `${metricTitle(metric)} ${metricText(metric, value)}${change}`;
 }

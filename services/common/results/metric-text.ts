@@ -85,6 +85,16 @@ export function metricText(name: string, value: number): string {
   return metricRules.get(name)?.shown === 'percent' ? shareText(value) : metricValueText(value);
 }
 
+/** Formats the difference between two values of a metric: "+4.2 points" or "−0.0310". */
+export function metricDeltaText(name: string, change: number): string {
+  return metricRules.get(name)?.shown === 'percent' ? `${signed(100 * change, 1)} points` : signed(change, 4);
+}
+
+function signed(value: number, digits: number): string {
+  const text = Math.abs(value).toFixed(digits);
+  return Number(text) === 0 ? '±0' : `${value < 0 ? '−' : '+'}${text}`;
+}
+
 /** Formats a detector's operating point: "precision 80.0 %, recall 76.2 % at confidence 0.31". */
 export function operatingPointText({
   precision,

@@ -175,8 +175,19 @@ export interface StageReport {
   readonly best: { readonly epoch: number; readonly metric: string; readonly value: number };
   /** Validation metrics at the stage's best epoch. */
   readonly validation: Metrics | null;
+  /** The stage's result in the main validation metric; absent in older reports. */
+  readonly gain?: StageGain;
   /** One record per epoch. */
   readonly history: readonly EpochRecord[];
+}
+
+export interface StageGain {
+  /** The first metric other than the loss that a stage monitors, otherwise the task's main metric. */
+  readonly metric: string;
+  /** The metric's value at the stage's best epoch. */
+  readonly value: number;
+  /** `value` minus that of the last earlier stage that was not rolled back; null if there is no such stage. */
+  readonly change: number | null;
 }
 
 /** The trained model's test results. Each metric of the task is an additional field (metric-text.ts). */

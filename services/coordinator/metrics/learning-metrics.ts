@@ -2,6 +2,7 @@
 
 import { callbackGauges, labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
 import type { Registry } from 'prom-client';
+import { stageGain } from '../output/stage-gain.ts';
 import type { Coordinator } from '../runtime/coordinator.ts';
 
 export function learningMetrics(registry: Registry, coordinator: Coordinator): void {
@@ -14,6 +15,7 @@ export function learningMetrics(registry: Registry, coordinator: Coordinator): v
         Object.entries(values).map(([metric, value]) => [{ set, metric }, value] as const),
       ),
   });
+  stageMetrics(registry, coordinator);
   const gauge = callbackGauges(registry);
   const legacyGauges = [
     ['train_loss', 'train', 'loss', 'Training loss of the last step or epoch.'],
@@ -28,5 +30,35 @@ export function learningMetrics(registry: Registry, coordinator: Coordinator): v
   gauge('thaw_coordinator_learning_rate', 'Learning rate of the last step or epoch. Absent before training.', () => {
     const isKnown = coordinator.metrics().train.loss !== undefined;
     return isKnown ? (coordinator.status().progress?.learningRate ?? null) : null;
+  });
+}
+
+function stageMetrics(registry: Registry, coordinator: Coordinator): void {
+  const labelNames = ['number', 'stage', 'metric', 'outcome'] as const;
+  const read = (field: 'value' | 'change') => {
+    const { state } = coordinator;
+    return state.stages.flatMap((stage) => {
+      const gain = stageGain(state, stage);
+      if (!gain || gain[field] === null) return [];
+      const labels = {
+        number: String(stage.stage + 1),
+        stage: state.plan.stages[stage.stage]?.name ?? '',
+        metric: gain.metric,
+        outcome: stage.rolledBack ? 'rolled back' : stage.endedAt === null ? 'training' : 'accepted',
+      };
+      return [[labels, gain[field]] as const];
+    });
+  };
+  labeledCallbackGauge(registry, {
+    name: 'thaw_coordinator_stage_metric',
+    help: "Main validation metric at each stage's best epoch. The outcome is training, accepted or rolled back.",
+    labelNames,
+    read: () => read('value'),
+  });
+  labeledCallbackGauge(registry, {
+    name: 'thaw_coordinator_stage_metric_change',
+    help: "Change of each stage's main validation metric against the last accepted stage. Absent for the first stage.",
+    labelNames,
+    read: () => read('change'),
   });
 }

@@ -112,6 +112,20 @@ test('Prometheus metrics show no current stage once training has finished', asyn
   });
 });
 
+test("Prometheus metrics include each stage's best metric, change and outcome", async () => {
+  const play = new JobDriver(aPlan({ stages: [aStage(), aStage({ name: 'all' })] })).gather(2).runToEnd([6, 8, 5, 4]);
+  const stages = play.state.stages.map((stage, i) => (i === 1 ? { ...stage, rolledBack: { toEpoch: 1 } } : stage));
+  play.state = { ...play.state, stages };
+  const head = '{number="1",stage="head",metric="accuracy",outcome="accepted"}';
+  const all = '{number="2",stage="all",metric="accuracy",outcome="rolled back"}';
+  assertServed(await metricsOf(play), {
+    [`stage_metric${head}`]: 0.8,
+    [`stage_metric_change${head}`]: undefined,
+    [`stage_metric${all}`]: 0.5,
+    [`stage_metric_change${all}`]: 0.5 - 0.8,
+  });
+});
+
 test('features_ratio is the fraction of samples whose features have been extracted', async () => {
   const play = new JobDriver(aPlan()).gather(2);
   for (const [progress, share] of [

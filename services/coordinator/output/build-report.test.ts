@@ -165,3 +165,17 @@ test('a calibrated run reports the calibration error before and after', () => {
     [0.25, 0.125, 0.625],
   );
 });
+
+test("a stage's gain is its accuracy against the last accepted stage, even if the stages monitor the loss", () => {
+  const planned = ['head', 'block', 'all'].map((name) => aStage({ name, metric: 'loss' }));
+  const { state, now } = new JobDriver(aPlan({ stages: planned })).gather(2).runToEnd([6, 5, 4, 3, 7, 9]);
+  const stages = state.stages.map((stage, i) => (i === 1 ? { ...stage, rolledBack: { toEpoch: 0 } } : stage));
+  assert.deepEqual(
+    buildReport({ ...state, stages }, { ...facts, endedAt: now }).stages.map(({ gain }) => gain),
+    [
+      { metric: 'accuracy', value: 0.6, change: null },
+      { metric: 'accuracy', value: 0.4, change: 0.4 - 0.6 },
+      { metric: 'accuracy', value: 0.9, change: 0.9 - 0.6 },
+    ],
+  );
+});

@@ -25,6 +25,7 @@ import { noFeatureGain } from '../core/stages/feature-gain.ts';
 import { servingOf } from '../core/state/accepted-stages.ts';
 import { rankingOf } from '../core/state/ranking.ts';
 import type { JobState, StageRecord } from '../core/state/state.ts';
+import { stageGain } from './stage-gain.ts';
 
 export interface ReportFacts {
   readonly weightsDigest: string;
@@ -108,10 +109,11 @@ function previousTaskReport({ previousTask, plan, stages, test }: JobState): { r
   return { oldTask: { before: previousTask, after: tested?.retention ?? null, maxDrop, onExceed } };
 }
 
-function stageReport({ plan }: JobState, stage: StageRecord): StageReport {
+function stageReport(state: JobState, stage: StageRecord): StageReport {
   const { epochs, best, reused, endedAt, rolledBack } = stage;
   const bestEpoch = epochs.find(({ epoch }) => epoch === best?.epoch);
-  const { name = '', metric = 'loss' } = plan.stages[stage.stage] ?? {};
+  const { name = '', metric = 'loss' } = state.plan.stages[stage.stage] ?? {};
+  const gain = stageGain(state, stage);
   return {
     name,
     steps: stage.steps,
@@ -122,6 +124,7 @@ function stageReport({ plan }: JobState, stage: StageRecord): StageReport {
     reused: reused && { ...reused, trainedAt: new Date(endedAt ?? 0).toISOString() },
     best: { epoch: best?.epoch ?? 0, metric, value: best?.value ?? 0 },
     validation: bestEpoch?.validation ?? null,
+    ...(gain && { gain }),
     history: epochs,
   };
 }

@@ -124,16 +124,17 @@ async function panelsOf(file: string): Promise<readonly Panel[]> {
 /** Prometheus extrapolates rates, so a fraction can slightly exceed 1. */
 const shareMax = 1.05;
 
-function senseless({ type, fieldConfig }: Panel, series: readonly Series[]): readonly string[] {
+function senseless({ type, title, fieldConfig }: Panel, series: readonly Series[]): readonly string[] {
   // Mappings show these values as text, such as "Estimating". A table's mappings are in its overrides.
   const isMapped = (value: number): boolean =>
     type === 'table' ? value === -1 : fieldConfig?.defaults?.mappings?.[0]?.options[value] !== undefined;
   const values = series.flatMap(({ points }) => points.map(([, value]) => value)).filter((value) => !isMapped(value));
   const names = series.map(({ name }) => name);
+  const isSigned = title === 'Gain by stage';
   const isShare = fieldConfig?.defaults?.unit === 'percentunit';
   return [
     ...(series.some(({ notNumbers }) => notNumbers > 0) ? ['has NaN or infinity'] : []),
-    ...(values.some((value) => value < 0) ? [`has ${Math.min(...values)}`] : []),
+    ...(!isSigned && values.some((value) => value < 0) ? [`has ${Math.min(...values)}`] : []),
     ...(isShare && values.some((value) => value > shareMax) ? [`has a fraction of ${Math.max(...values)}`] : []),
     ...(['stat', 'timeseries'].includes(type) && new Set(names).size < names.length
       ? [`has duplicate series names: ${names}`]

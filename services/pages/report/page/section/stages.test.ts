@@ -44,3 +44,17 @@ for (const [what, onEnter, undone, said] of [
     assert.equal(brought.split(' validation accuracy')[0], said);
   });
 }
+
+it("the report's header lists each stage's gain and outcome, unless there is only one stage", () => {
+  const { report } = someRun([aStage(), aStage({ name: 'block' }), aStage({ name: 'all' })], script);
+  const stages = report.stages.map((stage, i) => (i === 2 ? { ...stage, rolledBack: { toEpoch: 2 } } : stage));
+  const header = (count: number): string => {
+    const page = reportPage({ ...someData(), report: { ...report, stages: stages.slice(0, count) } });
+    return page.slice(page.indexOf('<header>'), page.indexOf('</header>')).replace(/(<[^>]*>|\s)+/g, ' ');
+  };
+  assert.match(
+    header(3),
+    /head 80\.0 % \S+ accepted block 90\.0 % \+10\.0 points exported all 70\.0 % −20\.0 points rolled back/,
+  );
+  assert.doesNotMatch(header(1), /outcome/);
+});

@@ -1,8 +1,8 @@
 // Report section with each stage's cost and gain, and a breakdown of its time.
 
 import type { Metrics, StepParts } from '@thaw/common/evaluation/measurements.ts';
-import { metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
-import { isLowerBetter, metricRules } from '@thaw/common/tasks.ts';
+import { metricDeltaText, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
+import { isLowerBetter } from '@thaw/common/tasks.ts';
 import {
   bytesText,
   countText,
@@ -29,6 +29,34 @@ export function stagesSection(data: PageData): Section {
   const { stages } = data.report;
   const cards = stages.map((stage, index) => stageCard(data, stage, index));
   return { id: 'stages', title: 'Stages', body: [markup`<div class="cards">${cards}</div>`, timeBreakdown(data)] };
+}
+
+/** Renders the header's table of gains. Returns null for a job with a single stage. */
+export function stageGainsTable({ stages }: PageData['report']): Markup | null {
+  const metric = stages[0]?.gain?.metric;
+  if (stages.length < 2 || metric === undefined) return null;
+  const exported = stages.findLast(({ rolledBack }) => !rolledBack);
+  return tableMarkup<Stage>({
+    caption: 'Best epoch of each stage, compared with the last accepted stage',
+    rows: stages,
+    columns: [
+      { title: 'stage', cell: ({ name }) => name },
+      {
+        title: `validation ${metricTitle(metric)}`,
+        isNumber: true,
+        cell: ({ gain }) => (gain ? metricText(metric, gain.value) : none),
+      },
+      {
+        title: 'change',
+        isNumber: true,
+        cell: ({ gain }) => (gain && gain.change !== null ? deltaMarkup(metric, gain.change) : none),
+      },
+      {
+        title: 'outcome',
+        cell: (stage) => (stage.rolledBack ? 'rolled back' : stage === exported ? 'exported' : 'accepted'),
+      },
+    ],
+  });
 }
 
 function stageCard(data: PageData, stage: Stage, index: number): Markup {
@@ -84,10 +112,7 @@ function gainMarkup(data: PageData, stage: Stage, index: number): Markup {
   if (before === undefined) {
     return markup`<p class="stat"><b>${text(after)}</b> <span>${name} after the best epoch</span></p>`;
   }
-  const isShare = metricRules.get(metric)?.shown === 'percent';
-  const isBetter = isLowerBetter(metric) ? after < before : after > before;
-  const change = isShare ? `${signed((after - before) * 100, 1)} points` : signed(after - before, 4);
-  const delta = markup`<em class="${after === before ? 'same' : isBetter ? 'better' : 'worse'}">${change}</em>`;
+  const delta = deltaMarkup(metric, after - before);
   return markup`<p class="stat">${text(before)} → <b>${text(after)}</b> ${delta} <span>${name}</span></p>`;
 }
 
@@ -102,9 +127,9 @@ function metricsBefore(data: PageData, index: number): Metrics | undefined {
   return data.history.epochs.find(({ epoch }) => epoch === lastEpoch)?.validation ?? undefined;
 }
 
-function signed(value: number, digits: number): string {
-  const text = Math.abs(value).toFixed(digits);
-  return Number(text) === 0 ? '±0' : `${value < 0 ? '−' : '+'}${text}`;
+function deltaMarkup(metric: string, change: number): Markup {
+  const isBetter = isLowerBetter(metric) ? change < 0 : change > 0;
+  return markup`<em class="${change === 0 ? 'same' : isBetter ? 'better' : 'worse'}">${metricDeltaText(metric, change)}</em>`;
 }
 
 function epochsBefore({ report }: PageData, stage: number): number {

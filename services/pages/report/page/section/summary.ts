@@ -18,6 +18,7 @@ import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { type Markup, markup } from '../../../markup.ts';
 import { retainedStageCount } from '../../trained-blocks.ts';
 import type { PageData } from '../page-data.ts';
+import { stageGainsTable } from './stages.ts';
 
 const lossTitles: Readonly<Record<string, string>> = {
   crossEntropy: 'cross-entropy, in nats',
@@ -50,7 +51,7 @@ export function summaryHeader({ report, origin, endedAt, history }: PageData): M
 <p class="lead">Pretrained model: ${origin}.</p>
 ${(report.concerns ?? []).map(({ reason }) => markup`<p class="concern"><b>Warning:</b> ${reason}.</p>`)}
 <dl class="tiles">${tiles.map(([term, value, about]) => markup`<div><dt>${term}</dt><dd><b>${value}</b><span>${about}</span></dd></div>`)}</dl>
-<p class="note">${intervalNote(report)}${baselineNote(test)}</p>${servingNote(report)}${adviceNote(report)}
+<p class="note">${intervalNote(report)}${baselineNote(test)}</p>${stageGainsTable(report)}${servingNote(report)}${adviceNote(report)}
 ${(report.warnings ?? []).map((warning) => markup`<p class="note">Warning: ${warning}.</p>`)}</header>`;
 }
 

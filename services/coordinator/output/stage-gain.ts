@@ -1,0 +1,21 @@
+// Computes each stage's gain for the report and the Prometheus metrics. All stages of a job use one metric. Pure.
+
+import type { StageGain } from '@thaw/common/results/report.ts';
+import { objectiveOf } from '@thaw/common/tasks.ts';
+import type { JobState, StageRecord } from '../core/state/state.ts';
+
+/** Returns null until the stage has a validated epoch. */
+export function stageGain({ plan, stages }: JobState, stage: StageRecord): StageGain | null {
+  const { metrics } = objectiveOf(plan.task ?? 'imageClassification');
+  const candidates = [...plan.stages.map(({ metric }) => metric), ...Object.keys(metrics)];
+  const metric = candidates.find((name) => name !== 'loss') ?? 'loss';
+  const value = bestValue(stage, metric);
+  if (value === undefined) return null;
+  const accepted = stages.findLast((earlier) => earlier.stage < stage.stage && !earlier.rolledBack);
+  const before = accepted && bestValue(accepted, metric);
+  return { metric, value, change: before === undefined ? null : value - before };
+}
+
+function bestValue({ epochs, best }: StageRecord, metric: string): number | undefined {
+  return epochs.find(({ epoch }) => epoch === best?.epoch)?.validation?.[metric];
+}
