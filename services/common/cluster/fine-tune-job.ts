@@ -16,7 +16,7 @@ export interface FineTuneJob {
     readonly deletionTimestamp?: string;
     readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
-    readonly ownerReferences?: readonly { readonly uid: string }[];
+    readonly ownerReferences?: readonly { readonly uid: string; readonly kind?: string }[];
   };
   readonly spec: JobFile['spec'];
   readonly status?: FineTuneJobStatus;

@@ -1,6 +1,7 @@
 // A job's coordinator objects. It reads the sources and writes the output, so only its pod mounts the whole workspace.
 
 import { type FineTuneJob, pauseOf } from '@thaw/common/cluster/fine-tune-job.ts';
+import { unrecordedDefaults } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import {
   annotations,
   baseName,
@@ -13,6 +14,7 @@ import {
 import { workspaceAffinity, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
 import { claimOf } from '@thaw/common/cluster/result-location.ts';
 import { apiVersion, jobKind } from '@thaw/common/job/schema/job.ts';
+import { sweepKind } from '@thaw/common/sweep/schema.ts';
 import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
 import { stringify } from 'yaml';
 import { certificateKeys, credentialKeys, credentialsName } from './credentials.ts';
@@ -158,7 +160,10 @@ export function overridesTemplate(job: FineTuneJob, existing: Deployment | undef
 
 /** The job file as `thaw run` would read it. Later changes are sent to the coordinator instead. */
 function jobText({ metadata, spec }: FineTuneJob): string {
-  return stringify({ apiVersion, kind: jobKind, metadata: { name: metadata.name }, spec });
+  // A trial that 0.4.0 created may have been queued until after an upgrade.
+  const isTrial = metadata.ownerReferences?.some(({ kind }) => kind === sweepKind);
+  const pinned = isTrial ? { ...spec, defaults: spec.defaults ?? unrecordedDefaults } : spec;
+  return stringify({ apiVersion, kind: jobKind, metadata: { name: metadata.name }, spec: pinned });
 }
 
 /** Address of the coordinator's gRPC server, as host:port, for the operator and for trainers. */

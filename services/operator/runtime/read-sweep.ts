@@ -6,7 +6,7 @@ import { type SweepPlan, sweepPlan } from '@thaw/common/sweep/advance.ts';
 import { type ParsedSweep, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { stagesOfJob } from '@thaw/common/sweep/stages-of-job.ts';
 import { sweepShape } from '@thaw/common/sweep/sweep-shape.ts';
-import type { SweepFacts } from '../core/sweeps/sweep-facts.ts';
+import { type SweepFacts, sweepDefaults } from '../core/sweeps/sweep-facts.ts';
 
 export interface SweepReader {
   /** Returns the parsed sweep, or its validation error. */
@@ -32,16 +32,20 @@ export function sweepReader(): SweepReader {
   };
 }
 
-async function planOf({ apiVersion, kind, metadata, spec }: FineTuneSweep): Promise<SweepPlan> {
+async function planOf(sweep: FineTuneSweep): Promise<SweepPlan> {
+  const { apiVersion, kind, metadata, spec } = sweep;
   const named: unknown = spec.job;
   if (typeof named === 'string') {
     const remedy = 'expected an inline job; `thaw run FILE --kube` inlines it for you';
     throw new ThawError('JobInvalid', `spec.job: found the path ${named}; ${remedy}`);
   }
   const { name } = metadata;
-  const text = JSON.stringify({ apiVersion, kind, metadata: { name }, spec });
+  // Even the latest version is pinned, because a trial's job may not start until after an upgrade.
+  const isObject = typeof named === 'object' && named !== null && !Array.isArray(named);
+  const job = isObject ? { defaults: sweepDefaults(sweep), ...named } : named;
+  const text = JSON.stringify({ apiVersion, kind, metadata: { name }, spec: { ...spec, job } });
   const parsed = readParsed({ text, fileName: name });
-  const shape = await sweepShape(parsed, async ({ job }) => stagesOfJob(job));
+  const shape = await sweepShape(parsed, async (trial) => stagesOfJob(trial.job));
   if (parsed.sweep.spec.halving && !Number.isFinite(shape.epochs)) {
     const expected = 'expected `epochs`, because successive halving on a cluster compares trials by epoch';
     throw new ThawError('JobInvalid', `spec.job.train.schedule.stages: found a stage with \`steps\`; ${expected}`);

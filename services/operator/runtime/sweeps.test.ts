@@ -6,6 +6,7 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import type { FineTuneSweepStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
+import { latestDefaults } from '@thaw/common/job/defaults-version.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { parse } from 'yaml';
@@ -13,6 +14,7 @@ import { repositoryRoot } from '../../setup/locations.mjs';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import { keyOf, type Mirror, mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
+import { immutableSpecDigest } from '../core/sweeps/sweep-facts.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
 import { overlaid } from '../objects/overlay.ts';
 import { ApiServer, settled } from '../testing/api-server.ts';
@@ -101,6 +103,36 @@ function aCluster(context: TestContext, changes: object = {}, isOwn = true) {
   });
   return { api, sweep, time, loop, status: () => api.all<SweepObject>('FineTuneSweep')[0]?.status };
 }
+
+const started = { conditions: [], trials: [], begunWith: immutableSpecDigest(example) };
+
+for (const [name, changes, recorded, pinned] of [
+  ['a new sweep', {}, latestDefaults, latestDefaults],
+  ['a sweep that started with earlier defaults', { status: { ...started, defaults: 3 } }, 3, 3],
+  ['a sweep that release 0.4.0 started', { status: started }, 4, 4],
+  ['a sweep whose job sets its defaults', { spec: { job: { defaults: 2 } } }, latestDefaults, 2],
+] as const) {
+  it(`the trials of ${name} get defaults ${pinned}`, async (context) => {
+    const { api, sweep, status } = aCluster(context, changes);
+    await api.until(() => api.all('FineTuneJob').length > 0);
+    await settled();
+    assert.deepEqual([status()?.defaults, api.all<JobObject>('FineTuneJob')[0]?.spec.defaults], [recorded, pinned]);
+    api.change(sweep, { spec: { job: { train: { seed: 99 } } } });
+    await api.until(() => status()?.reason === 'Changed');
+    assert.equal(status()?.defaults, recorded);
+  });
+}
+
+it('a sweep does not change an existing trial job that has no defaults version', async (context) => {
+  const { api, loop } = aCluster(context, { status: started });
+  await api.until(() => api.all('FineTuneJob').length > 0);
+  await settled();
+  api.change(api.all('FineTuneJob')[0] as JobObject, { spec: { defaults: null } });
+  api.writes.length = 0;
+  loop.resync();
+  await settled();
+  assert.deepEqual(api.writes, []);
+});
 
 it('the operator ignores a sweep that is being deleted or belongs to another operator', async (context) => {
   const deleted = aCluster(context, { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } });

@@ -409,6 +409,7 @@ describe('the jobs of a sweep', () => {
     assert.deepEqual(Object.keys(status).toSorted(), [
       'begunWith',
       'conditions',
+      'defaults',
       'observedGeneration',
       'reason',
       'state',

@@ -1,8 +1,9 @@
 // The observed state of one sweep: the FineTuneSweep object, its parsed plan and its trials' jobs.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
+import { type FineTuneSweep, unrecordedDefaults } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
+import { latestDefaults } from '@thaw/common/job/defaults-version.ts';
 import type { SweepPlan } from '@thaw/common/sweep/advance.ts';
 import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
 import type { Problem } from '../facts.ts';
@@ -37,6 +38,11 @@ export function isChanged(sweep: FineTuneSweep): boolean {
   if (begunWith.startsWith(digestPrefix)) return begunWith !== immutableSpecDigest(sweep);
   // The digests of 0.2.0 include its defaults and cannot be recomputed. Its verdict holds until the next edit.
   return reason === 'Changed' && observedGeneration === sweep.metadata.generation;
+}
+
+/** The defaults version that the sweep started with. It outlasts upgrades, so that the trials stay comparable. */
+export function sweepDefaults({ status }: FineTuneSweep): number {
+  return status?.defaults ?? (status?.begunWith === undefined ? latestDefaults : unrecordedDefaults);
 }
 
 /** The job of a trial; undefined if there is none, or where the name belongs to another job. */
