@@ -22,11 +22,14 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
   Quality: {
     quality: {
       summary: 'Default settings vs. standard recipes on public data',
-      note: 'Results accumulate. An hf: method is logistic regression on that model.',
+      note:
+        'Results accumulate. An hf: method is logistic regression on that model.\n' +
+        'The methods of words and phrases are thaw, head, staged, cnn and cnn-flips.',
       options: {
         datasets: 'banking,raccoons (default: all)',
         methods: 'thaw,recipe (also: hf:OWNER/NAME)',
-        passes: '3 (seeds)',
+        passes: '3 (seeds; 1 for words and phrases)',
+        folder: 'PATH (keeps the cache of words and phrases)',
       },
       load: async () => (await import('./quality/quality.ts')).benchQuality,
       accumulates: true,

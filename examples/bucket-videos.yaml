@@ -1,4 +1,4 @@
-# Classifies your own videos from an S3 bucket on a GPU cluster, with a frozen V-JEPA 2 (Meta, MIT license) and default
+# Classifies your own videos from an S3 bucket on a GPU cluster, with V-JEPA 2 (Meta, MIT license) and default
 # settings. docs/videos-on-gpus.md has the steps.
 apiVersion: thaw.dev/v1alpha1
 kind: FineTuneJob

@@ -13,7 +13,7 @@ spec:
     source: hf:facebook/vjepa2-vitl-fpc64-256
     # Every second frame of the clips, which have 16 frames at 15 frames per second.
     input: {framesPerSecond: 7.5}
-    # Attention pooling suits motion. On a dataset this small, the default is a linear probe on the mean feature.
+    # Attention pooling suits motion. On a dataset this small, the default is a linear probe.
     head: [{attentivePooling: {}}]
   data:
     source: example:camera-moves

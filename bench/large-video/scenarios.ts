@@ -48,6 +48,8 @@ export type Run = Awaited<ReturnType<typeof runJob>>;
 function jobOf({ model, gpu }: Setup, { replicas, fields, trainers }: RunOptions) {
   return {
     task: 'videoClassification',
+    // These cases measure the extraction pass and the head, which are the whole job with these defaults.
+    defaults: 4,
     model,
     data: 's3://data/clips',
     ...fields,

@@ -211,6 +211,19 @@ export const datasets: readonly Dataset[] = [
   },
 ];
 
+const lipReading = {
+  repository: 'apoorvpatne10/fantastic-memory',
+  commit: '9c1e194a4c44cd0243b2d93d6cff7a15bed3504c',
+  paths: ['cropped'],
+  data: 'data',
+};
+
+/** Videos that are unlike the backbone's training data, and enough of them for the default schedule to unfreeze. */
+export const newDomainDatasets: readonly LargerDataset[] = [
+  { ...lipReading, name: 'words', title: 'MIRACL-VC1 words' },
+  { ...lipReading, name: 'phrases', title: 'MIRACL-VC1 phrases', isHeldOut: true },
+];
+
 export interface LargerDataset extends DatasetSource {
   readonly title: string;
   readonly isHeldOut?: true;

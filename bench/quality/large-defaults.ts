@@ -50,6 +50,11 @@ export const largeCases: Readonly<Record<string, LargeCase>> = {
   'eurosat-unfrozen': { ...eurosat, title: 'EuroSAT, `last-blocks`', job: { ...images, train: lastBlocks } },
   'emojis-head': { ...emojis, title: 'TweetEval emoji, linear probe', job: texts },
   'emojis-unfrozen': { ...emojis, title: 'TweetEval emoji, `last-blocks`', job: { ...texts, train: lastBlocks } },
+  'emojis-lora': {
+    ...emojis,
+    title: 'TweetEval emoji, `lp-lora`',
+    job: { ...texts, train: { schedule: { preset: 'lp-lora' } } },
+  },
 };
 
 /** `run` trains a job on the case's dataset. */

@@ -236,6 +236,22 @@ def tennis():
             shutil.copy(clip, target(split, stroke.name, clip.name))
 
 
+def lips(kind):
+    # Each speaker is in one split.
+    for clip in sorted(source.glob(f'cropped/*/{kind}s/*/*')):
+        speaker, _, number, take = clip.parts[-4:]
+        split = 'test' if speaker in ('F05', 'F10', 'M04') else 'valid' if speaker == 'M07' else 'train'
+        shutil.copytree(clip, target(split, f'{kind}-{number}', f'{speaker}-{take}'))
+
+
+def words():
+    lips('word')
+
+
+def phrases():
+    lips('phrase')
+
+
 def raccoons():
     write_voc(divide(distinct_photos(), test=50, valid=20, train=126), 'annotations')
 

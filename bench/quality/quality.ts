@@ -17,7 +17,8 @@ import { type BenchmarkOptions, inFolder, type Print, UsageError } from '../harn
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { readResults, saveResult } from '../harness/result-file.ts';
 import { timedCommand } from '../harness/thaw-run.ts';
-import { type Dataset, datasets, fetchDataset, recipes } from './datasets.ts';
+import { type Dataset, type DatasetSource, datasets, fetchDataset, newDomainDatasets, recipes } from './datasets.ts';
+import { newDomainAccuracy, newDomainMethods } from './new-domain.ts';
 
 type Scores = Readonly<Record<string, number>>;
 
@@ -31,7 +32,7 @@ interface Measurement {
 
 export interface QualityResult extends Measurement {
   readonly dataset: string;
-  /** `thaw`, `recipe`, or a model whose features logistic regression is fitted on. */
+  /** `thaw`, `recipe`, one of newDomainMethods, or a model whose features logistic regression is fitted on. */
   readonly method: string;
 }
 
@@ -54,9 +55,13 @@ export const videoBackbones: Readonly<
 
 export async function benchQuality(options: BenchmarkOptions, print: Print): Promise<QualityResult[]> {
   const { passes = 3, methods = ['thaw', 'recipe'] } = options;
-  const chosen = options.datasets?.map(datasetNamed) ?? datasets;
+  const chosen = options.datasets?.map(datasetNamed) ?? allDatasets;
   await inFolder(async (scratch) => {
     for (const dataset of chosen) {
+      if (!('recipe' in dataset)) {
+        await benchNewDomain(dataset, { ...options, cwd: scratch }, print);
+        continue;
+      }
       const isVideo = dataset.recipe === recipes.videos;
       const python = await requirePython(isVideo ? videoPython() : visionPython());
       const folder = await fetchDataset(dataset, python);
@@ -75,14 +80,36 @@ export async function benchQuality(options: BenchmarkOptions, print: Print): Pro
         ]);
       }
     }
-  });
+  }, options.folder);
   return readResults('quality');
 }
 
-function datasetNamed(wanted: string): Dataset {
-  const dataset = datasets.find(({ name }) => name === wanted);
+/** One seed is the default, because it takes two hours. */
+async function benchNewDomain(
+  dataset: DatasetSource,
+  options: BenchmarkOptions & { readonly cwd: string },
+  print: Print,
+): Promise<void> {
+  const { passes = 1, methods = Object.keys(newDomainMethods), cwd } = options;
+  const python = await requirePython(videoPython());
+  const data = path.join(await fetchDataset(dataset, python), dataset.data);
+  for (const method of methods) {
+    const runs: Scores[] = [];
+    for (let seed = 1; seed <= passes; seed++)
+      runs.push({ accuracy: await newDomainAccuracy(method, { data, cwd, python, seed }) });
+    print(`${dataset.name}, ${method}: ${JSON.stringify(runs)}`);
+    await saveResult<QualityResult>('quality', { dataset: dataset.name, method, runs }, ['dataset', 'method']);
+  }
+}
+
+const allDatasets: readonly (Dataset | DatasetSource)[] = [...datasets, ...newDomainDatasets];
+
+function datasetNamed(wanted: string): Dataset | DatasetSource {
+  const dataset = allDatasets.find(({ name }) => name === wanted);
   if (dataset) return dataset;
-  throw new UsageError(`unknown dataset "${wanted}"; expected one of: ${datasets.map(({ name }) => name).join(', ')}`);
+  throw new UsageError(
+    `unknown dataset "${wanted}"; expected one of: ${allDatasets.map(({ name }) => name).join(', ')}`,
+  );
 }
 
 /** Later seeds and folds reuse the first run's cached features. Folds are averaged by their number of test samples. */

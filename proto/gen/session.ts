@@ -28,6 +28,8 @@ import type { Goodbye as _thaw_v1_Goodbye, Goodbye__Output as _thaw_v1_Goodbye__
 import type { Halt as _thaw_v1_Halt, Halt__Output as _thaw_v1_Halt__Output } from './thaw/v1/Halt.ts';
 import type { HaltTraining as _thaw_v1_HaltTraining, HaltTraining__Output as _thaw_v1_HaltTraining__Output } from './thaw/v1/HaltTraining.ts';
 import type { Halted as _thaw_v1_Halted, Halted__Output as _thaw_v1_Halted__Output } from './thaw/v1/Halted.ts';
+import type { HeadCandidate as _thaw_v1_HeadCandidate, HeadCandidate__Output as _thaw_v1_HeadCandidate__Output } from './thaw/v1/HeadCandidate.ts';
+import type { HeadScore as _thaw_v1_HeadScore, HeadScore__Output as _thaw_v1_HeadScore__Output } from './thaw/v1/HeadScore.ts';
 import type { Heartbeat as _thaw_v1_Heartbeat, Heartbeat__Output as _thaw_v1_Heartbeat__Output } from './thaw/v1/Heartbeat.ts';
 import type { Hello as _thaw_v1_Hello, Hello__Output as _thaw_v1_Hello__Output } from './thaw/v1/Hello.ts';
 import type { Jackknife as _thaw_v1_Jackknife, Jackknife__Output as _thaw_v1_Jackknife__Output } from './thaw/v1/Jackknife.ts';
@@ -93,6 +95,8 @@ export interface ProtoGrpcType {
       Halt: MessageTypeDefinition<_thaw_v1_Halt, _thaw_v1_Halt__Output>
       HaltTraining: MessageTypeDefinition<_thaw_v1_HaltTraining, _thaw_v1_HaltTraining__Output>
       Halted: MessageTypeDefinition<_thaw_v1_Halted, _thaw_v1_Halted__Output>
+      HeadCandidate: MessageTypeDefinition<_thaw_v1_HeadCandidate, _thaw_v1_HeadCandidate__Output>
+      HeadScore: MessageTypeDefinition<_thaw_v1_HeadScore, _thaw_v1_HeadScore__Output>
       Heartbeat: MessageTypeDefinition<_thaw_v1_Heartbeat, _thaw_v1_Heartbeat__Output>
       Hello: MessageTypeDefinition<_thaw_v1_Hello, _thaw_v1_Hello__Output>
       Jackknife: MessageTypeDefinition<_thaw_v1_Jackknife, _thaw_v1_Jackknife__Output>

@@ -4,7 +4,7 @@
 import { type ClassCounts, classCounts } from '@thaw/common/data/class-counts.ts';
 import type { PerSplit } from '@thaw/common/data/manifest.ts';
 import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
-import { epochsOf, type WindowCounts } from '@thaw/common/job/job-plan.ts';
+import { epochsOf, type HeadSearchPlan, type WindowCounts } from '@thaw/common/job/job-plan.ts';
 import { totalTestViews } from '@thaw/common/job/total-test-views.ts';
 import type { ThroughputUnit } from '@thaw/common/modalities/modality.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
@@ -16,6 +16,7 @@ import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { defaultTopology, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
+import { standardName } from '@thaw/common/schema/aliases.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { type ClipCost, clipCosts } from '@thaw/plan/clip-costs.ts';
 import { type GpuBatches, gpuBatches, type TargetGpu } from '@thaw/plan/gpu-batches.ts';
@@ -76,6 +77,8 @@ export interface PlanSummary {
    * Blocks that a later job is likely to train, as an entry for trainers.cache.alsoFor. Absent if that saves nothing.
    */
   readonly nextBlocks?: readonly string[];
+  /** The depths and poolings that the run compares. All estimates are for the whole backbone. */
+  readonly headSearch?: HeadSearchPlan;
   /** Resources per trainer. On a cluster these are the pod's requests. */
   readonly trainer: TrainerNeeds;
   /** Estimated peak GPU memory of a trainer over all stages; absent for a CPU job. */
@@ -128,6 +131,8 @@ export interface StageSummary {
   readonly boundaryBytesPerSample: number;
   /** Number of versions of each training sample that the stage uses. Each runs through the frozen layers once. */
   readonly viewsMet: number;
+  /** The augmentations of a stage that decodes a new view of every sample in each epoch. */
+  readonly freshViews?: readonly string[];
   /** Bytes of the feature cache on all trainers together: the training set in its views, and validation. */
   readonly cacheBytes: number;
   /** True if an earlier stage has stored these features already. */
@@ -174,6 +179,7 @@ export function planSummary(
     seconds: seconds && seconds / (pace ?? 1),
     ...(clips.length > 0 && { clips }),
     ...(next && { nextBlocks: next }),
+    ...(plan.headSearch && { headSearch: plan.headSearch }),
     trainer: trainerNeeds(prepared),
     ...(job.trainers.gpus > 0 && {
       gpuMemoryBytes: Math.max(...stages.map((stage) => stage.gpuMemoryBytes ?? 0)),
@@ -231,7 +237,8 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: T
     brokerBytesPerStep: networkBytesPerStep(size, job.trainers.replicas, topology),
     boundary: partition.boundary,
     boundaryBytesPerSample: sampleBytesAt(graph, partition),
-    viewsMet: views,
+    viewsMet: stage.views === 'fresh' ? epochsOf(plan) : views,
+    ...(stage.views === 'fresh' && { freshViews: job.data.augment.map(({ kind }) => standardName(kind)) }),
     cacheBytes: prefixComputes(partition) ? cachedSamples(prepared, views) * sampleBytesAt(graph, partition) : 0,
     storedBefore: isCachedEarlier(
       stageCuts(

@@ -15,6 +15,7 @@ import { cacheWarning } from '@thaw/plan/feature-space.ts';
 import { stageSecondsByTrainers } from '@thaw/plan/gpu-step-time.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { unfreezingCost, unfreezingText } from '@thaw/plan/unfreezing-cost.ts';
 import type { JobState } from './core/state/state.ts';
 import { jobFolder, withMovedHint } from './output/job-folder.ts';
 import { openToken } from './output/job-token.ts';
@@ -180,8 +181,10 @@ async function wasSuspended(out: string): Promise<boolean> {
 function planWithOptions(prepared: PreparedJob, options: ServeOptions): PreparedJob['plan'] {
   const { job, plan } = prepared;
   const { pause, finish, allowEngineChange, useAllTrainers } = options;
+  const unfreezing = unfreezingCost(prepared);
   return {
     ...plan,
+    ...(unfreezing && { costNote: unfreezingText(unfreezing) }),
     ...(options.cacheWarning && { warnings: [...(plan.warnings ?? []), options.cacheWarning] }),
     ...(job.trainers.gpus > 0 && {
       stageSeconds: stageSecondsByTrainers(prepared, options.launched ? 'machine' : 'nodes'),

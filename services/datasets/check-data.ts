@@ -150,7 +150,7 @@ export async function checkData(
 }
 
 function augmentationWarnings({ data }: JobSpec, { skeleton, classes }: DataManifest): string[] {
-  const axes = data.augment.flatMap(({ flip }: ChosenAugmentation) => (flip ? [flip.axis] : []));
+  const axes = (data.augment ?? []).flatMap(({ flip }: ChosenAugmentation) => (flip ? [flip.axis] : []));
   return [...flipWarnings(skeleton, axes.length > 0), ...mirroredClassWarnings(classes, axes)];
 }
 

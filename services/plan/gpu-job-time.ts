@@ -12,6 +12,7 @@ import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { stateVectors } from './gpu-memory.ts';
 import {
   featureStoreOf,
+  freshEpochSeconds,
   type PassTimes,
   passTimes,
   type SampleWork,
@@ -111,10 +112,13 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
     // Features that do not fit on a pod's disk are fetched in every epoch, while the GPU computes.
     const cachedShare = Math.min(
       1,
-      (prepared.job.trainers.cache?.diskBytes ?? podCacheBytesMax) / (share * features.bytes),
+      (prepared.job.trainers.cache?.diskBytes ?? podCacheBytesMax) / Math.max(1, share * features.bytes),
     );
-    const streamSeconds = fetchSeconds((1 - cachedShare) * features.epochBytes) / plan.stepsPerEpoch;
-    const stepSeconds = Math.max(step.stepSeconds, streamSeconds);
+    const inputSeconds =
+      stage.views === 'fresh'
+        ? freshEpochSeconds(prepared, group.work, members)
+        : fetchSeconds((1 - cachedShare) * features.epochBytes);
+    const stepSeconds = Math.max(step.stepSeconds, inputSeconds / plan.stepsPerEpoch);
     const featureSeconds =
       index > 0 && features.frozenSeconds > 0
         ? share * features.frozenSeconds

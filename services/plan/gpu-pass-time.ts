@@ -54,6 +54,7 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
       ? sampleBytesAt(graph, partition) / (plan.windows?.ofSample ?? 1)
       : inputValues(prepared);
     const rowSeconds = hasFeatures && !isCached ? gpuInferenceSeconds(prepared, partition.prefix) : 0;
+    if (stage.stage.views === 'fresh') return { frozenSeconds: 0, bytes: 0, epochBytes: 0 };
     const bytes = rowsOf(stage) * rowBytes;
     if (index === 0 || isCached) stored.set(partition.boundary.join(), bytes);
     const frozenSeconds = (rowsOf(stage) * rowSeconds * (slowdowns?.[index]?.frozen ?? 1)) / jobCosts.blockFill;
@@ -75,6 +76,13 @@ export function passTimes(prepared: PreparedJob, work: SampleWork, group: Hardwa
     frozenLayers: (work.stages[0]?.frozenSeconds ?? 0) / group.gpus,
     storing: transferSeconds(work.storedBytes, featureStoreOf(prepared), group),
   };
+}
+
+/** The time to download and decode the training set once, which a stage with fresh views does in every epoch. */
+export function freshEpochSeconds(prepared: PreparedJob, work: SampleWork, group: Hardware & GpuLayout): number {
+  const { train, validation, test } = prepared.plan.samples;
+  const { download, decoding } = passTimes(prepared, work, group);
+  return (Math.max(download, decoding) * train) / (train + validation + test);
 }
 
 type Store = 'bucket' | 'coordinator';

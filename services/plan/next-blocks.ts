@@ -19,6 +19,8 @@ export function nextBlocks({ job, graph, stages }: Planned): readonly string[] |
   const { opensFiles, windows } = modalityOf(task);
   // A backbone that processes long videos in windows stays frozen.
   if (!opensFiles || windows || trainers.cache?.alsoFor || graph.adapters) return null;
+  // After a head search, the usual next step is LoRA, which reads the videos anyway.
+  if (job.model.search) return null;
   if (!stages.every(({ partition }) => prefixComputes(partition))) return null;
   const unfrozen = job.stages.flatMap(({ select }) =>
     select.map((one) => Number(/^last\((\d+)\)$/.exec(one)?.[1] ?? 0)),

@@ -6,10 +6,12 @@ import { allowsLinearProbe } from '@thaw/common/job/linear-probe.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { ResolvedSamples } from '@thaw/common/modalities/modality.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
+import { withBlocksUpTo } from '@thaw/common/model/head-search/candidates.ts';
 import { timeLine, withTimeLine } from '@thaw/common/model/windows.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { inflateForClips, inSegments } from '@thaw/models/sources/inflate-for-clips.ts';
@@ -19,6 +21,7 @@ import { withGrid } from '@thaw/models/sources/with-grid.ts';
 import { type SamplingOptions, withSampling } from './clip-sampling.ts';
 import { keepsDetector } from './detection-defaults.ts';
 import { locateModelField, withJobLocation } from './error-locations.ts';
+import { withVideoInput } from './video-defaults.ts';
 
 export interface Pretrained {
   /** The source model, adapted to the job's input shape. */
@@ -33,46 +36,40 @@ export interface Pretrained {
 
 export interface PretrainedOptions extends Omit<OpenOptions, 'commit'> {
   readonly sampling?: SamplingOptions;
+  /** Absent if there is no dataset. */
+  readonly countTrainSamples?: () => Promise<number>;
   /** The model commit that a resumed run started with. */
   readonly begunWith?: { readonly source: string; readonly commit: string } | undefined;
 }
 
 /** Loads the job's model. Errors include their location in the job file. */
 export async function openPretrained(
-  { parsed, spec }: { readonly parsed: ParsedJob; readonly spec: JobSpec },
-  { begunWith, dataRules, arePairs, sampling, ...options }: PretrainedOptions,
+  { parsed, spec: given }: { readonly parsed: ParsedJob; readonly spec: JobSpec },
+  options: PretrainedOptions,
 ): Promise<Pretrained> {
+  const usual = await openSource(parsed, given, options);
+  const spec = await withVideoInput(given, usual, options.countTrainSamples);
+  // A transformer's graph is built for one input size.
+  const isResized = spec.model.input?.size !== given.model.input?.size;
+  const loaded = isResized ? await openSource(parsed, spec, options) : usual;
   const modality = modalityOf(spec.task);
-  const { grid, labels } = objectiveOf(spec.task);
-  const { source: name, input = {}, weights } = spec.model;
-  const openOptions = {
-    ...options,
-    commit: begunWith?.source === name ? begunWith.commit : undefined,
-    arePairs: arePairs || (labelRules(labels).textLayout === 'question' && !isReadBy(3, dataRules)),
-    poolsMean: !grid && (spec.model.cut?.endsWith('mean_tokens') ?? allowsLinearProbe(spec)),
-    dataRules,
-    isChat: labelRules(labels).textLayout === 'conversation',
-    inputShape: modality.wantedShape(input),
-    frames: (input as { readonly frames?: number }).frames,
-    weights,
-    seed: spec.train.seed,
-  };
-  const loaded = await withJobLocation(parsed, () => openModelSource(name, openOptions), locateModelField);
+  const { grid } = objectiveOf(spec.task);
   const isDetector = keepsDetector(spec, loaded);
   const opened = isDetector ? { ...loaded, usualHead: [] } : { ...loaded, detectorClasses: undefined };
   const isGrid = grid && !modality.windows && !isDetector;
   const taskModel = isGrid ? await withJobLocation(parsed, () => withGrid(opened, grid), locateModelField) : opened;
-  const samples = modality.resolve(sampleSettingsOf(await withSampling(spec, taskModel, sampling)), {
-    source: name,
+  const samples = modality.resolve(sampleSettingsOf(await withSampling(spec, taskModel, options.sampling)), {
+    source: spec.model.source,
     graph: taskModel.graph,
     name: taskModel.modelName,
     stated: taskModel.preprocessing,
   });
-  const requestedCut = spec.model.cut ?? taskModel.defaultCut;
+  const shortened = withFewerBlocks(spec, taskModel);
+  const requestedCut = shortened?.defaultCut ?? spec.model.cut ?? taskModel.defaultCut;
   const sampleShape = modality.inputShape(samples.settings);
   const inflated = await withJobLocation(
     parsed,
-    () => inflateForClips(inSegments(taskModel, samples.settings), { cut: requestedCut, sampleShape }),
+    () => inflateForClips(inSegments(shortened ?? taskModel, samples.settings), { cut: requestedCut, sampleShape }),
     locateModelField,
   );
   const windows = modality.windows?.(samples.settings).count;
@@ -83,6 +80,38 @@ export async function openPretrained(
   const cut = windows === undefined ? requestedCut : source.defaultCut;
   const backbone = replaceHead(source.graph, { cut, head: [], inputShape: inputShapeOf(source.graph) });
   return { source, cut, trunk: backbone, samples };
+}
+
+function openSource(
+  parsed: ParsedJob,
+  spec: JobSpec,
+  { begunWith, dataRules, arePairs, ...options }: PretrainedOptions,
+): Promise<ModelSource> {
+  const { grid, labels } = objectiveOf(spec.task);
+  const { source: name, input = {}, weights } = spec.model;
+  const openOptions = {
+    ...options,
+    commit: begunWith?.source === name ? begunWith.commit : undefined,
+    arePairs: arePairs || (labelRules(labels).textLayout === 'question' && !isReadBy(3, dataRules)),
+    poolsMean: !grid && (spec.model.cut?.endsWith('mean_tokens') ?? allowsLinearProbe(spec)),
+    dataRules,
+    isChat: labelRules(labels).textLayout === 'conversation',
+    inputShape: modalityOf(spec.task).wantedShape(input),
+    frames: (input as { readonly frames?: number }).frames,
+    weights,
+    seed: spec.train.seed,
+  };
+  return withJobLocation(parsed, () => openModelSource(name, openOptions), locateModelField);
+}
+
+/**
+ * A video transformer that is cut between its blocks keeps its final normalization and patch grid, which `features` and
+ * the default head need. A custom head without `features` reads the tokens. Returns null for any other cut.
+ */
+function withFewerBlocks({ task, model }: JobSpec, source: ModelSource): ModelSource | null {
+  if (model.cut === undefined || modalityOf(task) !== clipModality || (model.head && !model.features)) return null;
+  const graph = withBlocksUpTo(source.graph, model.cut);
+  return graph && { ...source, graph };
 }
 
 /**

@@ -6,6 +6,7 @@ import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import { evaluationPartCount } from '@thaw/common/data/evaluation-parts.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
+import { searchSamples } from '@thaw/common/data/search-samples.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { boundedText } from '@thaw/common/errors/thaw-error.ts';
 import { chunkCount } from '@thaw/common/features/chunk-count.ts';
@@ -65,6 +66,7 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     ...(job.trainers.autoscaleMax !== undefined && { autoscaleMax: job.trainers.autoscaleMax }),
     ...(rows >= earlyStartSamplesMin[modality.opensFiles ? 'videos' : 'others'] && { startsEarly: true }),
     chunks: chunkCount(rows, blockSizeOf(graph)),
+    ...headSearchPlan(planned),
     stages: stages.map(({ plan }) => plan),
     ...counts,
     ...estimateTimes({ job, graph, weights: source.weights, stages, ...counts }),
@@ -83,6 +85,12 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     ...(hasThresholds(job) && { calibrate: 'thresholds' }),
     ...(warnings.length > 0 && { warnings: warnings.map(boundedText) }),
   };
+}
+
+function headSearchPlan({ job, manifest, model }: Planned): Pick<JobPlan, 'headSearch'> {
+  if (!job.model.search) return {};
+  const samples = searchSamples(manifest).length;
+  return { headSearch: { ...job.model.search, samples, chunks: chunkCount(samples, blockSizeOf(model.graph)) } };
 }
 
 /** Size of one part of a state transfer, which bounds the memory that it needs. */

@@ -10,9 +10,10 @@ import { trainersHaveTensorflow } from '@thaw/common/environment/tensorflow-libr
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { latestDefaults } from '@thaw/common/job/defaults-version.ts';
 import { jobDigest } from '@thaw/common/job/job-digest.ts';
+import type { JobFacts } from '@thaw/common/job/job-facts.ts';
 import { lossMaskStats } from '@thaw/common/job/loss-mask-stats.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
-import { type JobFacts, type Overrides, resolveJob } from '@thaw/common/job/resolve.ts';
+import { type Overrides, resolveJob } from '@thaw/common/job/resolve.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { baseShards } from '@thaw/common/job/schema/data.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
@@ -43,6 +44,7 @@ import { withDetectionDefaults } from './detection-defaults.ts';
 import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
 import { jobWarnings } from './job-warnings.ts';
 import { isTransformer, learningRateWarnings } from './learning-rate-warnings.ts';
+import { withLoraAdapters } from './lora-defaults.ts';
 import { openPretrained, type Pretrained } from './open-pretrained.ts';
 import { planJob, sampleCounts } from './plan-job.ts';
 import { prepareStages } from './prepare-stages.ts';
@@ -50,6 +52,7 @@ import type { PreparedJob } from './prepared-job.ts';
 import { openPreviousTask, type PreviousTask, withPreviousTask } from './previous-task.ts';
 import { withSegmentationDefaults } from './segmentation-defaults.ts';
 import { type StoredDataset, storedChunks } from './stored-dataset.ts';
+import { headSearchOf, withVideoAugmentation, withVideoSchedule } from './video-defaults.ts';
 
 export interface PrepareOptions {
   readonly jobText: string;
@@ -110,16 +113,15 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   const needsDataFirst = grid || (modalityOf(parsed.job.spec.task).canBeInline && !labelRules(labels).isUnlabeled);
   const earlyDataset = needsDataFirst ? (stored?.data ?? (await index())) : null;
   const spec = earlyDataset ? withGridInput(parsed.job.spec, earlyDataset.manifest) : parsed.job.spec;
-  // The durations of the videos determine a video model's input, after the model is known to exist.
+  // The number and durations of the videos determine a video model's input, after the model is known to exist.
   let [dataset, seconds]: [IndexedDataset | undefined, Promise<number | undefined>?] = [earlyDataset ?? stored?.data];
-  const measure = async (): Promise<number | undefined> => {
-    dataset ??= await index();
-    return typicalSeconds(dataset);
-  };
+  const videos = async (): Promise<IndexedDataset> => (dataset ??= await index());
+  const measure = async () => typicalSeconds(await videos());
+  const countTrainSamples = async () => sampleCounts((await videos()).manifest).train;
   const sampling: SamplingOptions = { startedWith: overrides.preprocessing, seconds: () => (seconds ??= measure()) };
   const pretrained = await openPretrained(
     { parsed, spec },
-    { ...sourceOptions, hub, begunWith, sampling, arePairs: earlyDataset?.arePairs },
+    { ...sourceOptions, hub, begunWith, sampling, countTrainSamples, arePairs: earlyDataset?.arePairs },
   );
   dataset ??= await index(await eosTokenFor(spec.task, pretrained.source.tokenizer));
   const data = dataset;
@@ -129,10 +131,8 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   const cut = stored
     ? storedChunks(stored, samples)
     : await withJobLocation(parsed, () => chunkSamples({ data, samples }, chunking), locateDataField);
-  const trainSamples = sampleCounts(cut.data.manifest).train;
-  const isDetector = source.detectorClasses !== undefined;
-  const completed = withSegmentationDefaults(withDetectionDefaults(parsed, { isDetector, trainSamples }), trainSamples);
-  const job = resolveJob(completed, { ...factsOf(spec, pretrained, cut), hasTensorflow }, overrides);
+  const completed = withTaskDefaults(parsed, pretrained, { ...factsOf(spec, pretrained, cut), hasTensorflow });
+  const job = resolveJob(completed.parsed, completed.facts, overrides);
   const model = await buildTrainableModel(
     { parsed, job, pretrained },
     { classes: cut.data.manifest.classes, baseDirectory: baseDir },
@@ -145,6 +145,18 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   );
   const prepared = await assemble(parsed, { job, model, cut, previousTask, sampling }, options);
   return { ...prepared, ...(await withJobLocation(parsed, () => sharedCacheLocation(job, options))) };
+}
+
+/** Applies the defaults that only some tasks have. */
+function withTaskDefaults(given: ParsedJob, { source, trunk }: Pretrained, facts: JobFacts) {
+  const trainSamples = facts.labels.values.length;
+  const isDetector = source.detectorClasses !== undefined;
+  const parsed = withSegmentationDefaults(withDetectionDefaults(given, { isDetector, trainSamples }), trainSamples);
+  const spec = withVideoSchedule(parsed.job.spec, trunk, trainSamples);
+  return {
+    parsed: { ...parsed, job: { ...parsed.job, spec: withLoraAdapters(spec, trunk) } },
+    facts: { ...facts, samples: withVideoAugmentation(spec, facts.samples), search: headSearchOf(spec, trunk, facts) },
+  };
 }
 
 /** Rejects split fractions if a column assigns the splits, because the fractions would be ignored. */

@@ -9,6 +9,7 @@ import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { epochSettingsDigest, stageSettingsDigest } from '@thaw/common/job/settings-digests.ts';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { stageStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
+import { stageGraph } from '@thaw/common/model/stages/feature-levels.ts';
 import { partitionFor } from '@thaw/common/model/stages/partition.ts';
 import { rankedCount, requireRankable, withBlocksBySize, withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
@@ -63,7 +64,7 @@ function prepareStage(graph: Graph, job: ResolvedJob, options: StageOptions): Pr
     views: job.data.views,
   });
   const changing = selectTrainable(graph, deepest.select).tensors.map(({ name }) => name);
-  const partition = partitionFor(graph, [...changing, ...statisticsNames(statistics.moved)]);
+  const partition = partitionFor(stageGraph(graph, stage), [...changing, ...statisticsNames(statistics.moved)]);
   requireFrozenWindows(graph, stage, partition);
   if (job.trainers.gpus > 0) requireGpuTensors(job.task, graph, { stage, partition, trainable: tensors });
   return { stage, plan: stagePlan(job, stage, options), trainable: tensors, layers, statistics, partition, warnings };

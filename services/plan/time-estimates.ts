@@ -59,8 +59,8 @@ export function timesAt(planned: Planned, macsPerSecond: number): EstimatedTimes
       const extractedSamples = isCachedEarlier(cuts, index)
         ? 0
         : cachedSamples({ job, plan: planned }, viewsUsed({ job }, plan));
-      // Inputs mixed with other samples have no cacheable features.
-      const uncachedPrefixSeconds = mixesInput(job) ? stage.microBatch * prefix : 0;
+      // Fresh views, and inputs mixed with other samples, have no cacheable features.
+      const uncachedPrefixSeconds = mixesInput(job) || stage.views === 'fresh' ? stage.microBatch * prefix : 0;
       return {
         passSeconds: extractedSamples * (windows?.ofSample ?? 1) * prefix,
         shardSeconds: scale * estimateShardSeconds({ job, graph }, prepared) + uncachedPrefixSeconds,

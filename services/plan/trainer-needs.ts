@@ -13,6 +13,7 @@ import { totalTestViews } from '@thaw/common/job/total-test-views.ts';
 import type { WeightSpec } from '@thaw/common/layers/layer.ts';
 import { loaderCoresMax } from '@thaw/common/modalities/loader-layout.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
+import { pooledWidth, storedShapeOf } from '@thaw/common/model/head-search/clip-pooling.ts';
 import { needsInputAgain, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
@@ -120,11 +121,12 @@ export function stageBytes(
   const gradientBytes = gradientTensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0) * floatBytes;
   const levelBytes = cachedSamples(prepared, viewsUsed(prepared, plan)) * cachedSampleBytes(prepared, partition);
   const featureBytes = Math.min(levelBytes, job.trainers.cache?.memoryBytes ?? featureBytesMax);
+  const searchBytes = planned === prepared.stages[0] ? headSearchBytes(prepared) : 0;
   if (job.trainers.gpus > 0) {
     const sampleBytes = cachedSampleBytes(prepared, partition);
     const isStreamed = levelBytes > featureBytes || !prefixComputes(partition);
     const sizes = { gradientBytes, featureBytes, sampleBytes, isStreamed };
-    return { memoryBytes: gpuHostBytes(prepared, planned, sizes), featureBytes };
+    return { memoryBytes: gpuHostBytes(prepared, planned, sizes) + searchBytes, featureBytes };
   }
   const ownedShards = Math.ceil(job.data.shards / job.trainers.min);
   const optimizerSlots = 2;
@@ -137,11 +139,18 @@ export function stageBytes(
   const prefix = block * largestLive(graph, partition.prefix);
   const evaluation = block * largestLive(graph, partition.suffix);
   const step = 2 * stage.microBatch * floatBytes * outputsOf(graph, partition.suffix) + engineVectors * gradientBytes;
-  const working = Math.max(prefix, evaluation, step);
+  const working = Math.max(prefix, evaluation, step) + searchBytes;
   return {
     memoryBytes: processBytes + weightBytes(prepared, gradientTensors) + state + exchange + working + featureBytes,
     featureBytes,
   };
+}
+
+/** Scoring a depth holds its pooled features in float32 and float64, and about five Gram matrices. */
+function headSearchBytes({ plan, graph }: PreparedJob): number {
+  const { samples = 0, poolings = [] } = plan.headSearch ?? {};
+  const features = poolings.reduce((sum, pooling) => sum + pooledWidth(storedShapeOf(graph), pooling), 0);
+  return samples * (12 * features + 5 * 8 * samples);
 }
 
 /** The bytes of a sample in the memory cache. A GPU reads pixels as bytes in a stage without frozen layers. */
@@ -168,8 +177,10 @@ function weightBytes({ graph, weights, stages }: PreparedJob, trained: readonly 
   return floatBytes * (floats + converted);
 }
 
-/** Number of distinct augmented views per training sample that a stage uses. */
+/** Number of distinct views per training sample that a stage caches. */
 export function viewsUsed({ job }: Pick<PreparedJob, 'job'>, plan: PreparedStage['plan']): number {
+  const { views } = job.stages.find(({ name }) => name === plan.name) ?? {};
+  if (views) return views === 'plain' ? 1 : 0;
   return Math.min(distinctViews(job), epochsOf(plan));
 }
 
@@ -188,9 +199,12 @@ export function featureLevelBytes(prepared: PreparedJob): number[] {
   const levelBytes = (views: number, rowBytes: number): number =>
     (tested + cachedSamples(prepared, views)) * packBytes({ rowBytes }, 1);
   const levels = new Map<string, number>();
-  for (const { partition, plan } of stages.filter((stage) => prefixComputes(stage.partition))) {
+  for (const { stage, partition, plan } of stages.filter((one) => prefixComputes(one.partition))) {
     // The first stage caches its views for the later ones too.
-    const views = Math.max(...[stages[0]?.plan ?? plan, plan].map((one) => viewsUsed(prepared, one)));
+    const first = stages.find(({ stage }) => !stage.skipsAdapters);
+    const views = Math.max(
+      ...[stage.views ? plan : (first?.plan ?? plan), plan].map((one) => viewsUsed(prepared, one)),
+    );
     levels.set(partition.boundary.join(), levelBytes(views, sampleBytesAt(graph, partition)));
   }
   const cuts = stageCuts(

@@ -41,7 +41,8 @@ export function trainingMethods(
   topology = defaultTopology,
 ): TrainingMethod[] {
   const planned = prepared.stages.findLast(({ layers }) => layers.some((path) => path.startsWith('backbone/')));
-  if (!planned) return [];
+  // The alternatives are estimated on cached features, which a stage with fresh views does not have.
+  if (!planned || planned.stage.views === 'fresh') return [];
   const pace = measuredPace ?? (hasTypicalSpeed(prepared.job) ? 1 : null);
   const plain = withoutAdapters(prepared.graph);
   const hasTrainableHead = plain.layers.some((layer) => layer.path.startsWith('head/') && layer.weights.length > 0);

@@ -3,10 +3,11 @@ import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { parse } from 'yaml';
+import { reportIn } from '../support/determinism.ts';
 import { oneOf } from '../support/endless-run.ts';
 import { eventsOf, killAll, runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 import { aGpuJob, assertRanOnGpu, runArgs, trainOnGpu } from './train-workload.ts';
-import { taskWorkload, transformerWorkloads } from './workloads.ts';
+import { stagedVideoWorkload, taskWorkload, transformerWorkloads } from './workloads.ts';
 
 const images = taskWorkload('imageClassification');
 
@@ -44,6 +45,13 @@ it('a video transformer trains without TF32 if the job asks for float32', async 
   const { gpu, counters } = await trainOnGpu(job, '--set', 'trainers.products=float32');
   assert.doesNotMatch(gpu, /TF32/);
   assert.ok(counters['flops gemm f32'] && !counters['flops gemm tf32']);
+});
+
+it('the head search and the LoRA stage of a video job run without a CPU fallback', async (context) => {
+  const job = await aGpuJob(context, stagedVideoWorkload);
+  await trainOnGpu(job);
+  const { head, stages } = await reportIn(job.out);
+  assert.deepEqual([head?.samples, stages.map(({ steps }) => steps)], [40, [8, 8]]);
 });
 
 it('a language model trains on the GPU with bfloat16 matrix multiplications', async (context) => {

@@ -7,6 +7,7 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { architectures } from '@thaw/models/builtin/architectures.ts';
 import { writeClipModel, writeImageModel } from '../support/fixtures/clip-models.ts';
 import { writeDiscs } from '../support/fixtures/discs.ts';
+import { writeFlashClips } from '../support/fixtures/flash-clips.ts';
 import { writeVideo } from '../support/fixtures/small-video.ts';
 import { writeSpots } from '../support/fixtures/spots.ts';
 import { ofTimm, syntheticFamilies, writeSyntheticModel } from '../support/fixtures/synthetic-family.ts';
@@ -204,6 +205,13 @@ export const transformerWorkloads = {
   videomae: videoModel('VideoMAE'),
   xclip: videoModel('X-CLIP', { segments: 2 }),
 } satisfies Record<string, Workload>;
+
+/** The default schedule of a large video job: the head search, the head, and LoRA with local steps. */
+export const stagedVideoWorkload: Workload = {
+  ...videoModel('V-JEPA 2'),
+  data: part('flashes.csv', (folder) => writeFlashClips(folder)),
+  train: { schedule: { preset: 'lp-lora', epochs: 1 }, localSteps: 2 },
+};
 
 export const detrWorkload: Workload = {
   task: 'objectDetection',

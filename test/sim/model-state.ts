@@ -3,6 +3,7 @@
 // step changes all later states.
 
 import { createHash } from 'node:crypto';
+import type { HeadCandidate } from '@thaw/common/model/head-search/candidates.ts';
 import { noStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { MicroBatch, MicroBatchGradient, WeightsSnapshot } from '@thaw/trainer/engine/engine.ts';
@@ -33,6 +34,8 @@ export class ModelState implements TrainedStages {
   #state: TrainState = new Map();
   #open: { readonly index: number; readonly stage: TrainingStage } | null = null;
   #changes = 0;
+  /** Part of every evaluation, so that a trainer with another head changes the job's metrics. */
+  #head = '';
   /** The last step that was applied to this state. It is null for a new, restored or received state. */
   appliedStep: number | null = null;
 
@@ -42,6 +45,9 @@ export class ModelState implements TrainedStages {
   }
 
   setBlockOrder = (): void => undefined;
+  setHead = ({ cut, pooling }: HeadCandidate): void => {
+    this.#head ||= `${cut} ${pooling}`;
+  };
   current = (): TrainState => this.#state;
   takeOver = (outline: Uint8Array): TrainState => this.#replace(allocateState(outline, this.#state));
   arrived = (): void => void this.#replace(this.#state);
@@ -86,7 +92,7 @@ export class ModelState implements TrainedStages {
 
   /** Returns a number below `bound` that is a function of the weights and the arguments. */
   hash(bound: number, ...what: readonly (string | number)[]): number {
-    const hash = createHash('sha256').update(what.join('/'));
+    const hash = createHash('sha256').update(this.#head + what.join('/'));
     for (const { name } of wholeModel.specs) hash.update(this.#weights.get(name) as Float32Array);
     return hash.digest().readUInt32LE(0) % bound;
   }

@@ -2,6 +2,7 @@
 // run; the timing of individual events is sampled during the run.
 
 import type { JobPlan, StagePlan } from '@thaw/common/job/job-plan.ts';
+import { clipPoolings } from '@thaw/common/model/head-search/clip-pooling.ts';
 import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { aPlan, aStage } from '@thaw/coordinator/testing/builders.ts';
 import { type SeededRandom, seededRandom } from './random.ts';
@@ -134,7 +135,7 @@ function withMesh(drawn: Scenario): Scenario {
   return { ...drawn, faults, nodes: drawn.machines || chance.pick([2, 3, 1000]) };
 }
 
-/** Adds the extraction pass, during which there may be more trainers than shards. */
+/** Adds the extraction pass, during which there may be more trainers than shards, and maybe a head search. */
 function withSharing(drawn: Scenario): Scenario {
   const chance = seededRandom(drawn.seed, 'sharing');
   if (!chance.happens(0.4)) return drawn;
@@ -142,7 +143,8 @@ function withSharing(drawn: Scenario): Scenario {
   const trainersMax = chance.between(plan.trainersMax, plan.shards + 3);
   const replicas = chance.between(plan.trainersMin, trainersMax);
   const pass = { chunks: chance.between(1, 16), ...(chance.happens(0.5) && { startsEarly: true as const }) };
-  return { ...drawn, plan: { ...plan, ...pass, trainersMax, replicas } };
+  const headSearch = { cuts: ['c', 'b', 'a'], poolings: clipPoolings, samples: 1, chunks: chance.between(1, 6) };
+  return { ...drawn, plan: { ...plan, ...pass, ...(chance.happens(0.5) && { headSearch }), trainersMax, replicas } };
 }
 
 /** Makes stages fastest on random numbers of trainers: at first by the plan, and later by measurements. */

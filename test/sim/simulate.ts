@@ -115,14 +115,28 @@ function workOf(scenario: Scenario): number {
   const asking = (250 * (1 + 100 * (lost + spoiled))) / (1 - lost - spoiled) ** 2;
   const step = plan.shards * compute[1] + apply[1] + 4 * exchange[1] + asking;
   const epoch = parts * compute[1] + 4 * transfer[1] + 10 * (control[1] + 2 * write[1]) + 4 * disk[1];
-  return 3 * (steps * (step + epoch) + (scenario.plan.chunks ?? 0) * preparing[1]);
+  const { chunks = 0, headSearch } = scenario.plan;
+  const searchChunks = headSearch ? headSearch.chunks + headSearch.cuts.length : 0;
+  return 3 * (steps * (step + epoch) + (chunks + searchChunks) * preparing[1]);
 }
 
 /** Everything that determines the job's output, excluding times and names. */
-function outcomeOf({ phase, failure, stages, test, latestState, cursor, result, calibration, previousTask }: JobState) {
+function outcomeOf({
+  phase,
+  failure,
+  stages,
+  test,
+  latestState,
+  cursor,
+  result,
+  calibration,
+  previousTask,
+  head,
+}: JobState) {
   const { step, epoch } = cursor;
   return {
     ...{ phase, failure, test, latestState, step, epoch, result, calibration, previousTask },
+    head,
     stages: stages.map(
       ({ stage, ended, firstStep, steps, epochsDone, epochs, best, plateau, ranking, rolledBack }) => ({
         ...{ stage, ended, firstStep, steps, epochsDone, best, plateau, ranking, rolledBack },

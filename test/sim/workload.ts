@@ -2,13 +2,15 @@
 // directives where the real one does. Results are functions of the weights.
 
 import { addTotals } from '@thaw/common/evaluation/totals.ts';
+import { keyedStream } from '@thaw/common/random/stream.ts';
 import { someEvaluated } from '@thaw/coordinator/testing/builders.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
+import type { HeadScore } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
 import type { ChunkExtractor } from '@thaw/trainer/train/pass/extract-chunks.ts';
 import type { EpochBatches } from '@thaw/trainer/train/step/epoch-batches.ts';
 import { type Assignment, type Membership, ownedShards } from '@thaw/trainer/train/step/epoch-work.ts';
-import type { Workload } from '@thaw/trainer/train/trainer.ts';
+import type { Pass, Workload } from '@thaw/trainer/train/trainer.ts';
 import { microBatchAt } from './model-state.ts';
 import { samplesOf, wholeModel } from './small-model.ts';
 import type { TrainerProcess } from './trainer-process.ts';
@@ -31,13 +33,37 @@ export function simulatedWorkload(rank: TrainerProcess): Workload {
       link.board.enter('features');
       return link.interruptible(rank.work(world.scenario.preparing));
     },
-    openPass: async (_assignment, chunks) => simulatedExtractor(rank, chunks),
+    openPass: async (_assignment, pass) =>
+      pass.searchStep ? simulatedSearch(rank, pass) : simulatedExtractor(rank, pass.chunks),
     evaluate: async (work, membership) => ({ evaluated: await evaluateParts(rank, work, membership) }),
     async rankBlocks(membership, open) {
       await open(wholeModel.layout);
       return rankBlocks(rank, membership);
     },
     featureWork: () => ({}),
+  };
+}
+
+/** The scores depend only on the seed and the candidate. */
+function simulatedSearch(trainer: TrainerProcess, { chunks, searchStep }: Pass): ChunkExtractor {
+  const { world, link } = trainer;
+  const { cuts = [], poolings = [] } = world.scenario.plan.headSearch ?? {};
+  const scores: HeadScore[] = [];
+  return {
+    missingRows: Array.from({ length: chunks }, () => 1),
+    lookaheadRows: 0,
+    room: () => 'job',
+    async extract(chunk) {
+      await link.interruptible(trainer.work(world.scenario.preparing));
+      link.board.tick();
+      const cut = cuts[chunk] as string;
+      for (const pooling of searchStep === 'scores' ? poolings : []) {
+        const score = keyedStream(world.scenario.seed, 'initialise', cut, pooling).uniform();
+        scores.push({ cut, pooling, score, samples: 100 });
+      }
+    },
+    flush: () => trainer.work(world.scenario.transfer),
+    scores: () => [...scores],
   };
 }
 

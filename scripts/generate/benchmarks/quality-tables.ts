@@ -2,7 +2,14 @@
 
 import { metricTitle } from '@thaw/common/results/metric-text.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
-import { datasets, type LargerDataset, largerDatasets, recipes } from '../../../bench/quality/datasets.ts';
+import {
+  datasets,
+  type LargerDataset,
+  largerDatasets,
+  newDomainDatasets,
+  recipes,
+} from '../../../bench/quality/datasets.ts';
+import { newDomainMethods } from '../../../bench/quality/new-domain.ts';
 import { type QualityResult, videoBackbones } from '../../../bench/quality/quality.ts';
 import type { UnfreezingResult } from '../../../bench/quality/unfreezing.ts';
 import type { BriefEventsResult } from '../../../bench/video/brief-events.ts';
@@ -30,7 +37,7 @@ export function qualityTable(results: readonly QualityResult[]): string {
         recipe?.cpuSeconds === undefined || recipe.model ? '–' : `${recipe.cpuSeconds} s`,
       ];
     });
-  return `${tableOf(['dataset', 'Thaw', 'seeds', 'recipe', 'CPU time', 'recipe CPU time'], rows)}\n${videoTable(results)}`;
+  return `${tableOf(['dataset', 'Thaw', 'seeds', 'recipe', 'CPU time', 'recipe CPU time'], rows)}\n${videoTable(results)}\n${newDomainTable(results)}`;
 }
 
 function videoTable(results: readonly QualityResult[]): string {
@@ -51,6 +58,16 @@ function videoTable(results: readonly QualityResult[]): string {
     });
   const probes = backbones.map(([, { title }]) => `${title} in PyTorch`);
   return tableOf(['video dataset', 'chosen backbone', 'Thaw', ...probes, 'CPU time'], rows);
+}
+
+function newDomainTable(results: readonly QualityResult[]): string {
+  const rows = newDomainDatasets.map(({ name, title, repository, isHeldOut }) => [
+    `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
+    ...Object.keys(newDomainMethods).map((wanted) =>
+      scoreText(results.find(({ dataset, method }) => dataset === name && method === wanted)),
+    ),
+  ]);
+  return tableOf(['lip reading', ...Object.values(newDomainMethods).map(({ title }) => title)], rows);
 }
 
 export function briefEventsTable(results: readonly BriefEventsResult[]): string {

@@ -9,7 +9,7 @@ import { jobKind } from '@thaw/common/job/schema/job.ts';
 import { jobJsonSchema } from '@thaw/common/job/schema/json-schema.ts';
 import { definitionYaml } from './resource-definition.ts';
 import { statusSchema } from './status-schema.ts';
-import { type CelRule, exactlyOne, type RulesAt, structural } from './structural-schema.ts';
+import { atMostOne, type CelRule, exactlyOne, type RulesAt, structural } from './structural-schema.ts';
 
 const printedColumns = [
   { name: 'State', type: 'string', jsonPath: '.status.state' },
@@ -70,7 +70,13 @@ const rules: RulesAt = {
       field === 'template' ? [] : [unchangedOptional(`trainers.${field}`), unchangedOfCoordinator(field)],
     ),
   ],
-  'spec.train.schedule': [exactlyOne(['preset', 'stages'])],
+  'spec.train.schedule': [
+    atMostOne(['preset', 'stages']),
+    {
+      rule: 'has(self.preset) || has(self.stages) || has(self.epochs)',
+      message: 'preset, stages or epochs is expected',
+    },
+  ],
   'spec.train.schedule.stages[]': [exactlyOne(['epochs', 'steps'])],
 };
 

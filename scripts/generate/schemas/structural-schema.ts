@@ -174,9 +174,13 @@ function requireConsumed(
 
 /** The rule that exactly one of the keys is set, in the form that controller-tools writes, which has a low CEL cost. */
 export function exactlyOne(keys: readonly string[]): CelRule {
-  const found = keys.map((key) => `has(self.${key})`).join(', ');
-  return {
-    rule: `[${found}].filter(x, x == true).size() == 1`,
-    message: `exactly one of ${keys.join(', ')} is expected`,
-  };
+  return { rule: `${presentCount(keys)} == 1`, message: `exactly one of ${keys.join(', ')} is expected` };
+}
+
+export function atMostOne(keys: readonly string[]): CelRule {
+  return { rule: `${presentCount(keys)} <= 1`, message: `at most one of ${keys.join(', ')} is expected` };
+}
+
+function presentCount(keys: readonly string[]): string {
+  return `[${keys.map((key) => `has(self.${key})`).join(', ')}].filter(x, x == true).size()`;
 }

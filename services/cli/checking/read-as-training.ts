@@ -1,6 +1,7 @@
 // Decodes every clip that a job would decode, with a trainer's own row source: each augmented view, test view and window.
 
 import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
+import { plainView } from '@thaw/common/data/epoch-order.ts';
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import { columnsOf, fileNameOf, splitNames } from '@thaw/common/data/manifest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
@@ -70,7 +71,9 @@ function decodedRefs(prepared: PreparedJob): SampleRef[] {
   const [refsOf, newIn] = [trainRefs(prepared), rowsNewIn(prepared)];
   const rows = Uint32Array.from(manifest.sets.train.labels, (_, row) => row);
   const views = Math.min(job.data.views, sumOf(plan.stages.map(epochsOf)));
-  const training = Array.from({ length: views }, (_, view) => refsOf(newIn(rows, view), view));
+  // Fresh views are never the same twice, so the plain view represents them.
+  const read = job.stages.every((stage) => stage.views) ? [plainView] : [...Array(views).keys()];
+  const training = read.map((view) => refsOf(newIn(rows, view), view));
   const samples = [...training.flat(), ...evaluationRefs(prepared)];
   const windowing = modalityOf(job.task).windows?.(job.model.preprocessing);
   if (!windowing) return samples;

@@ -2,19 +2,25 @@
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
-import { sumOf } from '@thaw/common/data/sum.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { sparseOfMap } from '@thaw/common/evaluation/sparse-counts.ts';
 import { type Annotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { ignoreIndex } from '@thaw/common/labels/label.ts';
 import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
 import { classIous } from '@thaw/common/objectives/semantic-segmentation/mean-iou.ts';
+import type { Matrix } from '@thaw/common/probes/matrix.ts';
+import {
+  canCrossValidate,
+  type Example,
+  meanOf,
+  predictLabels,
+  probeAccuracy,
+  probeAveragePrecision,
+} from '@thaw/common/probes/probe-score.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { labelRulesOf } from '@thaw/common/tasks.ts';
 import type { ImagePoint } from '@thaw/trainer/inference/messages.ts';
 import type { ExtractedSample } from '../comparing/extract-features.ts';
-import { outOfFoldPredictions } from '../comparing/linear-probe.ts';
-import type { Matrix } from '../comparing/matrix.ts';
 
 export interface Probe {
   readonly metric: string;
@@ -34,26 +40,15 @@ export function probeOf(task: TaskName): Probe {
     : { metric: 'accuracy', score: accuracy };
 }
 
-/** A feature vector with the classes or tags that it has. */
-interface Example extends Pick<ExtractedSample, 'features' | 'fold'> {
-  readonly labels: readonly number[];
-}
-
 function predict(examples: readonly Example[], classes: number): Promise<Matrix> {
-  if (new Set(examples.map(({ fold }) => fold)).size < 2)
+  if (!canCrossValidate(examples))
     throw new ThawError('DataInvalid', 'too few samples could be read; `thaw data check` lists the bad ones');
-  const withTargets = examples.map(({ features, fold, labels }) => {
-    const targets = new Float64Array(classes);
-    for (const label of labels) targets[label] = 1;
-    return { features, fold, targets };
-  });
-  return outOfFoldPredictions(withTargets, () => turn());
+  return predictLabels(examples, classes, { pause: turn });
 }
 
 async function accuracy(samples: readonly ExtractedSample[], { classes }: Labels): Promise<number> {
   const examples = samples.map((sample) => ({ ...sample, labels: [sample.label] }));
-  const predictions = await predict(examples, classes.length);
-  return meanOf(predictions.map((scores, i) => Number(argmax(scores) === samples[i]?.label)));
+  return probeAccuracy(examples, await predict(examples, classes.length));
 }
 
 async function meanAveragePrecision(samples: readonly ExtractedSample[], manifest: Labels): Promise<number> {
@@ -61,13 +56,7 @@ async function meanAveragePrecision(samples: readonly ExtractedSample[], manifes
     const annotations = annotationsOf(sample, manifest);
     return { ...sample, labels: annotations?.kind === 'tags' ? [...annotations.tags] : [] };
   });
-  const predictions = await predict(examples, manifest.classes.length);
-  const averagePrecision = (tag: number): number => {
-    const scored = examples.map(({ labels }, i) => ({ has: labels.includes(tag), score: predictions[i]?.[tag] ?? 0 }));
-    const ranks = scored.sort((a, b) => b.score - a.score).flatMap(({ has }, rank) => (has ? [rank + 1] : []));
-    return meanOf(ranks.map((rank, found) => (found + 1) / rank));
-  };
-  return meanOf([...new Set(examples.flatMap(({ labels }) => labels))].map(averagePrecision));
+  return probeAveragePrecision(examples, await predict(examples, manifest.classes.length));
 }
 
 /** Evenly spread points that align with no feature grid: the R2 sequence (Roberts, 2018). */
@@ -105,5 +94,3 @@ function annotationsOf({ ref }: ExtractedSample, manifest: Labels): Annotations 
   const packed = columnsOf(manifest, ref.set).regions?.at(ref.index);
   return packed && unpackAnnotations(packed);
 }
-
-const meanOf = (values: readonly number[]): number => sumOf(values) / Math.max(1, values.length);

@@ -24,6 +24,7 @@ import { gpuStepCosts, slowdownsOf } from '@thaw/plan/gpu-step-time.ts';
 import { measureDecoding } from '@thaw/plan/measure-decoding.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { relativeSpeedOf } from '@thaw/plan/time-estimates.ts';
+import { unfreezingCost, unfreezingText } from '@thaw/plan/unfreezing-cost.ts';
 import { measureJob } from '@thaw/trainer/inference/inference-process.ts';
 import { Command, Option } from 'commander';
 import type { Gpu } from '../../setup/gpus.mjs';
@@ -39,11 +40,13 @@ import { gpuScalingLines } from '../inference/gpu-scaling-lines.ts';
 import { scaleLines, scaleSummary } from '../inference/scale-text.ts';
 import { stepTimeLines, stepTimes } from '../inference/step-times.ts';
 import { strategyLines } from '../inference/strategy-lines.ts';
+import { defaultColumns } from '../inference/text-columns.ts';
 import { ensureEngine } from '../processes/ensure-components.ts';
 import { availableGpus } from '../processes/trainer-gpus.ts';
 import { planSweep } from '../sweep/plan-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
+import { wrapText } from '../view/display-width.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { gpuHardware } from './gpu-hardware.ts';
@@ -129,12 +132,20 @@ function planOf(prepared: PreparedJob, { options, times, env }: PlanInputs): { j
   );
   const scaling = hasGpus ? gpuScaling(prepared, hardware) : null;
   const scale = times && scaleSummary(plan, times, prepared.plan.autoscaleMax ?? prepared.plan.trainersMax);
+  const unfreezing = unfreezingCost(prepared, hardware);
   const lines = [
     ...(scaling ? gpuScalingLines(scaling, topology, prepared.hasPreset === true) : stepTimeLines(steps, topology)),
     ...(scale && !scaling ? scaleLines(scale) : []),
+    ...(unfreezing ? ['', ...wrapText(unfreezingText(unfreezing), defaultColumns)] : []),
   ];
   return {
-    json: { ...plan, stepTimes: steps, ...(scaling && { gpuScaling: scaling }), ...(scale && { scale }) },
+    json: {
+      ...plan,
+      stepTimes: steps,
+      ...(scaling && { gpuScaling: scaling }),
+      ...(scale && { scale }),
+      ...(unfreezing && { unfreezing }),
+    },
     text: `${printedPlan(plan, nounOf(prepared.job.task), gpus[0])}${lines.join('\n')}\n`,
   };
 }
@@ -176,6 +187,7 @@ export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = n
     ...testViewsRow(plan),
     ...windowsRow(plan),
     ...clipsRow(plan),
+    ...headSearchRows(plan),
     ...nextBlocksRow(plan),
     ...previousTaskRow(plan),
     `trainers ${trainers}, each with ${resourcesText(plan.trainer)}`,
@@ -238,6 +250,16 @@ function clipsRow({ clips: [configured, longer, larger] = [] }: PlanSummary): st
   return [`clips   ${each}; ${more}`];
 }
 
+function headSearchRows({ headSearch }: PlanSummary): string[] {
+  if (!headSearch) return [];
+  const { cuts, poolings, samples } = headSearch;
+  const compared = `${plural(cuts.length, 'depth')} x ${plural(poolings.length, 'pooling')}`;
+  return [
+    `head    chosen from ${compared} by cross-validation on ${plural(samples, 'clip')}`,
+    ...(cuts.length > 1 ? ['        the estimates are for the whole backbone; fewer blocks cost less'] : []),
+  ];
+}
+
 /** Suggests caching an additional boundary, so that a later job need not decode the videos again. */
 function nextBlocksRow({ nextBlocks: next }: PlanSummary): string[] {
   if (!next) return [];
@@ -277,8 +299,10 @@ function printedStage(stage: StageSummary, { index, trainers, noun }: StageConte
     ),
     row('optimizer', `${stage.optimizer}, learning rate ${shortText(stage.learningRate)}`),
     row('batchNorm', statisticsText(stage)),
-    row('boundary', boundaryText(stage, noun)),
-    ...(stage.cacheBytes > 0 ? [row('features', featuresText(stage))] : []),
+    stage.freshViews
+      ? row('views', `new in every epoch, and not cached: ${stage.freshViews.join(', ')}`)
+      : row('boundary', boundaryText(stage, noun)),
+    ...(stage.cacheBytes > 0 && !stage.freshViews ? [row('features', featuresText(stage))] : []),
     row('gradient', gradientText(stage, trainers)),
     row('memory', `about ${bytesText(stage.trainerBytesAtMin)} per trainer at trainers.min`),
     ...(stage.gpuMemoryBytes === undefined ? [] : [row('GPU memory', `about ${bytesText(stage.gpuMemoryBytes)}`)]),

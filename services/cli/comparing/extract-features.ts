@@ -13,6 +13,7 @@ import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { SampleRef } from '@thaw/trainer/cache/level.ts';
 import { computeFeatures } from '@thaw/trainer/inference/inference-process.ts';
 import type { ImagePoint, Notice } from '@thaw/trainer/inference/messages.ts';
+import { firstView } from '@thaw/trainer/train/stage/train-refs.ts';
 import type { World } from '../world.ts';
 import type { FeatureSample } from './fold-metrics.ts';
 
@@ -60,8 +61,9 @@ export async function extractFeatures(
   const job = { ...prepared.job, trainers: { ...trainers, cache: { ...trainers.cache, alsoFor: [] } } };
   const selected = (['train', 'validation'] as const).flatMap((set) => {
     const { ids, labels } = prepared.manifest.sets[set];
+    const view = set === 'train' ? firstView(job) : 0;
     return Array.from(ids).flatMap((id, index) => {
-      const [fold, ref] = [foldOf.get(id), { set, index, view: 0 } satisfies SampleRef];
+      const [fold, ref] = [foldOf.get(id), { set, index, view } satisfies SampleRef];
       return fold === undefined ? [] : [{ id, ref, fold, label: labels[index] as number }];
     });
   });

@@ -4,8 +4,8 @@ import { sparseOfMap } from '@thaw/common/evaluation/sparse-counts.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
 import { confusionMetrics } from '@thaw/common/objectives/classification/metrics.ts';
+import { outOfFoldPredictions } from '@thaw/common/probes/linear-probe.ts';
 import { labelRulesOf } from '@thaw/common/tasks.ts';
-import { outOfFoldPredictions } from './linear-probe.ts';
 
 export type ComparedMetric = 'accuracy' | 'balancedAccuracy' | 'macroF1' | 'mae';
 
@@ -32,7 +32,7 @@ export function comparedMetric({ task, output: { metric } }: Pick<JobSpec, 'task
   return metric === 'balancedAccuracy' || metric === 'macroF1' ? metric : 'accuracy';
 }
 
-/** Returns the metric of each fold. Folds must not be empty. For `pause`, see outOfFoldPredictions(). */
+/** Returns the metric of each fold. Folds must not be empty. For `pause`, see ProbeOptions. */
 export async function foldMetrics(
   samples: readonly FeatureSample[],
   { metric, classes, folds }: ScoringOptions,
@@ -42,7 +42,7 @@ export async function foldMetrics(
     metric === 'mae' ? Float64Array.of(label) : new Float64Array(classes).fill(1, label, label + 1);
   const predictions = await outOfFoldPredictions(
     samples.map(({ features, label, fold }) => ({ features, targets: targetsOf(label), fold })),
-    pause,
+    { pause },
   );
   const predicted = samples.map(({ label, fold }, index) => ({
     label,

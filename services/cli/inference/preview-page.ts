@@ -34,7 +34,7 @@ export async function previewPage(prepared: Previewed): Promise<string> {
   const decoder = await chatDecoderOf(prepared);
   const noun = decoder ? 'sequence' : modalityOf(job.task).noun;
   const isAugmented = job.data.augment.length > 0;
-  const views = distinctViews(job);
+  const views = distinctViews({ ...job, data: { ...job.data, views: augmentedViews(job) } });
   const viewsText = isAugmented ? `, each in ${Math.min(viewsShown, views)} of its ${views} augmented views` : '';
   const sets = await Promise.all(
     (['train', 'validation'] as const).map(async (set) => ({ set, cards: await cardsOf(prepared, set, decoder) })),
@@ -71,7 +71,7 @@ async function cardsOf(prepared: Previewed, set: keyof typeof shown, decoder: Ch
   const reader = await modality.open({ settings: job.model.preprocessing, augment });
   const refs = refsOf(set, {
     samples: columnsOf(manifest, set).ids.length,
-    views: augment.length > 0 ? job.data.views : 1,
+    views: augment.length > 0 ? augmentedViews(job) : 1,
   });
   const bad = new Map<string, string>();
   const { input } = await withLocalSamples(prepared, refs, (local) =>
@@ -150,4 +150,10 @@ function overlayOf(label: Label): Overlay | null {
 
 function card(seen: Markup, { id, text }: { readonly id: string; readonly text: string }): Markup {
   return markup`<li>${seen}<p><b>${text}</b></p><p class="file">${id}</p></li>`;
+}
+
+/** A stage with fresh views has one for each epoch. */
+function augmentedViews({ stages, data }: Previewed['job']): number {
+  const { length } = stages.find(({ views }) => views === 'fresh') ?? {};
+  return length?.kind === 'epochs' ? length.epochs : data.views;
 }

@@ -27,9 +27,13 @@ export function microBatchRows(options: {
   return order.subarray(start(stepInEpoch), start(stepInEpoch + 1));
 }
 
-/** Index of the augmented view that an epoch uses. */
-export function viewOf(epoch: number, views: number): number {
-  return epoch % views;
+/** The index of a training sample's view without augmentation. */
+export const plainView = -1;
+
+/** Index of the view that an epoch uses. `views` is the number of augmented views, or ResolvedStage.views. */
+export function viewOf(epoch: number, views: number | 'plain' | 'fresh'): number {
+  if (views === 'plain') return plainView;
+  return views === 'fresh' ? epoch : epoch % views;
 }
 
 /** The random stream that augments one view of a sample. `id`: the sample's ID in the manifest. */

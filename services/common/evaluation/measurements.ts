@@ -1,6 +1,7 @@
 // Types of the metrics and measurements shared by a job's events and its report.
 
 import type { PerSplit, SetName } from '../data/manifest.ts';
+import type { HeadCandidate } from '../model/head-search/candidates.ts';
 
 /** The metrics of an evaluation. Those other than `loss` and `count` depend on the task. */
 export interface Metrics {
@@ -105,4 +106,18 @@ export interface BadSamples {
   readonly counts: PerSplit<number>;
   /** The first bad samples. A long list is truncated. */
   readonly listed: readonly { readonly split: SetName; readonly id: string; readonly reason: string }[];
+}
+
+/** The cross-validated result of a linear probe on one candidate's features. */
+export interface HeadScore extends HeadCandidate {
+  /** Accuracy, or for tags the mean average precision. */
+  readonly score: number;
+}
+
+/** The result of a head search. */
+export interface ChosenHead extends HeadCandidate {
+  /** The number of samples that were scored. */
+  readonly samples: number;
+  /** All candidates, the default first. */
+  readonly candidates: readonly HeadScore[];
 }

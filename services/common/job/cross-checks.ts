@@ -12,6 +12,7 @@ import { nearest } from '../text/nearest.ts';
 import { plural } from '../text/number-text.ts';
 import { cronProblems } from './cron-schedule.ts';
 import { foldOf } from './fold.ts';
+import { loraPresetProblems } from './lora-preset.ts';
 import { blockPresets } from './presets.ts';
 import { baseShards } from './schema/data.ts';
 import type { JobFile } from './schema/job.ts';
@@ -27,6 +28,7 @@ export function crossProblems({ spec }: JobFile): Problem[] {
     ...viewProblems(spec),
     ...retentionProblems(spec),
     ...scheduleProblems(spec),
+    ...loraPresetProblems(spec),
     ...localStepsProblems(spec),
     ...builtinProblems(spec),
     ...peftProblems(spec),
@@ -39,7 +41,7 @@ type Spec = JobFile['spec'];
 
 /** A job's input and augmentation settings, in the form that its modality expects. */
 export function sampleSettingsOf({ model, data }: Pick<Spec, 'model' | 'data'>): SampleSpec {
-  return { source: model.source, input: model.input ?? {}, augment: data.augment };
+  return { source: model.source, input: model.input ?? {}, augment: data.augment ?? [] };
 }
 
 function outputProblems({ output, train }: Spec): Problem[] {
@@ -148,7 +150,7 @@ function retentionProblems({ retention }: Spec): Problem[] {
   return [{ path, message: `found ${retention.onExceed} without maxDrop; set retention.maxDrop too` }];
 }
 
-function viewProblems({ data: { augment, views = 1 } }: Spec): Problem[] {
+function viewProblems({ data: { augment = [], views = 1 } }: Spec): Problem[] {
   if (views <= 1 || augment.length > 0) return [];
   const message = `found ${views} without augment, so all views would be identical; expected 1`;
   return [{ path: ['spec', 'data', 'views'], message }];
@@ -166,7 +168,8 @@ function scheduleProblems({ train, model }: Spec): Problem[] {
   const { schedule } = train;
   if (!schedule) return [];
   const path = ['spec', 'train', 'schedule'];
-  if ((schedule.preset === undefined) === (schedule.stages === undefined)) {
+  const hasOnlyEpochs = !schedule.stages && schedule.epochs !== undefined;
+  if ((schedule.preset === undefined) === (schedule.stages === undefined) && !hasOnlyEpochs) {
     const found = schedule.preset === undefined ? 'neither' : 'both';
     return [{ path, message: `found ${found} of preset and stages; expected exactly one` }];
   }

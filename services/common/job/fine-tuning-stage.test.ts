@@ -23,7 +23,13 @@ test('by default, backbone fine-tuning requires 100 training samples for NER and
 test('full fine-tuning for NER has one stage of about 200 steps, whose best epoch has the highest entity F1', () => {
   const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: true };
   const stagesFor = (stepsPerEpoch: number) => {
-    const fit = { ...options, trainSamples: 8 * stepsPerEpoch, stepsPerEpoch, probeWidth: undefined };
+    const fit = {
+      ...options,
+      trainSamples: 8 * stepsPerEpoch,
+      stepsPerEpoch,
+      microBatchMax: 16,
+      probeWidth: undefined,
+    };
     const spec = specOf('tokenClassification', 'full');
     return fitPreset(presetStages('full', options), spec, { ...fit, isTransformer: true });
   };

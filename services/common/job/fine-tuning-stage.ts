@@ -9,6 +9,8 @@ import type { JobSpec } from './schema/job.ts';
 export interface PresetFit {
   readonly trainSamples: number;
   readonly stepsPerEpoch: number;
+  /** The largest default micro-batch of a stage whose backward pass covers the backbone. */
+  readonly microBatchMax: number;
   /** Number of backbone blocks with trainable weights. */
   readonly blocks: number;
   /** The optimizer's learning rate. */

@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { resolvedTinyJob, someLabels } from '../../../test/support/fixtures/resolved-tiny-job.ts';
 import type { Fields } from '../../../test/support/fixtures/tiny-job.ts';
 import type { ResolvedStage } from '../schedule/resolved-stage.ts';
-import type { JobFacts, Overrides } from './resolve.ts';
+import type { JobFacts } from './job-facts.ts';
+import type { Overrides } from './resolve.ts';
 
 interface Changes {
   readonly model?: Fields;

@@ -6,6 +6,7 @@ import { objectiveOf } from '../tasks.ts';
 import { hasFirstDefaults } from './defaults-version.ts';
 import { fineTuningStage, hasFineTuningStage, type PresetFit, taggingStage } from './fine-tuning-stage.ts';
 import { probeLearningRate, trainsHeadFirst } from './linear-probe.ts';
+import { hasLoraPreset, loraStage } from './lora-preset.ts';
 import type { StageInput } from './presets.ts';
 import type { JobSpec } from './schema/job.ts';
 import { defaultEpochs } from './schema/train.ts';
@@ -19,8 +20,9 @@ export function fineTuningRate(isTransformer: boolean | undefined): number {
 }
 
 export function fitPreset(stages: readonly StageInput[], spec: JobSpec, fit: PresetFit): readonly StageInput[] {
-  if (hasFirstDefaults(spec)) return stages;
   const [head, second] = stages;
+  if (head && second && hasLoraPreset(spec)) return [headStage(head, spec, fit), loraStage(second, spec, fit)];
+  if (hasFirstDefaults(spec)) return stages;
   const isFineTuned = hasFineTuningStage(spec, fit.trainSamples);
   if (head && second && fit.probeWidth && isFineTuned) return [headStage(head, spec, fit), fineTuningStage(spec, fit)];
   const isTagging = isFineTuned && spec.task === 'tokenClassification';

@@ -6,6 +6,7 @@ import type { ClassSizes } from '../data/class-counts.ts';
 import type { DataReading } from '../data/data-reading.ts';
 import type { PerSplit, SplitName } from '../data/manifest.ts';
 import type { ThroughputUnit } from '../modalities/modality.ts';
+import type { HeadSearch } from '../model/head-search/candidates.ts';
 import type { OutputScale } from '../model/output-spec.ts';
 import type { AdvanceRule } from '../schedule/resolved-stage.ts';
 import type { TaskName } from '../task-names.ts';
@@ -44,6 +45,8 @@ export interface JobPlan extends BadSampleLimit {
   readonly usesAllTrainers?: true;
   /** The number of chunks of the extraction pass. A plan of an earlier release has none, and skips the pass. */
   readonly chunks?: number;
+  /** Absent if the backbone's depth and the head are fixed. */
+  readonly headSearch?: HeadSearchPlan;
   readonly stages: readonly StagePlan[];
   /** Each stage's estimated training time on 1, 2, … trainers. Absent in CPU jobs and older plans. */
   readonly stageSeconds?: readonly (readonly number[])[];
@@ -75,6 +78,8 @@ export interface JobPlan extends BadSampleLimit {
    * Absent if the job needs neither.
    */
   readonly calibrate?: 'temperature' | 'thresholds';
+  /** A sentence on the time that unfreezing takes, and how to skip it. */
+  readonly costNote?: string;
   /** Warnings for the user, one sentence each. */
   readonly warnings?: readonly string[];
   /** Rules for the previous task's accuracy; absent in jobs that do not measure it. */
@@ -91,6 +96,12 @@ export interface JobPlan extends BadSampleLimit {
   readonly isToFinish?: true;
   /** Set by `--allow-engine-change`: the run may continue on an engine with different results. */
   readonly allowsEngineChange?: true;
+}
+
+export interface HeadSearchPlan extends HeadSearch {
+  /** The number of samples that the search reads, and of the chunks in which their features are extracted. */
+  readonly samples: number;
+  readonly chunks: number;
 }
 
 /** Number of video windows in each split. Samples overlap, and a shared window counts once. */
@@ -198,7 +209,7 @@ export interface StagePlan {
   readonly optimizerState: 'keep' | 'reset';
   readonly onEnter: 'continue' | 'restoreBest';
   /** Set where the stage is undone if its best epoch is worse than that of the stage before. */
-  readonly onWorse?: 'rollback';
+  readonly onWorse?: 'rollback' | 'rollbackTies';
   /** Number of top-ranked blocks that the stage trains; absent without `ranked(n)`. */
   readonly ranked?: number;
 }

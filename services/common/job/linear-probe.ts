@@ -9,14 +9,17 @@ import { objectiveOf } from '../tasks.ts';
 import { hasFirstDefaults } from './defaults-version.ts';
 import type { Preset } from './presets.ts';
 import type { JobSpec } from './schema/job.ts';
+import { presetOf } from './schema/train.ts';
 
 /** The presets that first train the head alone until it stops improving. */
 const headFirst: readonly (Preset | undefined)[] = ['linear-probe', 'last-blocks', 'lp-ft', 'auto'];
 
 export function trainsHeadFirst(spec: JobSpec): boolean {
   const { model, train, task } = spec;
+  const preset = presetOf(train.schedule);
+  if (preset === 'lp-lora') return true;
   if (hasFirstDefaults(spec) || model.adapters || objectiveOf(task).predictions.isGenerative) return false;
-  return train.schedule === undefined || headFirst.includes(train.schedule.preset);
+  return headFirst.includes(preset);
 }
 
 /** Whether the job file leaves the head to Thaw. An SGD learning rate holds only for one scale of the features. */

@@ -7,7 +7,7 @@ import type { stageSchema } from './schema/stage.ts';
 import { defaultEpochs } from './schema/train.ts';
 
 export type StageInput = z.input<typeof stageSchema> & { readonly trainable: string[] };
-export type Preset = 'linear-probe' | 'last-blocks' | 'lp-ft' | 'ulmfit' | 'fastai' | 'full' | 'auto';
+export type Preset = 'linear-probe' | 'last-blocks' | 'lp-ft' | 'lp-lora' | 'ulmfit' | 'fastai' | 'full' | 'auto';
 
 export interface PresetOptions {
   /** Epochs of each stage. */
@@ -132,6 +132,18 @@ function stagesWithHead(preset: Preset, options: PresetOptions): StageInput[] {
           advanceOn: plateau,
           onEnter: 'restoreBest',
           learningRate: learningRate / 10,
+        },
+      ];
+    // lora-preset.ts fits the second stage to the dataset.
+    case 'lp-lora':
+      return [
+        ...stagesWithHead('linear-probe', options),
+        {
+          name: 'lora',
+          trainable: [head, allAdapters],
+          curve: 'cosine',
+          optimizerState: 'reset',
+          onEnter: 'restoreBest',
         },
       ];
     // Howard & Ruder, ACL 2018: gradual unfreezing, layer-wise decay by 2.6, slanted triangular learning rates.

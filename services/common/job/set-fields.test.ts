@@ -41,7 +41,7 @@ test('--set model=STRING changes model.source and keeps the other model fields',
 
 test('--epochs sets the epoch count of a preset or of a single-stage schedule', () => {
   const withSchedule = (schedule: object | undefined) => ({ spec: { train: { schedule } } });
-  assert.deepEqual(set(withSchedule(undefined), 'epochs=5'), withSchedule({ preset: 'linear-probe', epochs: 5 }));
+  assert.deepEqual(set(withSchedule(undefined), 'epochs=5'), withSchedule({ epochs: 5 }));
   assert.deepEqual(set(withSchedule({ preset: 'full' }), 'epochs=5'), withSchedule({ preset: 'full', epochs: 5 }));
   const stages = [{ name: 'a', epochs: 1 }];
   assert.deepEqual(set(withSchedule({ stages }), 'epochs=5'), withSchedule({ stages: [{ name: 'a', epochs: 5 }] }));

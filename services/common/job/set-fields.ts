@@ -4,7 +4,6 @@ import { parse } from 'yaml';
 import { ThawError } from '../errors/thaw-error.ts';
 import type { FieldPath } from '../schema/problem.ts';
 import { valueAt } from './problems.ts';
-import { defaultPreset } from './schema/train.ts';
 
 export interface SetField {
   readonly path: FieldPath;
@@ -68,11 +67,8 @@ const epochsPath = `spec.${epochsField}`;
 /** Sets the epochs of a preset or a single stage, and caps those of several stages. */
 function epochFields(job: unknown, field: SetField): SetField[] {
   const schedule = ['spec', 'train', 'schedule'];
-  const { stages, preset } = (valueAt(job, schedule) ?? {}) as { readonly stages?: unknown; readonly preset?: unknown };
-  if (!Array.isArray(stages)) {
-    if (preset !== undefined) return [{ ...field, path: [...schedule, 'epochs'] }];
-    return [{ ...field, path: schedule, value: { preset: defaultPreset, epochs: field.value } }];
-  }
+  const stages = valueAt(job, [...schedule, 'stages']);
+  if (!Array.isArray(stages)) return [{ ...field, path: [...schedule, 'epochs'] }];
   return stages.flatMap((stage, index) => {
     if (valueAt(stage, ['steps']) !== undefined) {
       const steps = `train.schedule.stages[${index}].steps`;

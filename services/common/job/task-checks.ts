@@ -69,7 +69,7 @@ export function inapplicableFields(
 ): Problem[] {
   const specified = [
     ...Object.keys(model.input ?? {}).map((key) => ({ key, path: ['model', 'input', key], known: input.shape })),
-    ...data.augment.flatMap((choice, index) =>
+    ...(data.augment ?? []).flatMap((choice, index) =>
       Object.keys(choice).map((key) => ({ key, path: ['data', 'augment', index, key], known: augment })),
     ),
   ];

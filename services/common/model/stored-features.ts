@@ -7,19 +7,29 @@ import type { Layer } from '../layers/layer.ts';
 import type { Graph, Partition } from './graph.ts';
 import { windowsOfSample } from './windows.ts';
 
-/** Returns the config of the spatial pooling that averages a layer's output to the grid. Time is not pooled. */
+/** Returns the config of the pooling that averages a layer's output to the grid. */
 export function featurePoolingConfig(
-  { grid, precision }: StoredFeatures,
+  { grid, timeSteps, precision }: StoredFeatures,
   { outputShape }: Layer,
 ): Record<string, unknown> {
-  const [, height, width, channels] = outputShape;
+  const [frames = 1, height, width, channels] = outputShape;
   if (height === undefined || width === undefined || channels === undefined) {
     const found = `found features of the shape [${outputShape}]`;
     const expected = 'expected clip features, [frames, height, width, channels]; otherwise remove this field';
     throw new ThawError('JobInvalid', `spec.model.features: ${found}; ${expected}`);
   }
-  const cell = [1, ...[height, width].map((size) => Math.ceil(size / (grid ?? size)))];
+  const cell = [
+    timeSteps ? frames / equalParts(frames, timeSteps) : 1,
+    ...[height, width].map((size) => Math.ceil(size / (grid ?? size))),
+  ];
   return { pool_size: cell, strides: cell, padding: 'same', stored_as: precision };
+}
+
+/** The largest number of equal parts of `frames`, up to `partsMax`. */
+export function equalParts(frames: number, partsMax: number): number {
+  let parts = Math.max(1, partsMax);
+  while (frames % parts !== 0) parts -= 1;
+  return parts;
 }
 
 /** Returns whether the layer produces the stored features. */
@@ -49,5 +59,7 @@ export type FeaturePrecision = 'float16' | 'float32';
 export interface StoredFeatures {
   /** Maximum height and width of a frame's patch grid; absent if it is not pooled. */
   readonly grid?: number | undefined;
+  /** Maximum length of the time axis; absent if it is not pooled. */
+  readonly timeSteps?: number;
   readonly precision: FeaturePrecision;
 }

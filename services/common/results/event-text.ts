@@ -6,6 +6,7 @@ import { assertNever } from '../errors/thaw-error.ts';
 import type { ClassifierMetrics, Metrics, Retention, RolledBack } from '../evaluation/measurements.ts';
 import { bytesText, metricValueText, plural, secondsText, shareText, shortText } from '../text/number-text.ts';
 import { idleText, slowExchangeText } from './advice-text.ts';
+import { chosenHeadText } from './head-text.ts';
 import type { JobEvent } from './job-event.ts';
 import { lossSummary, metricsSummary } from './metric-text.ts';
 import { epochInStage, type ObservedRun, stageOf } from './observed-run.ts';
@@ -66,11 +67,8 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
       return reusedText(event, run);
     case 'stageContinued':
       return prose(continuedText(event), 'good');
-    case 'epochTrained': {
-      const { epoch, learningRate, seconds } = event;
-      const how = `learning rate ${shortText(learningRate)}, ${secondsText(seconds)}`;
-      return oneLine(`epoch ${epochInStage(run, epoch)} trained: ${lossSummary(event)}, ${how}`);
-    }
+    case 'epochTrained':
+      return trainedText(event, run);
     case 'epochEvaluated':
       return evaluatedText(event, run);
     case 'stateStored':
@@ -79,6 +77,8 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
       return oneLine(`checkpoint after step ${event.step}: ${bytesText(event.bytes)}`);
     case 'stageEnded':
       return endedText(event, run);
+    case 'headChosen':
+      return prose(`head: ${chosenHeadText(event)}`, 'plain');
     case 'blocksRanked':
       return prose(rankingText(event), 'plain');
     case 'badSamples':
@@ -101,12 +101,21 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
 }
 
 function startedText(event: Extract<JobEvent, { readonly kind: 'jobStarted' }>): EventText {
-  const { name, trainers, shards, stages, classes, reading, warnings = [] } = event;
+  const { name, trainers, shards, stages, classes, reading, costNote, warnings = [] } = event;
   const data = classes ? `, ${classSizesText(classes)}` : '';
   const text = `job ${name}: ${plural(stages.length, 'stage')}, ${plural(trainers, 'trainer')}, ${plural(shards, 'shard')}${data}`;
-  const summary = [text, ...(reading ? readingLines(reading) : []).map((line) => line.join(': '))].join('. ');
+  const summary = [
+    text,
+    ...(reading ? readingLines(reading) : []).map((line) => line.join(': ')),
+    ...(costNote ? [costNote] : []),
+  ].join('. ');
   if (warnings.length > 0) return prose(`${summary}. warning: ${warnings.join('. ')}`, 'warning');
-  return reading ? prose(summary, 'plain') : oneLine(text);
+  return reading || costNote ? prose(summary, 'plain') : oneLine(text);
+}
+
+function trainedText(event: Extract<JobEvent, { readonly kind: 'epochTrained' }>, run: ObservedRun): EventText {
+  const how = `learning rate ${shortText(event.learningRate)}, ${secondsText(event.seconds)}`;
+  return oneLine(`epoch ${epochInStage(run, event.epoch)} trained: ${lossSummary(event)}, ${how}`);
 }
 
 function previousTaskText({ accuracy, count }: ClassifierMetrics): string {

@@ -6,6 +6,7 @@ import type { DataReading } from '../data/data-reading.ts';
 import { ThawError } from '../errors/thaw-error.ts';
 import type {
   BadSamples,
+  ChosenHead,
   ClassifierMetrics,
   Metrics,
   RankedBlock,
@@ -62,6 +63,8 @@ export type LogEntry =
       /** The sizes of the classes; absent in events of earlier versions. */
       readonly classes?: ClassSizes;
       readonly reading?: DataReading;
+      /** A sentence on the time that unfreezing takes, and how to skip it. */
+      readonly costNote?: string;
       /** Warnings for the user, one sentence each. */
       readonly warnings?: readonly string[];
     }
@@ -245,6 +248,8 @@ export type LogEntry =
       /** Why the stage was rolled back; absent for one that was not. `bestEpoch` is still the stage's own best. */
       readonly rolledBack?: RolledBack;
     }
+  /** The backbone's depth and the head's pooling were chosen. */
+  | ({ readonly kind: 'headChosen' } & ChosenHead)
   /** The blocks were ranked for unfreezing. */
   | {
       readonly kind: 'blocksRanked';

@@ -7,6 +7,7 @@ import type { SplitName } from '../data/manifest.ts';
 import type {
   BadSamples,
   Calibration,
+  ChosenHead,
   ClassifierMetrics,
   EpochRecord,
   Metrics,
@@ -85,6 +86,8 @@ export interface Report {
   readonly secondsByActivity?: ActivitySeconds;
   /** The stages in training order. */
   readonly stages: readonly StageReport[];
+  /** The backbone's depth and the head's pooling; absent in jobs without a head search. */
+  readonly head?: ChosenHead;
   /** The order in which blocks were unfrozen; absent in jobs without `ranked(n)`. */
   readonly ranking?: Ranking;
   /** The trained model's results on the test set. */

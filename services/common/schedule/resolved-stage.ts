@@ -19,8 +19,8 @@ export interface ResolvedStage {
   readonly batchNorm: 'frozen' | 'adapt' | 'train';
   readonly optimizerState: 'keep' | 'reset';
   readonly onEnter: 'continue' | 'restoreBest';
-  /** Set where the stage is undone if its best epoch is worse than that of the stage before. */
-  readonly onWorse?: 'rollback';
+  /** Set where the stage is undone if its best epoch is worse than that of the stage before; with `rollbackTies`, also if it is equal. */
+  readonly onWorse?: 'rollback' | 'rollbackTies';
   /** Strength α of L2-SP, α/2·‖w−w₀‖² with w₀ the pretrained value; 0 = off. */
   readonly l2sp: number;
   readonly microBatch: number;
@@ -30,6 +30,15 @@ export interface ResolvedStage {
   readonly localSteps?: number;
   /** Set if a round adds the shards' mean gradient to the second moment (ADR 28), as it does from `defaults: 4` on. */
   readonly normalizesRounds?: true;
+  /**
+   * The training samples, unless they are the job's `data.views`. `plain` has no augmentation. `fresh` draws a new view
+   * in every epoch, and caches none.
+   */
+  readonly views?: 'plain' | 'fresh';
+  /** Set if the stage runs without the job's adapters, which are still zero. Its features then serve other jobs too. */
+  readonly skipsAdapters?: true;
+  /** Factor on the learning rate of the head. Absent for 1. */
+  readonly headRateFactor?: number;
 }
 
 /** Ends the stage once `metric` on the validation set has not improved by minDelta for `patience` epochs. */

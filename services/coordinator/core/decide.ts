@@ -106,7 +106,7 @@ function onStarted(state: JobState, now: number): Decision {
     const isWaiting = state.engine !== null && !state.reuseKnown && !isTerminal(state);
     return { state, effects: isWaiting ? [{ kind: 'findStages' }] : [] };
   }
-  const { name, jobDigest, replicas, shards, stages, classSizes, reading, warnings } = state.plan;
+  const { name, jobDigest, replicas, shards, stages, classSizes, reading, costNote, warnings } = state.plan;
   return noEffects(
     record({ ...state, startedAt: now }, now, {
       kind: 'jobStarted',
@@ -118,6 +118,7 @@ function onStarted(state: JobState, now: number): Decision {
       stages: stages.map((stage) => stage.name),
       ...(classSizes && { classes: classSizes }),
       ...(reading && { reading }),
+      ...(costNote && { costNote }),
       ...(warnings && { warnings }),
     }),
   );

@@ -87,6 +87,7 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
       training: stages.reduce((sum, stage) => sum + (stage.reused ? 0 : stageSeconds(stage)), 0),
     },
     stages: stages.map((stage) => stageReport(state, stage)),
+    ...(state.head && { head: state.head }),
     ...(ranking && { ranking }),
     test: testReport(state, facts),
     ...(state.baseline && { baseline: state.baseline.test }),

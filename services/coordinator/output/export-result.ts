@@ -3,11 +3,14 @@
 
 import { countsByClass } from '@thaw/common/data/class-counts.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
+import { chosenModel } from '@thaw/common/job/chosen-model.ts';
 import { resampling } from '@thaw/common/modalities/resampling.ts';
 import { storedQuestionsVersion } from '@thaw/common/modalities/texts/held-out-questions.ts';
 import { withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/common/model/adapters/merge-adapters.ts';
+import { initialHeadWeights } from '@thaw/common/model/head.ts';
 import { withoutPackedAttention } from '@thaw/common/model/packed-attention.ts';
+import { stageGraph } from '@thaw/common/model/stages/feature-levels.ts';
 import { foldStandardization, withoutStandardization } from '@thaw/common/model/standardization.ts';
 import {
   type StoredCalibration,
@@ -69,17 +72,27 @@ async function writeThresholds(file: string, state: JobState, classes: readonly 
 }
 
 export function resultExporter(options: ExportOptions): ResultExporter {
-  const { prepared, blobs } = options;
+  const { blobs } = options;
   return {
     async export(state) {
+      const prepared = asTrained(options.prepared, state);
       const { digest } = chosenWeights(state).stored;
       const what = `state ${digest}`;
       const isIgnored = (name: string): boolean => name.startsWith(slotPrefix);
       return withSafetensors(await blobs.file(digest), { what, isIgnored }, (stored) =>
-        writeResult(state, finalWeights(prepared.graph, prepared.weights, stored, what), options),
+        writeResult(state, finalWeights(prepared.graph, prepared.weights, stored, what), { ...options, prepared }),
       );
     },
   };
+}
+
+/** The job with the model of the exported stage: the chosen head, and no adapters if their stage was rolled back. */
+function asTrained(prepared: PreparedJob, state: JobState): PreparedJob {
+  const { job, graph } = state.head ? chosenModel(prepared, state.head) : prepared;
+  const weights = state.head
+    ? new Map([...prepared.weights, ...initialHeadWeights(graph, job.train.seed)])
+    : prepared.weights;
+  return { ...prepared, job, graph: stageGraph(graph, job.stages[chosenWeights(state).stage] ?? {}), weights };
 }
 
 async function writeResult(state: JobState, trained: Weights, options: ExportOptions) {

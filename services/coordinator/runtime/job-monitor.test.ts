@@ -41,7 +41,7 @@ function aPass(replicas: number, changes: Partial<JobPlan> = {}, trainerSlots?: 
     play.dispatch({
       kind: 'extracted',
       from,
-      extracted: { revision, finished, capacity: 2, room: 'job', features: null },
+      extracted: { revision, finished, capacity: 2, room: 'job', features: null, scores: [] },
     });
     const { rows, reported, seconds } = own;
     const usage = { revision, rows, chunkRows, unreportedRows: rows - reported, resourceSeconds: { ...seconds } };

@@ -291,7 +291,14 @@ export class JobDriver {
   #finishPass(): this {
     const { directive, generation, plan } = this.state;
     const finished = Array.from({ length: plan.chunks ?? 0 }, (_, chunk) => chunk);
-    const extracted = { revision: directive?.revision ?? 0, finished, capacity: 1, room: 'job', features: null };
+    const extracted = {
+      revision: directive?.revision ?? 0,
+      finished,
+      capacity: 1,
+      room: 'job',
+      features: null,
+      scores: [],
+    };
     for (const { incarnation: from } of generation?.members ?? [])
       this.dispatch({ kind: 'extracted', from, extracted });
     return this;

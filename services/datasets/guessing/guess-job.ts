@@ -42,6 +42,8 @@ export interface GuessedJob extends DetectedTask {
   readonly input?: { readonly width: number; readonly height: number } | StatedSampling;
   /** The reason for the model, as a sentence, if it was chosen from the data. */
   readonly choice?: string;
+  /** Set if the default schedule would unfreeze: the estimated time of that, and whether the job file turns it off. */
+  readonly unfreezing?: { readonly seconds: number; readonly isSkipped: boolean };
   /** A description of the dataset, as a phrase to follow "found". */
   readonly found: string;
   readonly trainSamples: number;

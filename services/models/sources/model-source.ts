@@ -4,7 +4,7 @@ import type { Digest } from '@thaw/common/data/digest.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
-import type { JobFacts } from '@thaw/common/job/resolve.ts';
+import type { JobFacts } from '@thaw/common/job/job-facts.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
@@ -46,6 +46,8 @@ export interface ModelSource {
   readonly usualFeatures?: JobFacts['usualFeatures'];
   /** Default learning rate for a head on this model, if the general default is unsuitable. */
   readonly usualRate?: number;
+  /** Default frame size for a large dataset, if the usual one is chosen for CPUs. */
+  readonly largeDatasetSize?: number;
   /** The pretrained per-token head, if the model was trained for NER or question answering. */
   readonly ownHead?: PretrainedHead;
   /** Class names of a pretrained detector with object queries. Absent if the job does not keep its heads. */

@@ -90,7 +90,10 @@ export interface ImageFamily extends FamilyOf<ImageFacts> {
 
 export interface ClipFamily extends FamilyOf<ClipFacts> {
   /** Defaults for settings that the job omits. */
-  readonly usual?: Pick<ModelSource, 'preprocessing' | 'usualRate' | 'usualFeatures' | 'usualHead'>;
+  readonly usual?: Pick<
+    ModelSource,
+    'preprocessing' | 'usualRate' | 'usualFeatures' | 'usualHead' | 'largeDatasetSize'
+  >;
   /** Adds the layers after the input, unless they are standard blocks that attend over all patches. */
   readonly encode?: (add: Add, clip: string, facts: ClipFacts, patches: PatchGrid) => ClipEncoding;
 }

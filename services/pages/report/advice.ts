@@ -146,6 +146,12 @@ function rollbackAdvice({ job, last, best, classes }: Finished, { stages }: RunM
   const found = `stage "${undone.name}" was rolled back because it`;
   if (undone.rolledBack?.drop !== undefined)
     return { reason: `${found} forgot the previous task; lower its learning rate or unfreeze fewer layers` };
+  // Fresh augmentation raises the training loss, so the two stages' losses cannot be compared.
+  if (job.stages.some(({ views }) => views === 'fresh'))
+    return {
+      reason: `${found} did not improve on the head, which alone is much faster`,
+      set: ['train.schedule={preset: linear-probe}'],
+    };
   if ((undone.history.at(-1)?.loss ?? 0) >= best.loss)
     return { reason: `${found} raised even the training loss; lower its learning rate` };
   return regularizingAdvice(job, classes, `${found} overfitted: only the training loss improved`);
@@ -222,6 +228,7 @@ function unfreezingAdvice({ job, hasPreset, best }: Finished, { test, samples }:
   if (!isHeadOnly || (isPerfect && heldOut >= perfectMin)) return null;
   const doubt = isPerfect ? `a perfect score on ${heldOut} held-out samples may be chance: ` : '';
   const reason = `${doubt}only the head was trained;`;
+  if (job.model.search) return { reason: `${reason} try LoRA after it`, set: ['train.schedule={preset: lp-lora}'] };
   return modalityOf(job.task).canBeInline && train <= fewTexts
     ? {
         reason: `${reason} with so few texts, try fine-tuning all layers`,

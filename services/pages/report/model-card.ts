@@ -8,6 +8,7 @@ import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import type { Format } from '@thaw/common/model/export-formats.ts';
 import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
+import { chosenHeadText } from '@thaw/common/results/head-text.ts';
 import {
   mainMetric,
   metricText,
@@ -90,6 +91,7 @@ export function modelCard(
     '',
     `- data: ${markdownText(job.data.source)} (${samplesSentence(report)}), digest \`${report.dataDigest}\``,
     `- unreadable samples skipped: ${Object.values(report.badSamples.counts).reduce((sum, count) => sum + count, 0)}`,
+    ...(report.head ? [`- head: ${markdownText(chosenHeadText(report.head))}`] : []),
     `- augmentation: ${job.data.augment.map(({ kind }) => kind).join(', ') || 'none'}`,
     `- seed ${report.seed}, ${plural(report.shards, 'shard')}, ${plural(report.steps, 'step')}`,
     `- engine: ${report.engineClass.engine} ${report.engineClass.version} on ${report.engineClass.gpu || report.engineClass.device}`,

@@ -42,8 +42,10 @@ export function blockRunner(options: RunnerOptions, keep: (entries: readonly Ent
     running = null;
     const [boundary, ...intermediate] = read();
     return () => {
-      for (const [i, rows] of intermediate.entries())
-        store.write(route.passes[i] as Level, entriesOf(block, rows, options));
+      for (const [i, rows] of intermediate.entries()) {
+        const passed = route.passes[i] as Level;
+        store.write(passed, entriesOf(block, asStored(rows, passed), options));
+      }
       if (level) addComputed(counts, route.from?.name ?? inputLevelName, block.present.filter(Boolean).length);
       board.tick(block.refs.length);
       keep(entriesOf(block, asStored(boundary as Float32Array, level), options));

@@ -128,9 +128,9 @@ async function compare(writer: Unverified, recomputed: Recomputed, options: Feat
 }
 
 /** Returns the rows of the stage's boundary, then those of each level that the route passes. */
-function run({ start }: Route, block: readonly SampleRef[], input: Uint8Array, options: FeatureSourceOptions) {
+function run({ start, passes }: Route, block: readonly SampleRef[], input: Uint8Array, options: FeatureSourceOptions) {
   const compute = (positioned: Uint8Array) =>
-    start(positioned)().map((rows, i) => viewBytes(i === 0 ? asStored(rows, options.level) : rows));
+    start(positioned)().map((rows, i) => viewBytes(asStored(rows, passes[i - 1] ?? options.level)));
   return runAtPositions(compute, block, input, options);
 }
 

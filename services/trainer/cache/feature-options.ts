@@ -33,6 +33,8 @@ export interface FeatureSourceOptions extends BlockLayout {
   readonly routes: readonly Route[];
   /** The level in which `loadBlock` caches decoded samples; null if no stage would read it. */
   readonly inputLevel: Level | null;
+  /** Set if each view of a training sample is used once. Computing one is then no cache miss. */
+  readonly hasFreshViews?: boolean;
   readonly loadBlock: LoadBlock;
   /** Number of blocks that load concurrently while a GPU computes; absent on a CPU. */
   readonly blocksAhead?: number | undefined;

@@ -74,7 +74,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     if (level) store.write(level, entries);
     for (const [ref, row] of entries) {
       if (level && store.tierOf(level, ref) === 'memory') continue;
-      counts.misses += level ? 1 : 0;
+      if (level && !(options.hasFreshViews && ref.set === 'train')) counts.misses += 1;
       transient.set(refKey(ref), row === 'bad' ? row : row.slice());
     }
   };

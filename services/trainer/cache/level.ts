@@ -3,6 +3,7 @@
 // identifies a sample and its augmented view. A block is a fixed-size batch for the frozen prefix, and a fill is a pass
 // that computes and caches missing rows.
 
+import { plainView } from '@thaw/common/data/epoch-order.ts';
 import type { SetName, TimeRange } from '@thaw/common/data/manifest.ts';
 import type { PackLevel } from '@thaw/common/features/pack.ts';
 import type { Framing } from '@thaw/common/modalities/test-views.ts';
@@ -53,4 +54,9 @@ export type Entry = readonly [ref: SampleRef, row: Row];
 export interface Demand {
   readonly level: Level;
   readonly refs: readonly SampleRef[];
+}
+
+/** Whether the job's augmentations, if it has any, apply to a ref. */
+export function takesAugmentation({ set, view }: Pick<SampleRef, 'set' | 'view'>): boolean {
+  return set === 'train' && view !== plainView;
 }

@@ -5,7 +5,7 @@ import { canonicalJson } from '@thaw/common/data/digest.ts';
 import { columnsOf, type DataManifest, identityOf, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { sampleKeyBytes } from '@thaw/common/features/pack.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { refKey, type SampleRef } from './level.ts';
+import { refKey, type SampleRef, takesAugmentation } from './level.ts';
 
 /** Returns a sample's key (32 hex digits), or null if the manifest does not identify the sample's content. */
 export type SampleKeyOf = (ref: SampleRef) => string | null;
@@ -26,7 +26,7 @@ export function sampleKeys({ manifest, data: { augment }, seed }: SampleKeyInput
     const columns = columnsOf(manifest, ref.set);
     const content = identify(columns, ref.index);
     if (content === undefined) return null;
-    const isAugmented = ref.set === 'train' && augment.length > 0;
+    const isAugmented = takesAugmentation(ref) && augment.length > 0;
     const timeRange = ref.window?.timeRange ?? timeRangeOf(columns, ref.index);
     // `framing` is the temporal offset and crop position of a test-time view. The property name is part of the key.
     const { framing } = ref;

@@ -14,7 +14,7 @@ import { withRetries } from '@thaw/common/errors/with-retries.ts';
 import type { Content, RowReader } from '@thaw/common/modalities/modality.ts';
 import { readConcurrency } from '@thaw/common/modalities/read-concurrency.ts';
 import type { InputBlock, LoadBlock } from '../cache/input-level.ts';
-import type { SampleRef } from '../cache/level.ts';
+import { type SampleRef, takesAugmentation } from '../cache/level.ts';
 import { detectChanges } from './detect-changes.ts';
 import { type RequestDownloads, type SampleLease, withLeases } from './lease-channel.ts';
 import { localSamples, type SampleReader } from './sample-reader.ts';
@@ -189,7 +189,10 @@ async function loadViews(
     const fileSeconds = secondsOf && (await lengths?.of(fileIdentityOf(columns, index), () => secondsOf(bytes)));
     const read = ({ view, framing }: SampleRef): Promise<ViewOutcome> =>
       withRetries(retryOptions, () =>
-        reader.read({ bytes, timeRange, fileSeconds, framing }, set === 'train' ? viewStream(seed, view, id) : null),
+        reader.read(
+          { bytes, timeRange, fileSeconds, framing },
+          takesAugmentation({ set, view }) ? viewStream(seed, view, id) : null,
+        ),
       ).catch(async (thrown: unknown) => {
         // ffmpeg cannot tell a download that was deleted from a corrupt video, and only the latter may be skipped.
         if (downloaded !== null) await sampleStamp({ file: downloaded, bytes: undefined, content: undefined });

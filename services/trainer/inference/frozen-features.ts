@@ -7,12 +7,14 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Layer } from '@thaw/common/layers/layer.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
+import { stageGraph } from '@thaw/common/model/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { storesFeatures } from '@thaw/common/model/stored-features.ts';
 import { noFeatureCounts, samplesComputed } from '../cache/feature-counts.ts';
 import { openFeatureStore } from '../cache/open-store.ts';
 import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
-import type { StageProgram } from '../engine/engine.ts';
+import type { EngineModel } from '../engine/engine.ts';
 import { programOptions } from '../train/stage/job-context.ts';
 import { loadJobModel } from '../train/stage/load-job-model.ts';
 import { stageFeatures } from '../train/stage/stage-features.ts';
@@ -29,11 +31,11 @@ export async function frozenFeatures(
   subject: FeatureSubject,
   notify: (notice: Notice) => void,
 ): Promise<FrozenFeatures> {
-  const { refs, points, cacheDirectory } = subject;
-  const context = contextOfJob(subject);
-  const { graph, job } = context;
+  const { job, refs, points, cacheDirectory } = subject;
   const [stage] = job.stages;
   invariant(stage !== undefined, 'a job has a stage');
+  const graph = stageGraph(subject.graph, stage);
+  const context = { ...contextOfJob(subject), graph };
   const loaded = await loadJobModel(context, {
     lengths: new DurationCache(cacheDirectory),
     onBad(samples) {
@@ -43,7 +45,8 @@ export async function frozenFeatures(
   const trainable = selectTrainable(graph, stage.select).tensors.map(({ name }) => name);
   const blockSeconds: number[] = [];
   const options = programOptions(context, { trainable, microBatch: stage.microBatch });
-  const program = timed(loaded.model.stageProgram(options), blockSeconds, job.trainers.gpus > 0);
+  const model = timed(loaded.model, blockTimer(blockSeconds, job.trainers.gpus > 0));
+  const program = model.stageProgram(options);
   const counts = noFeatureCounts();
   const board = progressBoard(newBoardBuffer());
   const log = { info: () => undefined, warn: () => undefined };
@@ -54,11 +57,11 @@ export async function frozenFeatures(
     notify({ kind: 'progress', phase: 'features', done, total: refs.length });
     await turn();
   };
-  const { source } = stageFeatures({ ...loaded, context, engineClass, store, counts, board, log }).open(
-    { index: 0, stages: [stage] },
-    { program, previousTask: null },
-    { checkCanceled, onFull: () => undefined },
-  );
+  const factory = stageFeatures({ ...loaded, model, context, engineClass, store, counts, board, log });
+  const callbacks = { checkCanceled, onFull: () => undefined };
+  const source = job.model.search
+    ? factory.openSearch(callbacks).all
+    : factory.open({ index: 0, stages: [stage] }, { program, previousTask: null }, callbacks).source;
   await source.fill(refs);
   const blockSize = blockSizeOf(graph);
   const rows: (Float32Array | null)[] = [];
@@ -80,25 +83,39 @@ export async function frozenFeatures(
   return { rows, computed: samplesComputed(counts), sampleSeconds };
 }
 
+type Timer = <T>(compute: () => T) => T;
+
 /**
- * Wraps a program to append each block's duration in the frozen prefix to `seconds`. On a CPU the duration is capped at
- * this process's CPU time, so a busy machine does not make a model look slower.
+ * Appends each block's duration to `seconds`. On a CPU the duration is capped at this process's CPU time, so a busy
+ * machine does not make a model look slower.
  */
-function timed(program: StageProgram, seconds: number[], isOnGpu: boolean): StageProgram {
-  const features = (rows: Uint8Array): Float32Array => {
+function blockTimer(seconds: number[], isOnGpu: boolean): Timer {
+  return (compute) => {
     const [began, usedBefore] = [performance.now(), process.cpuUsage()];
-    const computed = program.features(rows);
+    const computed = compute();
     const elapsedSeconds = (performance.now() - began) / 1000;
     const { user, system } = process.cpuUsage(usedBefore);
     seconds.push(isOnGpu ? elapsedSeconds : Math.min(elapsedSeconds, (user + system) / 1e6));
     return computed;
   };
+}
+
+/** Wraps a model so that it times every forward pass from the samples through the frozen prefix. */
+function timed(model: EngineModel, time: Timer): EngineModel {
+  const finished = (rows: Float32Array[]) => () => rows;
   return {
-    ...program,
-    features,
-    startFeatures(rows) {
-      const computed = features(rows);
-      return () => [computed];
+    ...model,
+    onGraph: (...graph) => timed(model.onGraph(...graph), time),
+    stageProgram(options) {
+      const program = model.stageProgram(options);
+      const features = (rows: Uint8Array): Float32Array => time(() => program.features(rows));
+      return { ...program, features, startFeatures: (rows) => finished([features(rows)]) };
+    },
+    prefixProgram(options) {
+      const program = model.prefixProgram(options);
+      // Only a head search computes stored features with such a program. Length buckets would be too fast.
+      const isSearch = options.from === null && model.graph.layers.some(storesFeatures);
+      return isSearch ? { ...program, start: (rows) => finished(time(() => program.run(rows))) } : program;
     },
   };
 }

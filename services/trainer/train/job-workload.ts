@@ -17,8 +17,10 @@ import type { CommsLink } from '../comms/comms-link.ts';
 import { labelsOf } from '../data/labels.ts';
 import type { Engine, EngineModel } from '../engine/engine.ts';
 import { completePrompts } from '../text-generation/complete-prompts.ts';
-import { type ExtractorWork, jobExtractor } from './pass/job-extractor.ts';
+import { headScorer, searchRefs } from './pass/head-scorer.ts';
+import { type ExtractorWork, jobExtractor, passRefs } from './pass/job-extractor.ts';
 import type { JobContext } from './stage/job-context.ts';
+import type { StageFeaturesFactory } from './stage/stage-features.ts';
 import { previousTaskOf, type StageRuntime, type Stages } from './stage/stage-runtime.ts';
 import type { BaselineCache } from './step/baseline-cache.ts';
 import { beginStage } from './step/begin-stage.ts';
@@ -34,6 +36,7 @@ export interface JobParts extends Pick<ExtractorWork, 'runToken' | 'blocksAhead'
   readonly engine: Engine;
   readonly model: EngineModel;
   readonly stages: Stages;
+  readonly features: StageFeaturesFactory;
   /** Reads a block of samples in the model's input layout. */
   readonly loadBlock: LoadBlock;
   readonly store: FeatureStore;
@@ -44,7 +47,10 @@ export interface JobParts extends Pick<ExtractorWork, 'runToken' | 'blocksAhead'
 
 export function jobWorkload(parts: JobParts): Workload {
   const { link, stages } = parts;
-  const inStage = (assignment: Assignment) => ({ ...parts, ...assignment, runtime: stages.entered() });
+  const inStage = (assignment: Assignment) => {
+    const runtime = stages.entered();
+    return { ...parts, ...assignment, runtime, context: runtime.context };
+  };
   const written = { bytes: 0 };
   return {
     dataOf: (assignment) => epochData(inStage(assignment)),
@@ -54,7 +60,14 @@ export function jobWorkload(parts: JobParts): Workload {
       link.check(assignment.revision);
       stages.entered().warmUp();
     },
-    openPass: (assignment, chunks) => jobExtractor(inStage(assignment), chunks),
+    async openPass(assignment, { chunks, searchStep }) {
+      const work = inStage(assignment);
+      if (!searchStep) return jobExtractor(work, { chunks, refs: passRefs(work), features: work.runtime.features });
+      const pause = () => checkCanceled(link, assignment.revision);
+      const depths = parts.features.openSearch({ checkCanceled: pause, onFull: () => undefined });
+      if (searchStep === 'scores') return headScorer({ ...work, depths, pause });
+      return jobExtractor(work, { chunks, refs: searchRefs(work.context), features: depths.all });
+    },
     evaluate: (work, membership) => evaluate(parts, work, membership),
     rankBlocks: (membership, open) => measureBlocks({ ...parts, ...membership, owned: ownedShards(membership), open }),
     featureWork() {

@@ -98,6 +98,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
       link,
       context,
       stages,
+      features,
       store,
       counts,
       collective,

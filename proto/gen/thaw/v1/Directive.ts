@@ -11,6 +11,7 @@ import type { Halt as _thaw_v1_Halt, Halt__Output as _thaw_v1_Halt__Output } fro
 import type { Prepare as _thaw_v1_Prepare, Prepare__Output as _thaw_v1_Prepare__Output } from '../../thaw/v1/Prepare.ts';
 import type { BestEpoch as _thaw_v1_BestEpoch, BestEpoch__Output as _thaw_v1_BestEpoch__Output } from '../../thaw/v1/BestEpoch.ts';
 import type { Extract as _thaw_v1_Extract, Extract__Output as _thaw_v1_Extract__Output } from '../../thaw/v1/Extract.ts';
+import type { HeadCandidate as _thaw_v1_HeadCandidate, HeadCandidate__Output as _thaw_v1_HeadCandidate__Output } from '../../thaw/v1/HeadCandidate.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Directive {
@@ -28,7 +29,9 @@ export interface Directive {
   'prepare'?: (_thaw_v1_Prepare | null);
   'best'?: (_thaw_v1_BestEpoch | null);
   'extract'?: (_thaw_v1_Extract | null);
+  'head'?: (_thaw_v1_HeadCandidate | null);
   'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rankBlocks"|"halt"|"prepare"|"extract";
+  '_head'?: "head";
 }
 
 export interface Directive__Output {
@@ -46,5 +49,7 @@ export interface Directive__Output {
   'prepare'?: (_thaw_v1_Prepare__Output | null);
   'best': (_thaw_v1_BestEpoch__Output | null);
   'extract'?: (_thaw_v1_Extract__Output | null);
+  'head'?: (_thaw_v1_HeadCandidate__Output | null);
   'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rankBlocks"|"halt"|"prepare"|"extract";
+  '_head'?: "head";
 }

@@ -5,9 +5,13 @@ import type { Train as _thaw_v1_Train, Train__Output as _thaw_v1_Train__Output }
 export interface Extract {
   'train'?: (_thaw_v1_Train | null);
   'chunks'?: (number);
+  'searchStep'?: (string);
+  '_searchStep'?: "searchStep";
 }
 
 export interface Extract__Output {
   'train': (_thaw_v1_Train__Output | null);
   'chunks': (number);
+  'searchStep'?: (string);
+  '_searchStep'?: "searchStep";
 }

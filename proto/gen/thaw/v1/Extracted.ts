@@ -1,6 +1,7 @@
 // Original file: thaw/v1/session.proto
 
 import type { FeatureWork as _thaw_v1_FeatureWork, FeatureWork__Output as _thaw_v1_FeatureWork__Output } from '../../thaw/v1/FeatureWork.ts';
+import type { HeadScore as _thaw_v1_HeadScore, HeadScore__Output as _thaw_v1_HeadScore__Output } from '../../thaw/v1/HeadScore.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Extracted {
@@ -9,6 +10,7 @@ export interface Extracted {
   'capacity'?: (number);
   'room'?: (string);
   'features'?: (_thaw_v1_FeatureWork | null);
+  'scores'?: (_thaw_v1_HeadScore)[];
 }
 
 export interface Extracted__Output {
@@ -17,4 +19,5 @@ export interface Extracted__Output {
   'capacity': (number);
   'room': (string);
   'features': (_thaw_v1_FeatureWork__Output | null);
+  'scores': (_thaw_v1_HeadScore__Output)[];
 }

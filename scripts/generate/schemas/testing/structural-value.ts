@@ -47,15 +47,17 @@ function objectProblems(schema: StructuralSchema, value: Tree, path: string): st
   return [...missing, ...inner, ...choiceProblems(schema, value, path)];
 }
 
-const exactlyOneRule = /^\[(.+)\]\.filter\(x, x == true\)\.size\(\) == 1$/;
+const choiceRule = /^\[(.+)\]\.filter\(x, x == true\)\.size\(\) (==|<=) 1$/;
 
 function choiceProblems(schema: StructuralSchema, value: Tree, path: string): string[] {
   return (schema['x-kubernetes-validations'] ?? []).flatMap(({ rule }) => {
-    const [, list] = exactlyOneRule.exec(rule) ?? [];
+    const [, list, comparison] = choiceRule.exec(rule) ?? [];
     if (list === undefined) return [];
     const keys = [...list.matchAll(/has\(self\.(\w+)\)/g)].map(([, key = '']) => key);
     const found = keys.filter((key) => key in value);
-    return found.length === 1 ? [] : [`${path}: found ${found.length} of ${keys.join(', ')}`];
+    return found.length === 1 || (comparison === '<=' && found.length === 0)
+      ? []
+      : [`${path}: found ${found.length} of ${keys.join(', ')}`];
   });
 }
 

@@ -122,11 +122,15 @@ export const dataSchema = z
     augment: z
       .array(augmentationSchema)
       .max(16)
-      .default([])
-      .describe('Data augmentations for training samples, applied in order.'),
+      .optional()
+      .describe(
+        'Data augmentations for training samples, applied in order. Default: none, except for random spatial and ' +
+          "temporal crops in a video job's LoRA stage (lp-lora).",
+      ),
     views: count(
       'Number of augmented views per training sample; epoch e uses view e mod views. Default: 8 with augment, ' +
-        'otherwise 1. Identical views, such as those from flips alone, are computed once.',
+        'otherwise 1; lp-lora draws a new view in every epoch. Identical views, such as those from flips alone, are ' +
+        'computed once.',
     ).optional(),
     testViews: testViewsSchema
       .optional()

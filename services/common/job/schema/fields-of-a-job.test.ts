@@ -43,7 +43,6 @@ test('fields omitted from a job file get their documented defaults', () => {
     'train.mixup': { alpha: 0.2, at: 'pixels' },
     'train.cutmix': { alpha: 1, at: 'pixels' },
     'train.ema': { decay: 0.99 },
-    'data.augment': [],
     trainers: { replicas: 1, min: 1, threads: 1, engine: 'auto', gpus: 0 },
     output: { weights: 'best', calibrate: 'none' },
     snapshot: { everySeconds: 60 },

@@ -32,7 +32,9 @@ const adaptersSchema = z
       .min(1)
       .max(4096)
       .optional()
-      .describe('LoRA rank (r). A higher rank has more capacity and sends more gradient data per step. Default: 8.'),
+      .describe(
+        'LoRA rank (r). A higher rank has more capacity and sends more gradient data per step. Default: 8, or 16 with lp-lora.',
+      ),
     alpha: positive("LoRA alpha. Each adapter's output is scaled by alpha / rank. Default: twice the rank.").optional(),
     layers: z
       .array(z.string().min(1).max(1024))
@@ -42,7 +44,7 @@ const adaptersSchema = z
       .describe(
         "Dense and convolution layers to adapt (PEFT's target modules): globs (block_*_query), last(n) or " +
           "block(NAME). Default: a transformer's query and value projections; in other models, all backbone " +
-          'layers that are neither depthwise nor narrower than the rank.',
+          'layers that are neither depthwise nor narrower than the rank. lp-lora has its own (docs/models.md).',
       ),
     source: z
       .string()
@@ -96,7 +98,8 @@ export const modelSchema = z
       .optional()
       .describe(
         'Name of the last backbone layer, to which the new head is attached. Default: the last layer before the ' +
-          'classifier or, for dense prediction tasks such as detection and segmentation, the last one with stride 16.',
+          'classifier or, for dense prediction tasks such as detection and segmentation, the last one with stride 16. ' +
+          "A video transformer's depth is chosen from the data (docs/models.md).",
       ),
     features: featuresSchema.optional(),
     head: z
@@ -106,7 +109,8 @@ export const modelSchema = z
       .describe(
         'Layers of the new head, excluding the output layer, which is derived from the task and dataset. Default: ' +
           'a feature pyramid for semantic segmentation (docs/models.md); convolutions for other dense prediction ' +
-          'tasks; otherwise globalAveragePooling if the backbone outputs feature maps, or no layers.',
+          'tasks; otherwise globalAveragePooling if the backbone outputs feature maps, or no layers. ' +
+          'The pooling of a video classifier is chosen from the data.',
       ),
     adapters: adaptersSchema.optional(),
     dropout: dropoutSchema.optional(),

@@ -75,29 +75,37 @@ export const defaultEpochs = 100;
 export const scheduleSchema = z
   .strictObject({
     preset: z
-      .enum(['linear-probe', 'last-blocks', 'lp-ft', 'ulmfit', 'fastai', 'full', 'auto'])
+      .enum(['linear-probe', 'last-blocks', 'lp-ft', 'lp-lora', 'ulmfit', 'fastai', 'full', 'auto'])
       .optional()
       .describe(
         'A predefined schedule; `thaw plan` shows its stages. linear-probe: only the head. last-blocks: the head, ' +
           'then the last block, then the last two, each as long as it improves. lp-ft: the head, then all layers. ' +
           'In an image or text classifier with 2,000 or more training samples, both unfreeze once, for 3 to 5 ' +
           'epochs with cosine decay, and last-blocks trains the last third of the blocks. ' +
+          'lp-lora: the head without augmentation, then LoRA with fresh augmentation, which is rolled back unless ' +
+          'it improves the validation metric. ' +
           'ulmfit: gradual unfreezing of one more block per stage, starting at the output. full: full fine-tuning ' +
           "of all layers. fastai: like fastai's fine_tune, one epoch for the head, then all layers at half the " +
           'learning rate, decaying to 1% at the input, both with oneCycle. auto: the head, then up to three ' +
           'blocks, one at a time by relative gradient norm. In a language model, the last two blocks replace ' +
           'the head.',
       ),
-    epochs: count('Maximum epochs per stage of the preset.').optional(),
+    epochs: count('Maximum epochs per stage of the preset or the default schedule.').optional(),
     stages: z.array(stageSchema).min(1).max(64).optional().describe('The stages, in order.'),
   })
   .describe(
     'The unfreezing schedule: a preset or a list of stages. Default: train the new head and any adapters until the ' +
       'loss (action detection: mAP) stops improving; object detection and semantic segmentation complete a cosine ' +
       'schedule instead. A language model trains its adapters or last two blocks for up to 3 epochs, and a chat ' +
-      'model for up to 10 if the dataset is small.',
+      'model for up to 10 if the dataset is small. Video classification and tagging use lp-lora from 1,000 ' +
+      'training clips on.',
   );
 export type Schedule = z.infer<typeof scheduleSchema>;
+
+/** A schedule's preset; undefined if it lists its stages. */
+export function presetOf({ preset = defaultPreset, stages }: Schedule = {}): Schedule['preset'] {
+  return stages ? undefined : preset;
+}
 
 export const trainSchema = z
   .strictObject({

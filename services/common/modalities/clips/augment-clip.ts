@@ -5,12 +5,12 @@ import type { RandomStream } from '../../random/stream.ts';
 import { applyAugmentations } from '../images/augmentation/augment.ts';
 import type { Augmentation } from '../images/augmentation/augmentation.ts';
 import { sampleView, uniformBetween } from '../images/augmentation/sample-view.ts';
-import type { ClipPart } from './clip-frames.ts';
+import type { ClipPart, ClipWindow } from './clip-frames.ts';
 import { totalFrames } from './sampling.ts';
 import type { ClipSettings } from './settings.ts';
 
 export type ClipAugmentation =
-  | Augmentation
+  | (Augmentation & Pick<ClipWindow, 'isRelative'>)
   /** Random temporal crop. */
   | { readonly kind: 'moment' };
 
@@ -29,7 +29,8 @@ export function sampleClipCrop({ augment, stream }: AugmentOptions): ClipPart {
   const [low, high] = crop.aspect;
   const area = uniformBetween(stream, crop.area);
   const aspect = Math.exp(uniformBetween(stream, [Math.log(low), Math.log(high)]));
-  return { ...part, window: { area, aspect, left: stream.uniform(), top: stream.uniform() } };
+  const window = { area, aspect, left: stream.uniform(), top: stream.uniform() };
+  return { ...part, window: crop.isRelative ? { ...window, isRelative: true } : window };
 }
 
 /** Augments a clip of [frames, height, width, 3] RGB bytes. */

@@ -21,6 +21,8 @@ export interface ClipWindow {
   readonly area: number;
   /** The crop's display aspect ratio (width / height). */
   readonly aspect: number;
+  /** Set if `aspect` is a factor on the frame's own aspect ratio. The crop is then resized like a whole frame. */
+  readonly isRelative?: true;
   /** Horizontal offset as a fraction of the available range, 0..1. `top` is the vertical equivalent. */
   readonly left: number;
   readonly top: number;

@@ -9,8 +9,10 @@ const scaling = 'flags=bicubic+accurate_rnd+bitexact';
 export const frameResizing =
   'Frames are resized with antialiased bicubic interpolation (ffmpeg `scale` with `flags=bicubic`).';
 
-export function resizeFilters({ height, width, resize, cropFraction = 1, window, crop }: FrameGeometry): string[] {
-  if (window) return [cropFilter(window), `scale=${width}:${height}:${scaling}`];
+export function resizeFilters({ window, ...geometry }: FrameGeometry): string[] {
+  const { height, width, resize, cropFraction = 1, crop } = geometry;
+  if (window)
+    return [cropFilter(window), ...resizeFilters({ ...geometry, resize: window.isRelative ? resize : 'squash' })];
   switch (resize) {
     case 'squash':
       return [`scale=${width}:${height}:${scaling}`];
@@ -32,9 +34,10 @@ function cropOffset(crop: number, height: number): string {
 }
 
 /** Returns the filter for a random crop. A crop that is wider or taller than the frame is clamped to the frame. */
-function cropFilter({ area, aspect, left, top }: ClipWindow): string {
+function cropFilter({ area, aspect, left, top, isRelative }: ClipWindow): string {
   const [widthTerm, heightTerm] = [area * aspect, area / aspect].map((size) => size.toFixed(6));
-  const size = `w='iw*min(1,sqrt(${widthTerm}/dar))':h='ih*min(1,sqrt(${heightTerm}*dar))'`;
+  const frameAspect = isRelative ? 1 : 'dar';
+  const size = `w='iw*min(1,sqrt(${widthTerm}/${frameAspect}))':h='ih*min(1,sqrt(${heightTerm}*${frameAspect}))'`;
   return `crop=${size}:x='(iw-ow)*${left.toFixed(6)}':y='(ih-oh)*${top.toFixed(6)}'`;
 }
 

@@ -24,7 +24,8 @@ export const imageInputSchema = z
       .optional()
       .describe(
         'Resize mode for images with a different aspect ratio: squash (stretch, as in Keras), crop (center crop) ' +
-          "or pad (letterbox with black). Default: the model's own setting, otherwise squash.",
+          "or pad (letterbox with black). Default: the model's own setting, otherwise squash. Video classification " +
+          'and tagging use squash, so that the model sees the whole frame.',
       ),
     preset: z
       .enum(['caffe', 'torch', 'tf', 'unit'])
@@ -61,7 +62,10 @@ export const imageAugmentations = {
       area: pair(positiveNumber.max(1), 'Minimum and maximum crop area as a fraction of the image, 0..1.').default([
         0.8, 1,
       ]),
-      aspect: pair(positiveNumber, 'Minimum and maximum aspect ratio (width / height).').default([0.75, 1.3333]),
+      aspect: pair(
+        positiveNumber,
+        "Minimum and maximum aspect ratio (width / height). For uncropped video frames, a factor on the frame's own.",
+      ).default([0.75, 1.3333]),
     })
     .describe('Random resized crop. Applied first, to the full-size image. At most one is allowed.'),
   rotate: z

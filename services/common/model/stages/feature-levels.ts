@@ -3,6 +3,7 @@
 // on a key that includes the weights, so a wrong forecast costs time but never changes results.
 
 import type { ResolvedStage } from '../../schedule/resolved-stage.ts';
+import { withoutAdapters } from '../adapters/adapters.ts';
 import type { Graph, Partition } from '../graph.ts';
 import { stageStatistics, statisticsNames } from './batch-statistics.ts';
 import { partitionFor } from './partition.ts';
@@ -15,18 +16,29 @@ export interface StageCut {
   readonly trained: ReadonlySet<string>;
   /** Whether the stage starts by re-estimating the statistics of frozen layers. */
   readonly entersChanged: boolean;
+  /** Whether the stage runs another graph than the later stages, and so caches nothing for them. */
+  readonly isSeparate: boolean;
 }
 
-export function stageCuts(graph: Graph, stages: readonly Pick<ResolvedStage, 'select' | 'batchNorm'>[]): StageCut[] {
+/** The graph that a stage runs. */
+export function stageGraph(graph: Graph, { skipsAdapters }: Pick<ResolvedStage, 'skipsAdapters'>): Graph {
+  return skipsAdapters ? withoutAdapters(graph) : graph;
+}
+
+export function stageCuts(
+  graph: Graph,
+  stages: readonly Pick<ResolvedStage, 'select' | 'batchNorm' | 'skipsAdapters'>[],
+): StageCut[] {
   return stages.map((stage) => {
     const { tensors } = selectTrainable(graph, stage.select);
     const { moved } = stageStatistics(graph, stage);
     const names = new Set([...tensors.map(({ name }) => name), ...statisticsNames(moved)]);
     const trains = graph.layers.filter(({ weights }) => weights.some(({ name }) => names.has(name)));
     return {
-      partition: partitionFor(graph, [...names]),
+      partition: partitionFor(stageGraph(graph, stage), [...names]),
       trained: new Set(trains.map(({ path }) => path)),
       entersChanged: stage.batchNorm === 'adapt',
+      isSeparate: stage.skipsAdapters === true,
     };
   });
 }
@@ -52,6 +64,7 @@ export function sameBoundary(a: Partition, b: Partition): boolean {
 /** Returns the later stages' boundaries that stage `index` caches along with its own, in stage order. */
 export function upcomingBoundaries(cuts: readonly StageCut[], index: number): Partition[] {
   const current = cuts[index]?.partition;
+  if (cuts[index]?.isSeparate) return [];
   const found: Partition[] = [];
   for (let later = index + 1; later < cuts.length && current; later++) {
     const { partition } = cuts[later] as StageCut;
@@ -90,7 +103,8 @@ export function isCachedEarlier(cuts: readonly StageCut[], index: number): boole
   return cuts
     .slice(0, index)
     .some(
-      ({ partition }, from) => isPrefixOf(current, partition) && staysUnchanged(current, cuts, { from, to: index }),
+      ({ partition, isSeparate }, from) =>
+        !isSeparate && isPrefixOf(current, partition) && staysUnchanged(current, cuts, { from, to: index }),
     );
 }
 
@@ -101,6 +115,7 @@ export function isCachedEarlier(cuts: readonly StageCut[], index: number): boole
 export function needsInputAgain(cuts: readonly StageCut[], index: number): boolean {
   const current = cuts[index]?.partition;
   if (!current || !prefixComputes(current)) return true;
+  if (cuts[index]?.isSeparate) return false;
   const stored = [current, ...upcomingBoundaries(cuts, index)];
   return cuts
     .slice(index + 1)

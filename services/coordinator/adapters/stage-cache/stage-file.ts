@@ -11,6 +11,7 @@ import type {
   Retention,
   RolledBack,
 } from '@thaw/common/evaluation/measurements.ts';
+import { clipPoolings } from '@thaw/common/model/head-search/clip-pooling.ts';
 import { z } from 'zod';
 import { migrateSchedule } from '../../core/state/migrate.ts';
 import type { StageRecord, StageResult, StoredState } from '../../core/state/state.ts';
@@ -83,6 +84,9 @@ const ranking = z.strictObject({
   ),
 } satisfies Fields<Ranking>) satisfies z.ZodType<Ranking>;
 
+const candidate = z.strictObject({ cut: z.string(), pooling: z.enum(clipPoolings) });
+const head = candidate.extend({ samples: z.number(), candidates: z.array(candidate.extend({ score: z.number() })) });
+
 const fields = z.strictObject({
   stage: z.number(),
   key: digest,
@@ -111,6 +115,7 @@ const content = z.strictObject({
     job: z.strictObject({ name: z.string(), uid: z.string() }),
     stageName: z.string(),
     record,
+    head: z.exactOptional(head),
     latestState: stored,
   } satisfies Fields<StageResult>) satisfies z.ZodType<StageResult>,
   badSamples: z.array(z.strictObject({ split: z.enum(setNames), id: z.string(), reason: z.string() })),

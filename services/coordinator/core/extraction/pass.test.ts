@@ -16,7 +16,7 @@ function gathered(replicas: number, changes: Partial<JobPlan> = {}): JobDriver {
 
 function report(play: JobDriver, trainer: number, finished: number[] = [], changes: object = {}): JobDriver {
   const revision = play.state.directive?.revision ?? 0;
-  const extracted = { revision, finished, capacity: 2, room: 'job', features: null, ...changes };
+  const extracted = { revision, finished, capacity: 2, room: 'job', features: null, scores: [], ...changes };
   play.dispatch({ kind: 'extracted', from: incarnationOf(trainer), extracted });
   return play;
 }

@@ -14,6 +14,7 @@ import { directTraining } from '../stages/progression.ts';
 import type { Decision } from '../state/events.ts';
 import type { JobState, TrainWork } from '../state/state.ts';
 import { allChunks, assignChunks, countUnfinished, withFinished } from './chunks.ts';
+import { endSearchStep, searchStepOf, withScores } from './head-search.ts';
 
 export function onExtracted(given: JobState, now: number, from: string, report: Extracted__Output): Decision {
   const featureGain = report.features && addFeatureWork(given.featureGain ?? noFeatureGain, [report.features]);
@@ -22,6 +23,11 @@ export function onExtracted(given: JobState, now: number, from: string, report: 
   const isCurrent = directive?.revision === report.revision && isTraining(state, { incarnation: from });
   if (!isCurrent || directive.work.kind !== 'pass' || !chunks) return { state, effects: [] };
   const left = withFinished(chunks, from, report);
+  if (searchStepOf(state)) {
+    const searching = withScores({ ...state, chunks: left }, report.scores);
+    if (countUnfinished(left) > 0) return reassign(searching);
+    return directTraining(endSearchStep(searching, now), directive.work.train);
+  }
   const unshared = Math.min(
     state.firstUnsharedStage ?? Number.POSITIVE_INFINITY,
     state.cursor.stage + Number(report.room === 'stage'),

@@ -4,6 +4,7 @@
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { ChunkAssignment } from '@thaw/proto/gen/thaw/v1/ChunkAssignment.ts';
 import type { Directive } from '@thaw/proto/gen/thaw/v1/Directive.ts';
+import { passChunks, searchStepOf } from '../extraction/head-search.ts';
 import { bestEpochMessage } from '../state/best-epoch.ts';
 import type { Decision } from '../state/events.ts';
 import { rankedNames } from '../state/ranking.ts';
@@ -28,7 +29,10 @@ export function directiveFor(state: JobState, incarnation: string): Directive | 
   if (!preparation?.joining.includes(incarnation)) return null;
   const { revision, generation, train } = preparation;
   return {
-    ...{ term, revision, generation: generationMessage(generation), rankedBlocks: rankedNames(state) },
+    term,
+    revision,
+    generation: generationMessage(generation),
+    ...modelChoices(state),
     prepare: { train: { ...train, restoring: [], transfer: null } },
   };
 }
@@ -42,7 +46,7 @@ export function directiveMessage(state: JobState): Directive | null {
     term,
     revision: directive.revision,
     ...(generation && { generation: generationMessage(generation) }),
-    rankedBlocks: rankedNames(state),
+    ...modelChoices(state),
     ...(best && { best }),
   };
   const { work } = directive;
@@ -53,11 +57,11 @@ export function directiveMessage(state: JobState): Directive | null {
         generation && work.train.transfer && stateTransferMessage(state, generation, work.train.transfer);
       return { ...head, train: { ...work.train, restoring, transfer } };
     }
-    case 'pass':
-      return {
-        ...head,
-        extract: { train: { ...work.train, restoring: [], transfer: null }, chunks: state.plan.chunks ?? 0 },
-      };
+    case 'pass': {
+      const train = { ...work.train, restoring: [], transfer: null };
+      const searchStep = searchStepOf(state);
+      return { ...head, extract: { train, chunks: passChunks(state), ...(searchStep && { searchStep }) } };
+    }
     case 'halt':
       return { ...head, halt: { reason: work.reason } };
     case 'evaluate': {
@@ -87,6 +91,12 @@ export function directiveMessage(state: JobState): Directive | null {
     default:
       return assertNever(work, 'work');
   }
+}
+
+/** The measured choices that determine a stage's model and its trainable layers. */
+function modelChoices(state: JobState): Pick<Directive, 'rankedBlocks' | 'head'> {
+  const { head } = state;
+  return { rankedBlocks: rankedNames(state), ...(head && { head: { cut: head.cut, pooling: head.pooling } }) };
 }
 
 /** The chunks of one member of the extraction pass; null for any other trainer. */

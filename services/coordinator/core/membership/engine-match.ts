@@ -33,7 +33,7 @@ export function canChangeEngine({ members }: JobState, { isGuest }: Member): boo
 
 /** Adopts another engine from the next step on. Its features have other cache keys, so the pass is due again. */
 export function changeEngine(state: JobState, now: number, engine: JobEngine, reason: string): JobState {
-  const { isPassOver: _, chunks: _chunks, ...rest } = state;
+  const { isPassOver: _, chunks: _chunks, headScores: _scores, ...rest } = state;
   const change = { step: state.cursor.step + 1, reason };
   const changed = { ...rest, engine, engineChange: state.engineChange ?? change };
   return record(changed, now, { kind: 'engineChanged', ...change });

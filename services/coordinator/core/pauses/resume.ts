@@ -26,7 +26,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
   const fresh = initialState(plan, { uid: state.uid, runToken, coordinatorId: state.coordinatorId, term: state.term });
   const { term, write, engine, generation, directivesIssued, syncPointsIssued, eventSequence, outbox, featureGain } =
     state;
-  const { engineChange, progress } = state;
+  const { engineChange, progress, head } = state;
   // The new engine repeats every step after the checkpoint.
   const firstStep = (checkpoint?.step ?? 0) + 1;
   // A new run token means that the user has resumed the run.
@@ -36,6 +36,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
     ...{ write, engine, generation, directivesIssued, syncPointsIssued, eventSequence, outbox },
     ...(featureGain && { featureGain }),
     ...(progress && { progress }),
+    ...(head && { head }),
     ...(engineChange && { engineChange: { ...engineChange, step: Math.min(engineChange.step, firstStep) } }),
     ...(isSameProcess && passProgress(state)),
     ...(isSameProcess && state.hasSlowExchangeLogged && { hasSlowExchangeLogged: true }),
@@ -74,9 +75,10 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
 }
 
 /** A new process repeats the extraction pass instead, because the store may have lost features while the run was stopped. */
-function passProgress({ isPassOver, chunks, firstUnsharedStage }: JobState): Partial<JobState> {
+function passProgress({ isPassOver, chunks, headScores, firstUnsharedStage }: JobState): Partial<JobState> {
   return {
     ...(isPassOver && { isPassOver }),
+    ...(headScores && { headScores }),
     ...(chunks && { chunks: assignChunks(chunks, new Set()) }),
     ...(firstUnsharedStage !== undefined && { firstUnsharedStage }),
   };

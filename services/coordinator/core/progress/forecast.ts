@@ -3,6 +3,7 @@
 
 import { sumOf } from '@thaw/common/data/sum.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import { passChunks, searchStepOf } from '../extraction/head-search.ts';
 import { isPassDue } from '../membership/group-size.ts';
 import { isTerminal, type JobState, type StoredProgress } from '../state/state.ts';
 import { noPace, type Pace } from './pace.ts';
@@ -59,10 +60,13 @@ interface FeatureTime {
 function measuredPass(
   state: JobState,
   beats: Beats,
-  { rowsPerSecond, extracted }: Pace & Position,
+  { rowsPerSecond, extracted, extractedSamples }: Pace & Position,
 ): FeatureTime | null {
   const usages = beats.flatMap(({ usage }) => usage ?? []);
-  const rows = (state.plan.chunks ?? 0) * Math.max(0, ...usages.map(({ chunkRows }) => chunkRows));
+  // The chunks of a head search cover only a subset of the samples.
+  const rows = searchStepOf(state)
+    ? extractedSamples
+    : passChunks(state) * Math.max(0, ...usages.map(({ chunkRows }) => chunkRows));
   if (rows === 0 || rowsPerSecond === 0) return null;
   const rowsLeft = rows * (1 - extracted) - sumOf(usages.map(({ unreportedRows }) => unreportedRows));
   const rate = rowsPerSecond * availableTrainers(state);

@@ -7,6 +7,7 @@ import { type JobPlan, totalSteps } from '@thaw/common/job/job-plan.ts';
 import type { Operation } from '@thaw/common/results/outlook.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { countUnfinished } from '../extraction/chunks.ts';
+import { passChunks, searchStepOf } from '../extraction/head-search.ts';
 import { isPassDue } from '../membership/group-size.ts';
 import { isDone, type JobState } from '../state/state.ts';
 
@@ -76,12 +77,11 @@ export function isFilling({ phase, done, total }: Heartbeat__Output): boolean {
 
 /** The pass counts stored chunks, so its share does not depend on the trainers. */
 function extraction(state: JobState, beats: Beats): Pick<Position, 'extracted' | 'extractedSamples'> {
-  const { plan, chunks, stages, directive } = state;
+  const { plan, stages, directive } = state;
   const extractedSamples = sumOf(splitNames.map((split) => (plan.windows ?? plan.samples)[split]));
   if (isDone(state) || (directive?.work.kind === 'evaluate' && stages.length > 0))
     return { extracted: 1, extractedSamples };
-  if (isPassDue(state))
-    return { extracted: chunks && plan.chunks ? 1 - countUnfinished(chunks) / plan.chunks : 0, extractedSamples };
+  if (isPassDue(state)) return { extracted: passShare(state, extractedSamples), extractedSamples };
   const filling = beats.filter(isFilling);
   if (filling.length > 0) {
     const total = sumOf(filling.map((beat) => beat.total));
@@ -90,6 +90,16 @@ function extraction(state: JobState, beats: Beats): Pick<Position, 'extracted' |
   const hasPassed = state.isPassOver && stages.length <= 1;
   const hasWorked = stages.at(-1)?.epochsDone || beats.some(({ phase }) => !['', 'loading', 'idle'].includes(phase));
   return { extracted: Number(Boolean(hasPassed || (stages.length > 0 && hasWorked))), extractedSamples };
+}
+
+/** The samples of a head search count as the first ones of the pass. */
+function passShare(state: JobState, samples: number): number {
+  const { plan, chunks } = state;
+  const searched = plan.headSearch ? plan.headSearch.samples / samples : 0;
+  const stored = chunks ? 1 - countUnfinished(chunks) / passChunks(state) : 0;
+  const step = searchStepOf(state);
+  if (step === null) return Math.max(searched, stored);
+  return step === 'candidates' ? searched * stored : searched;
 }
 
 function testedShare(state: JobState, beats: Beats): number {

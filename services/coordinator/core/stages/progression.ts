@@ -13,6 +13,7 @@ import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import { withSchedule } from '../checkpoints/checkpoints.ts';
 import { allChunks } from '../extraction/chunks.ts';
+import { passChunks, searchStepOf } from '../extraction/head-search.ts';
 import { chosenMembers, wantedNow } from '../membership/choose-members.ts';
 import { issueDirective } from '../membership/directive.ts';
 import { fail } from '../membership/failing.ts';
@@ -217,8 +218,10 @@ export function directTraining(state: JobState, train: TrainWork): Decision {
     const passing: JobState = {
       ...state,
       phase: 'Training',
-      chunks: state.chunks ?? allChunks(state.plan.chunks ?? 0),
-      reason: 'extracting frozen-layer features on all trainers',
+      chunks: state.chunks ?? allChunks(passChunks(state)),
+      reason: searchStepOf(state)
+        ? 'comparing backbone depths and heads on frozen features'
+        : 'extracting frozen-layer features on all trainers',
     };
     return issueDirective(passing, { kind: 'pass', train });
   }
@@ -327,6 +330,7 @@ function isWorse(state: JobState): boolean {
   const { onWorse, metric } = stagePlan(state, stage);
   const value = acceptedValue(state.stages.slice(0, -1), metric);
   if (!onWorse || !best || value === undefined) return false;
+  if (best.value === value) return onWorse === 'rollbackTies';
   return isLowerBetter(metric) ? best.value > value : best.value < value;
 }
 

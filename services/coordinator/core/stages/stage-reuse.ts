@@ -3,6 +3,7 @@
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { withHead } from '../extraction/head-search.ts';
 import { lastEpochOf } from '../state/accepted-stages.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision } from '../state/events.ts';
@@ -31,7 +32,7 @@ export function onStagesFound(
   { results, shorter, badSamples }: Extract<CoreEvent, { readonly kind: 'stagesFound' }>,
 ): Decision {
   if (state.reuseKnown || isTerminal(state)) return { state, effects: [] };
-  let next: JobState = { ...state, reuseKnown: true };
+  let next = withHead({ ...state, reuseKnown: true }, now, (results[0] ?? shorter)?.head);
   for (const [index, result] of results.entries()) {
     const fits = result.key === stageKey(next, index, inputOf(results.slice(0, index)));
     invariant(fits, `the result of stage ${index} does not follow from the one before`);

@@ -25,11 +25,11 @@ export function statesAfter(results: readonly StageResult[]): Digest[] {
 export function cacheStage(state: JobState): Effect[] {
   // A stage's key names one engine, but two may have trained it.
   if (state.engineChange) return [];
-  const { plan, uid, latestState } = state;
+  const { plan, uid, latestState, head } = state;
   const record = currentStage(state);
   invariant(record.endedAt !== null && latestState !== null, 'a stage has ended and its last state is stored');
   const stageName = plan.stages[record.stage]?.name ?? '';
-  const result = { key: record.key, stageName, latestState };
+  const result = { key: record.key, stageName, latestState, ...(head && { head }) };
   // A reused stage still belongs to the job that trained it when blocks are ranked after it.
   const { reused } = record;
   const job = reused ? { name: reused.job, uid: reused.uid } : { name: plan.name, uid };

@@ -7,6 +7,7 @@ import type { EvaluationSums } from '@thaw/common/evaluation/evaluation-sums.ts'
 import type {
   BadSamples,
   Calibration,
+  ChosenHead,
   ClassifierMetrics,
   EpochRecord,
   Metrics,
@@ -23,6 +24,7 @@ import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
+import type { HeadScore__Output } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { Chunks } from '../extraction/chunks.ts';
 
@@ -71,6 +73,10 @@ export interface JobState {
   readonly groupSize?: GroupSize;
   /** The unfinished chunks of the extraction pass, while it runs. */
   readonly chunks?: Chunks;
+  /** The scores that trainers have reported, while the head search scores its candidates. */
+  readonly headScores?: readonly HeadScore__Output[];
+  /** The result of the head search. All training states of the job belong to this model. */
+  readonly head?: ChosenHead;
   /** Set once the extraction pass is complete. */
   readonly isPassOver?: true;
   /** The duration of the extraction pass, and the epoch whose time includes it. */
@@ -485,6 +491,7 @@ export interface StageResult {
   readonly job: { readonly name: string; readonly uid: string };
   readonly stageName: string;
   readonly record: StageRecord;
+  readonly head?: ChosenHead;
   /**
    * The state at the stage's end, or for a rolled-back stage the one that it started with. The state of its best epoch is
    * in the record.

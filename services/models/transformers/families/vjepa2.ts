@@ -49,6 +49,7 @@ export const vjepa2: ClipFamily = {
   usual: {
     // Frames that are far apart hide the motion that this model encodes (ADR 36).
     preprocessing: { framesPerSecond: 4, sampling: 'dense' },
+    largeDatasetSize: 224,
     // This learning rate suits the patch embeddings, in which some dimensions are 15 times larger than the rest.
     usualRate: 1e-4,
     // A coarser grid scored below all patches in float32 in four of five folds (ADR 17).

@@ -13,6 +13,7 @@ import { datasetSection } from './section/dataset.ts';
 import { examplesSection } from './section/examples.ts';
 import { featureCacheSection } from './section/feature-cache.ts';
 import { forgettingSection } from './section/forgetting.ts';
+import { headSearchSection } from './section/head-search.ts';
 import { mistakesSection } from './section/mistakes.ts';
 import { nearDuplicatesSection } from './section/near-duplicates.ts';
 import { rankingSection } from './section/ranking.ts';
@@ -32,6 +33,7 @@ export function reportPage(data: PageData): string {
     curvesSection(data),
     ...forgettingSection(data),
     stagesSection(data),
+    ...headSearchSection(data),
     ...rankingSection(data),
     timeSection(data),
     featureCacheSection(data),

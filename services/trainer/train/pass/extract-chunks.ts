@@ -4,6 +4,7 @@
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { FeatureWork } from '@thaw/proto/gen/thaw/v1/FeatureWork.ts';
+import type { HeadScore } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
 import type { SharedRoom } from '../../cache/feature-store.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 
@@ -17,6 +18,8 @@ export interface ChunkExtractor {
   extract(chunk: number, upcoming: readonly number[]): Promise<void>;
   /** Resolves when the store has all chunks extracted so far. */
   flush(): Promise<void>;
+  /** The results of all chunks so far, if they are the depths of a head search. */
+  scores?(): HeadScore[];
 }
 
 export interface PassWork {
@@ -38,8 +41,10 @@ export async function extractChunks({ link, revision, extractor, featureWork }: 
   const started = new Set(finished);
   const chunkRows = Math.max(1, sumOf(missingRows)) / Math.max(1, missingRows.length - finished.length);
   const capacity = activeChunks + Math.ceil(lookaheadRows / chunkRows);
-  const report = (features: FeatureWork | null): void =>
-    link.send({ extracted: { revision, finished: [...finished], capacity, room: extractor.room(), features } });
+  const report = (features: FeatureWork | null): void => {
+    const progress = { revision, finished: [...finished], capacity, room: extractor.room(), features };
+    link.send({ extracted: extractor.scores ? { ...progress, scores: extractor.scores() } : progress });
+  };
   board.enter('features');
   board.set({ chunkRows, reported: board.get('prepared') });
   report(featureWork());

@@ -7,6 +7,7 @@ import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { hasPretrainedPrefix, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { hasFixedPositions, openBlocksMax, samplePositions } from '../../cache/block-positions.ts';
+import type { CacheFiller } from '../../cache/cache-filler.ts';
 import type { FeatureStore } from '../../cache/feature-store.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { lengthsIn } from '../../data/text-lengths.ts';
@@ -25,10 +26,19 @@ export interface ExtractorWork extends FillWork, Pick<LoadedModel, 'engine' | 'b
 /** A local file is divided among chunks if it has more than this fraction of all samples. */
 const localFileShareMax = 1 / 32;
 
-export async function jobExtractor(work: ExtractorWork, chunks: number): Promise<ChunkExtractor> {
-  const { context, runtime, store, runToken, blocksAhead = 1 } = work;
+interface PassSamples {
+  readonly chunks: number;
+  readonly refs: readonly SampleRef[];
+  readonly features: CacheFiller;
+}
+
+export async function jobExtractor(
+  work: ExtractorWork,
+  { chunks, refs, features }: PassSamples,
+): Promise<ChunkExtractor> {
+  const { context, store, runToken, blocksAhead = 1 } = work;
   const { job, graph, manifest } = context;
-  const [blockSize, refs] = [blockSizeOf(graph), passRefs(work)];
+  const blockSize = blockSizeOf(graph);
   const isPositioned = hasFixedPositions(work.engine.engineClass);
   const layout = chunkLayout(refs, {
     chunks,
@@ -39,21 +49,21 @@ export async function jobExtractor(work: ExtractorWork, chunks: number): Promise
     fileOf: ({ set, index }) => fileNameOf(columnsOf(manifest, set), index),
     fileSamplesMax: /^(s3|https?):/.test(job.data.source) ? refs.length : localFileShareMax * refs.length,
   });
-  await runtime.features.beginSharing(layout.flat());
+  await features.beginSharing(layout.flat());
   // Each run has its own order, so that concurrent runs on the same data find each other's chunks in the store.
   const ordered = Array.from(
     hashOrder(chunks, (chunk) => `${runToken} ${chunk}`),
     (chunk) => layout[chunk] ?? [],
   );
   const refsOf = (chunk: number): SampleRef[] => ordered[chunk] ?? [];
-  const missingRows = ordered.map((chunk) => runtime.features.countUnshared(chunk));
+  const missingRows = ordered.map((chunk) => features.countUnshared(chunk));
   // Unless the chunks consist of whole blocks, only a long queue of samples fills a GPU's fixed positions.
   const isRagged = isPositioned && (job.data.views > 1 || manifest.sets.train.timeRanges !== undefined);
   return {
     missingRows,
     lookaheadRows: blockSize * (blocksAhead + (isRagged ? openBlocksMax : 0)),
     room: () => store.sharedRoom,
-    extract: (chunk, upcoming) => runtime.features.share(refsOf(chunk), upcoming.flatMap(refsOf)),
+    extract: (chunk, upcoming) => features.share(refsOf(chunk), upcoming.flatMap(refsOf)),
     flush: () => store.flush(),
   };
 }
@@ -62,12 +72,12 @@ export async function jobExtractor(work: ExtractorWork, chunks: number): Promise
  * The training set in the stage's views, then the validation and test sets. The order follows the shards, so that a
  * trainer later reads few packs. The pass has only the pretrained weights, so it skips a prefix with other ones.
  */
-function passRefs(work: FillWork): SampleRef[] {
+export function passRefs(work: FillWork): SampleRef[] {
   const { context, directive } = work;
   const { job, graph, shards } = context;
   const cuts = stageCuts(
     graph,
-    job.stages.map((stage) => withEveryBlock(stage, graph)),
+    job.stages.slice(0, directive.stage + 1).map((stage) => withEveryBlock(stage, graph)),
   );
   if (!hasPretrainedPrefix(cuts, directive.stage)) return [];
   const rows = Uint32Array.from([...shards.keys()].flatMap((shard) => cachedRows(work, [shard])));

@@ -11,7 +11,7 @@ import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { LabelColumn } from '@thaw/common/labels/label.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import type { Partition } from '@thaw/common/model/graph.ts';
+import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { type StageStatistics, stageStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
 import { stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
@@ -28,6 +28,7 @@ import { bucketModel, distinctLengths, lengthsIn } from '../../data/text-lengths
 import type { EngineModel, MicroBatch, StageProgram } from '../../engine/engine.ts';
 import { type JobContext, programOptions } from '../stage/job-context.ts';
 import { microBatchOf } from '../stage/micro-batch.ts';
+import { stageModel } from '../stage/stage-model.ts';
 import { computeTwice } from './determinism.ts';
 import { checkBucket, type ProbedBucket, prefixFeatures } from './probe-prefix.ts';
 
@@ -73,18 +74,22 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
       return found ? [[name, found]] : [];
     }),
   );
-  const partitions = stageCuts(graph, stages).flatMap(({ partition }, i) =>
-    digests.has((shapes[i] as StageShape).name) ? [] : [partition],
-  );
-  let check: ((shape: StageShape) => string) | undefined;
-  for (const shape of shapes) {
+  const unchecked = stages.filter((_, i) => !digests.has((shapes[i] as StageShape).name));
+  const checkers = new Map<Graph, (shape: StageShape) => string>();
+  for (const stage of unchecked) {
+    const shape = shapes[stages.indexOf(stage)] as StageShape;
     if (digests.has(shape.name)) continue;
-    check ??= stageChecker(options, {
-      refs,
-      input: await readInput(),
-      partitions,
-      bucket: await probedBucket(options),
-    });
+    const own = { ...options, ...stageModel(options, stage) };
+    const onSameGraph = unchecked.filter(({ skipsAdapters }) => skipsAdapters === stage.skipsAdapters);
+    const check =
+      checkers.get(own.context.graph) ??
+      stageChecker(own, {
+        refs,
+        input: await readInput(),
+        partitions: stageCuts(graph, onSameGraph).map(({ partition }) => partition),
+        bucket: await probedBucket(own),
+      });
+    checkers.set(own.context.graph, check);
     const digest = check(shape);
     digests.set(shape.name, digest);
     if (keys) cache?.keep(keys(shape.name), digest);
@@ -186,7 +191,12 @@ function shapeOf({ graph }: JobContext, stage: ResolvedStage): StageShape {
   const trainable = selectTrainable(graph, stage.select).tensors.map(({ name }) => name);
   const statistics = stageStatistics(graph, stage);
   const measured = [statistics.moved, statistics.adapted].map(({ entries }) => entries.map(({ path }) => path));
-  const name = JSON.stringify([microBatch, [...trainable].sort(), ...measured]);
+  const name = JSON.stringify([
+    microBatch,
+    [...trainable].sort(),
+    ...measured,
+    ...(stage.skipsAdapters ? ['base'] : []),
+  ]);
   return { name, trainable, microBatch, statistics };
 }
 

@@ -41,6 +41,7 @@ import type { BatchSource } from './batch-source.ts';
 import { bucketSources } from './bucket-sources.ts';
 import { type LevelOf, routesTo } from './feature-routes.ts';
 import type { JobContext } from './job-context.ts';
+import { type SearchFeatures, searchFeatures } from './search-features.ts';
 
 export interface FeatureOptions {
   readonly context: JobContext;
@@ -73,6 +74,8 @@ type Callbacks = Required<Pick<FeatureSourceOptions, 'checkCanceled' | 'onFull'>
 
 export interface StageFeaturesFactory {
   open(position: StagePosition, programs: StagePrograms, callbacks: Callbacks): StageFeatures;
+  /** Opens the features of the job's head search. */
+  openSearch(callbacks: Callbacks): SearchFeatures;
 }
 
 /** A stage's position in the schedule, as currently resolved. */
@@ -82,6 +85,8 @@ export interface StagePosition {
 }
 
 export interface StagePrograms {
+  /** The model that the stage runs. Default: the job's planned model. */
+  readonly model?: EngineModel;
   readonly program: StageProgram;
   /** Measures the previous task; null without retention. */
   readonly previousTask: StageProgram | null;
@@ -129,26 +134,20 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
   };
 
   return {
-    open({ index, stages }, { program, previousTask }, callbacks) {
-      // Until blocks are ranked, assume that a stage trains all of them, so no speculative boundary is cached.
-      const cuts = stageCuts(
-        graph,
-        stages.map((stage) => withEveryBlock(stage, graph)),
-      );
-      const otherJobBoundaries = boundariesOfOtherJobs(graph, program.partition, job.trainers.cache?.alsoFor ?? []);
-      const finer = beforeStoredFeatures(graph);
-      const candidateBoundaries = [
-        ...cuts.map(({ partition }) => partition),
-        ...otherJobBoundaries,
-        ...(finer ? [finer] : []),
-      ];
-      const levels = levelsAt(graph, distinct(candidateBoundaries));
+    openSearch(callbacks) {
+      const levelOf = (of: Graph, partition: Partition): Level => (levelsAt(of, [partition])[0] as LevelOf).level;
+      return searchFeatures({ ...options, ...callbacks, blockSize, positionOf, readBefore, loadBlock, levelOf });
+    },
+    open(position, { model = options.model, program, previousTask }, callbacks) {
+      const { graph } = model;
+      const { known, toCome, cachesInput } = relatedBoundaries({ job, graph }, position, program.partition);
+      const levels = levelsAt(graph, known);
       const [previousTaskLevel] =
         previousTask && context.previousGraph ? levelsAt(context.previousGraph, [previousTask.partition]) : [];
-      const toCome = [...upcomingBoundaries(cuts, index), ...otherJobBoundaries];
       const level = levels.find(({ partition }) => sameBoundary(partition, program.partition))?.level ?? null;
       const onChoice = (choice: FeatureChoice): void => options.log.info({ level: choice.level }, choiceText(choice));
-      const shared = { ...options, ...callbacks, readBefore, loadBlock, onChoice };
+      const hasFreshViews = position.stages[position.index]?.views === 'fresh';
+      const shared = { ...options, ...callbacks, model, hasFreshViews, readBefore, loadBlock, onChoice };
       const opened = routesTo(program, { model, blockSize, levels, toCome });
       // Without frozen layers, the rows are token IDs, which are not worth shortening.
       const buckets =
@@ -167,7 +166,7 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
           level,
           boundaryFloats: program.partition.boundaryFloats,
           routes: opened.routes,
-          inputLevel: needsInputAgain(cuts, index) ? input : null,
+          inputLevel: cachesInput ? input : null,
         });
       // The previous task's features always start from the samples, because the stage's boundaries belong to another
       // graph.
@@ -198,6 +197,30 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
         dispose: () => disposeAll([opened, buckets, resident]),
       };
     },
+  };
+}
+
+/** Only stages that run the same graph can share boundaries. */
+function onSameGraph({ index, stages }: StagePosition): StagePosition {
+  const isSame = ({ skipsAdapters }: ResolvedStage): boolean => skipsAdapters === stages[index]?.skipsAdapters;
+  return { index: stages.slice(0, index).filter(isSame).length, stages: stages.filter(isSame) };
+}
+
+/** The boundaries whose cached features a stage can start from, and those that it caches for later stages and jobs. */
+function relatedBoundaries({ job, graph }: Pick<JobContext, 'job' | 'graph'>, position: StagePosition, own: Partition) {
+  const { index, stages } = onSameGraph(position);
+  // Until blocks are ranked, assume that a stage trains all of them, so no speculative boundary is cached.
+  const cuts = stageCuts(
+    graph,
+    stages.map((stage) => withEveryBlock(stage, graph)),
+  );
+  const ofOtherJobs = boundariesOfOtherJobs(graph, own, job.trainers.cache?.alsoFor ?? []);
+  const finer = beforeStoredFeatures(graph);
+  return {
+    known: distinct([...cuts.map(({ partition }) => partition), ...ofOtherJobs, ...(finer ? [finer] : [])]),
+    toCome: [...upcomingBoundaries(cuts, index), ...ofOtherJobs],
+    // Decoded validation clips would crowd out features that cost far more to compute.
+    cachesInput: stages[index]?.views !== 'fresh' && needsInputAgain(cuts, index),
   };
 }
 

@@ -74,7 +74,7 @@ async function theStages(stages: readonly ResolvedStage[] = headThenWhole, featu
       trainers: {},
       task: 'imageClassification',
       train: { seed: 1, microBatch: 4, loss: plainCrossEntropy, gradientClip: null, l2: 0, ...train },
-      model: { preprocessing: smallPreprocessing },
+      model: { preprocessing: smallPreprocessing, head: [] },
       stages,
     },
     graph,

@@ -2,15 +2,10 @@
 // to both the state and the engine, and checks that frozen tensors are unchanged.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { linearProbeBiasRate } from '@thaw/common/job/linear-probe.ts';
-import type { WeightRole } from '@thaw/common/layers/layer.ts';
 import { boundaryGrids, type Grid, inputGrids } from '@thaw/common/model/grid.ts';
 import { type StageStatistics, stageStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
-import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
 import { withRanked } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { linearProbeWeights, standardizationOf } from '@thaw/common/model/standardization.ts';
-import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
@@ -38,7 +33,6 @@ import {
   type TrainState,
   valuesOf,
 } from '../state/train-state.ts';
-import type { UpdateRule } from '../state/update-rule.ts';
 import { settleAverages } from '../state/weight-averages.ts';
 import { cpuStep } from '../step/cpu-step.ts';
 import type { TrainingStep } from '../step/training-step.ts';
@@ -47,10 +41,14 @@ import { type OpenedWeights, snapshotEvaluated, withEvaluated } from './evaluate
 import { type JobContext, programOptions, sumBitsOf } from './job-context.ts';
 import { openPreviousTask, type PreviousTaskProgram } from './previous-task.ts';
 import type { StageFeatures, StageFeaturesFactory } from './stage-features.ts';
+import { adoptHead, type JobModel, stageModel } from './stage-model.ts';
+import { updateRuleOf } from './stage-rule.ts';
 import type { TrainedStages, TrainingStage } from './training-stage.ts';
 
 export interface StageRuntime extends TrainingStage {
   readonly stage: ResolvedStage;
+  /** The job with the model that this stage runs. */
+  readonly context: JobContext;
   readonly program: StageProgram;
   readonly features: BatchSource;
   /** Evaluates the previous task; null without retention. */
@@ -97,6 +95,7 @@ interface Current {
 
 export function createStages(options: StagesOptions): Stages {
   const { context, model, link } = options;
+  let chosen: JobModel | null = null;
   let state: TrainState = new Map();
   let current: Current | null = null;
   let revision = 0;
@@ -130,37 +129,19 @@ export function createStages(options: StagesOptions): Stages {
     synced();
     close();
     changes += 1;
-    if (model.device) model.device.caches.trainingBytes = context.stageGpuBytes?.[index] ?? Number.POSITIVE_INFINITY;
-    const stage = stageAt(stages, index);
-    const { tensors } = selectTrainable(context.graph, stage.select);
-    model.writeWeights(settleAverages(state, index));
-    enterStage(state, tensors, { optimizer: stage.optimizer, reset, source: context.source });
-    const statistics = stageStatistics(context.graph, stage);
-    holdStatistics(state, statisticsNames(statistics.moved), context.source);
-    const trainable = tensors.map(({ name }) => name);
-    const { microBatch } = stage;
-    const program = model.stageProgram(
-      programOptions(context, { trainable, microBatch, statistics: statistics.moved }),
-    );
-    const onFull = (fit: StoreFit): void => options.log.warn({ stage: stage.name, ...fit }, fitText(fit));
-    const changing = [...trainable, ...statisticsNames(statistics.moved)];
-    const previousTask = context.previousGraph
-      ? openPreviousTask(options, context.previousGraph, { stage, changing })
-      : null;
-    const features = options.features.open({ index, stages }, { program, previousTask }, { checkCanceled, onFull });
     const changed = (): void => {
       changes += 1;
     };
-    const parts = { context, model, link, index, stage, statistics, program, previousTask, features, state, changed };
-    const step = openStep(parts);
-    const runtime = stageRuntime(parts, step);
-    current = { index, runtime, step, features, frozenStatistics: copyFrozenStatistics(parts) };
-    return runtime;
+    current = openStage({ ...options, ...chosen }, { stages, index, reset, state, checkCanceled, changed });
+    return current.runtime;
   };
 
   const isEnteredAt = (trainState: TrainState, index: number): boolean => {
     const { select, optimizer } = stageAt(stages, index);
-    return isEntered(trainState, selectTrainable(context.graph, select).tensors, { optimizer, stage: index });
+    return isEntered(trainState, selectTrainable((chosen ?? options).context.graph, select).tensors, {
+      optimizer,
+      stage: index,
+    });
   };
 
   const opened = (): OpenedWeights => ({
@@ -179,13 +160,18 @@ export function createStages(options: StagesOptions): Stages {
     const dropped = [...state.keys()].filter((name) => !restored.has(name));
     close();
     state = restored;
-    model.writeWeights(sourceValues(context.source, dropped));
+    model.writeWeights(sourceValues((chosen ?? options).context.source, dropped));
     publish();
   };
 
   return {
     setBlockOrder(order) {
       if (order.length > 0) stages = context.job.stages.map((stage) => withRanked(stage, order));
+    },
+    setHead(head) {
+      if (chosen) return;
+      replaceState(new Map());
+      chosen = adoptHead(options, head);
     },
     enter(index, { resetOptimizer, revision: forRevision }) {
       revision = forRevision;
@@ -235,8 +221,46 @@ export function createStages(options: StagesOptions): Stages {
       flipBit(synced());
       publish();
     },
-    assertFrozenIntact: () => assertFrozenIntact(options, state, current),
+    assertFrozenIntact: () => assertFrozenIntact(chosen ?? options, state, current),
   };
+}
+
+interface StageEntry extends Pick<RuntimeParts, 'index' | 'state' | 'changed'> {
+  readonly stages: readonly ResolvedStage[];
+  /** Whether the optimizer state is reset. */
+  readonly reset: boolean;
+  readonly checkCanceled: () => Promise<void>;
+}
+
+/** Adds the stage's tensors to the state, and opens its programs and features. */
+function openStage(options: StagesOptions, entry: StageEntry): Current {
+  const { link } = options;
+  const { stages, index, reset, state, checkCanceled, changed } = entry;
+  const stage = stageAt(stages, index);
+  const { context, model } = stageModel(options, stage);
+  if (model.device) model.device.caches.trainingBytes = context.stageGpuBytes?.[index] ?? Number.POSITIVE_INFINITY;
+  const { tensors } = selectTrainable(context.graph, stage.select);
+  model.writeWeights(settleAverages(state, index));
+  enterStage(state, tensors, { optimizer: stage.optimizer, reset, source: context.source });
+  const statistics = stageStatistics(context.graph, stage);
+  holdStatistics(state, statisticsNames(statistics.moved), context.source);
+  const trainable = tensors.map(({ name }) => name);
+  const { microBatch } = stage;
+  const program = model.stageProgram(programOptions(context, { trainable, microBatch, statistics: statistics.moved }));
+  const onFull = (fit: StoreFit): void => options.log.warn({ stage: stage.name, ...fit }, fitText(fit));
+  const changing = [...trainable, ...statisticsNames(statistics.moved)];
+  const previousTask = context.previousGraph
+    ? openPreviousTask(options, context.previousGraph, { stage, changing })
+    : null;
+  const features = options.features.open(
+    { index, stages },
+    { model, program, previousTask },
+    { checkCanceled, onFull },
+  );
+  const parts = { context, model, link, index, stage, statistics, program, previousTask, features, state, changed };
+  const step = openStep(parts);
+  const runtime = stageRuntime(parts, step);
+  return { index, runtime, step, features, frozenStatistics: copyFrozenStatistics(parts) };
 }
 
 /**
@@ -244,7 +268,7 @@ export function createStages(options: StagesOptions): Stages {
  * equal the state's, and frozen ones must be as they were when the stage was opened. This check runs in every epoch:
  * reading back and comparing the 260 tensors of a MobileNetV2 takes 5 to 20 ms.
  */
-function assertFrozenIntact({ context, model }: StagesOptions, state: TrainState, stage: Current | null): true {
+function assertFrozenIntact({ context, model }: JobModel, state: TrainState, stage: Current | null): true {
   // On a device, digest() downloads the running statistics into the state. syncState() would download all weights too.
   if (stage && stage.runtime.statistics.moved.length > 0) stage.step.digest();
   const trained = new Set(stage?.runtime.layout.entries.map(({ name }) => name));
@@ -306,6 +330,7 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
   const names = changingNames({ layout, statistics });
   return {
     stage,
+    context,
     statistics,
     program,
     layout,
@@ -357,37 +382,6 @@ function openStep({ context, model, index, stage, statistics, program, state }: 
   };
   const { device } = model;
   return device ? deviceStep({ ...options, device, microBatch, bits: sumBitsOf(context) }) : cpuStep(options);
-}
-
-function updateRuleOf(
-  { job, graph, source }: JobContext,
-  { index, stage }: Pick<RuntimeParts, 'index' | 'stage'>,
-  layout: TensorLayout,
-): UpdateRule {
-  const specs = new Map(
-    graph.layers.flatMap((layer) => layer.weights.map((spec) => [spec.name, { spec, path: layer.path }])),
-  );
-  const blocks = blocksOf(graph).reverse();
-  const distance = (path: string): number => 1 + blocks.findIndex(({ layers }) => layers.includes(path));
-  const entries = layout.entries.map(({ name }) => specs.get(name));
-  const featureWidth = standardizationOf(graph)?.outputShape.at(-1) ?? 1;
-  const [, linearProbeBias] = index === 0 ? linearProbeWeights(graph) : [];
-  return {
-    optimizer: stage.optimizer,
-    rateFactors: entries.map((entry) =>
-      entry?.spec.name === linearProbeBias
-        ? linearProbeBiasRate(featureWidth)
-        : stage.layerDecay ** distance(entry?.path ?? ''),
-    ),
-    roles: entries.map((entry) => entry?.spec.role as WeightRole),
-    l2: job.train.l2,
-    l2sp: stage.l2sp,
-    pretrained: new Map([...source].filter(([name]) => name.startsWith('backbone/'))),
-    clipNorm: job.train.gradientClip?.norm ?? null,
-    normalizesRounds: stage.normalizesRounds,
-    emaDecay: stage.emaDecay,
-    stage: { index, name: stage.name },
-  };
 }
 
 function stageAt(stages: readonly ResolvedStage[], index: number): ResolvedStage {

@@ -2,6 +2,7 @@
 // dataset, so the simulator runs the production loop on a model of its own. stage-runtime.ts implements them.
 
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import type { HeadCandidate } from '@thaw/common/model/head-search/candidates.ts';
 import type { StageStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
@@ -40,6 +41,8 @@ export interface TransferableState {
 export interface TrainedStages<Stage extends TrainingStage = TrainingStage> extends TransferableState {
   /** Sets the order that `ranked(n)` selects from: all block names in unfreezing order. An empty list is ignored. */
   setBlockOrder(order: readonly string[]): void;
+  /** Switches to the model that the head search has chosen, before any training. Later calls are ignored. */
+  setHead(head: HeadCandidate): void;
   /** Opens a stage, or reuses the open one. A directive newer than `revision` cancels its feature extraction. */
   enter(index: number, options: { readonly resetOptimizer: boolean; readonly revision: number }): Stage;
   /** Replaces the state with an encoded one, whose bytes training then modifies in place. `what` names it in errors. */

@@ -51,11 +51,13 @@ export function cachedRows(work: FillWork, shards: readonly number[]): number[] 
   return read.flatMap((step) => batches.cached(step).map(({ index }) => index));
 }
 
-/** The distinct refs of training samples in the augmented view of this epoch, and of each later epoch of the stage. */
+/** The distinct cacheable refs of training samples in the view of this epoch, and of each later epoch of the stage. */
 export function viewRefs(work: FillWork, rows: Uint32Array): SampleRef[][] {
-  const { context, directive } = work;
-  const [refsOf, newIn, { views }] = [trainRefs(context), rowsNewIn(context), context.job.data];
-  return Array.from({ length: Math.min(remainingEpochs(work), views) }, (_, i) => {
+  const { context, directive, runtime } = work;
+  const [refsOf, newIn] = [trainRefs(context), rowsNewIn(context)];
+  const { views = context.job.data.views } = runtime.stage;
+  if (views === 'fresh') return [];
+  return Array.from({ length: views === 'plain' ? 1 : Math.min(remainingEpochs(work), views) }, (_, i) => {
     const view = viewOf(directive.epoch + i, views);
     return refsOf(newIn(rows, view), view);
   });

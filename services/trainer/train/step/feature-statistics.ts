@@ -7,13 +7,14 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Label } from '@thaw/common/labels/label.ts';
 import type { Layer } from '@thaw/common/layers/layer.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
+import { clipProbeOf } from '@thaw/common/model/head-search/clip-pooling.ts';
 import { standardizationWeights } from '@thaw/common/model/standardization.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { notANumber } from '@thaw/common/wire/frames/announcement.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
 import { labelsOf } from '../../data/labels.ts';
-import { trainRefs } from '../stage/train-refs.ts';
+import { firstView, trainRefs } from '../stage/train-refs.ts';
 import { type FillWork, fillFeatures } from './epoch-data.ts';
 import { type EpochWork, ownedShards } from './epoch-work.ts';
 
@@ -28,7 +29,7 @@ const wordRange = 2 ** 50;
 
 /** Returns the weights of the standardization `layer`. The exchange counts as the step before the stage. */
 export async function measureFeatures(work: MeasureWork, layer: Layer): Promise<Weights> {
-  const { directive, collective, link, runtime } = work;
+  const { context, directive, collective, link, runtime } = work;
   await fillFeatures(work);
   const shards: ShardContribution[] = [];
   for (const shard of ownedShards(work)) {
@@ -38,7 +39,10 @@ export async function measureFeatures(work: MeasureWork, layer: Layer): Promise<
   link.board.enter('exchange');
   const exchange = collective.exchange({ step: directive.firstStep - 1, acknowledgedSyncPoint: 0, shards });
   const { statistics } = await link.interruptible(exchange);
-  if (!statistics.includes(notANumber)) return statisticsOf(statistics);
+  if (!statistics.includes(notANumber)) {
+    const clipProbe = clipProbeOf(context.job.model.head, context.graph);
+    return clipProbe ? scaledStatistics(statisticsOf(statistics), layer, clipProbe.scale) : statisticsOf(statistics);
+  }
   throw new ThawError(
     'NonFinite',
     `stage "${runtime.stage.name}": the features of ${layer.inputs[0]} are too large to standardize; check model.input`,
@@ -46,13 +50,27 @@ export async function measureFeatures(work: MeasureWork, layer: Layer): Promise<
   );
 }
 
+/** Gives the measured features the standard deviation `scale`. The layer's other inputs pass through unchanged. */
+function scaledStatistics(measured: Weights, { outputShape: shape }: Layer, scale: number): Weights {
+  const [mean, variance] = [...measured.values()].map(({ data }) => data) as [Float32Array, Float32Array];
+  const [length = 0] = shape;
+  const scaled = variance.map((value) => value / (scale * scale));
+  const values = [
+    Float32Array.from({ length }, (_, i) => mean[i] ?? 0),
+    Float32Array.from({ length }, (_, i) => scaled[i] ?? 1),
+  ];
+  return new Map(values.map((data, index) => [standardizationWeights[index] as string, { shape, data }]));
+}
+
 /** Returns the sum of each feature, the sums of their squares, and the number of feature vectors. */
 async function sumShard(work: MeasureWork, layer: Layer, shard: number): Promise<Float64Array> {
   const { context, runtime, link, revision } = work;
   const { job, shards, graph } = context;
   const order = epochOrder({ seed: job.train.seed, epoch: 0, shard, rows: shards[shard] as Uint32Array });
-  const refs = trainRefs(context)(order.subarray(0, Math.ceil(samplesMax / shards.length)), 0);
-  const [width, blockSize] = [layer.outputShape.at(-1) as number, blockSizeOf(graph)];
+  const refs = trainRefs(context)(order.subarray(0, Math.ceil(samplesMax / shards.length)), firstView(job));
+  const clipProbe = clipProbeOf(job.model.head, graph);
+  const width = clipProbe?.width ?? (layer.outputShape.at(-1) as number);
+  const blockSize = blockSizeOf(graph);
   const { labeledPositions } = objectiveOf(job.task).linearProbe ?? {};
   const sums = new Float64Array(2 * width + 1);
   for (let start = 0; start < refs.length; start += blockSize) {
@@ -67,7 +85,7 @@ async function sumShard(work: MeasureWork, layer: Layer, shard: number): Promise
       if (!present[0] || !features.every(Number.isFinite)) continue;
       const positions = labeledPositions?.(labels[index] as Label);
       for (const row of positions?.map((at) => features.subarray(at * width, (at + 1) * width)) ?? [features])
-        addPooled(sums, row);
+        addPooled(sums, clipProbe?.pool(row) ?? row);
     }
   }
   return sums;

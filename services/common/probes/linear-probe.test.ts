@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { keyedStream } from '@thaw/common/random/stream.ts';
+import { keyedStream } from '../random/stream.ts';
 import { type HeadSample, outOfFoldPredictions } from './linear-probe.ts';
-import { choleskySolve, gram, matmulTransposed, transposed } from './matrix.ts';
+import { choleskySolve, matmulTransposed, transposed } from './matrix.ts';
 
 const sumOf = (values: Iterable<number>): number => [...values].reduce((sum, value) => sum + value, 0);
 const targetOf = ({ targets }: HeadSample): number => targets[0] as number;
@@ -32,7 +32,11 @@ function answersAt(samples: readonly HeadSample[], penalty: number): number[] {
       targetOf,
     );
     const mean = sumOf(y) / y.length;
-    const weights = choleskySolve(gram(x), penalty, matmulTransposed([y.map((value) => value - mean)], x));
+    const weights = choleskySolve(
+      matmulTransposed(x, x),
+      penalty,
+      matmulTransposed([y.map((value) => value - mean)], x),
+    );
     return mean + (matmulTransposed(rows.slice(place, place + 1), weights)[0]?.[0] as number);
   });
 }
@@ -49,7 +53,7 @@ for (const [what, width, signal] of [
     const [best = []] = [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30]
       .map((penalty) => answersAt(samples, penalty))
       .sort((a, b) => errorOf(a) - errorOf(b));
-    const found = await outOfFoldPredictions(samples, async () => undefined);
+    const found = await outOfFoldPredictions(samples, { pause: async () => undefined });
     assert.deepEqual(
       found.map(([answer]) => answer?.toFixed(7)),
       best.map((answer) => answer.toFixed(7)),
@@ -60,7 +64,7 @@ for (const [what, width, signal] of [
 it('the linear probe stops tuning the ridge penalty once the error stops improving', async () => {
   const samples = samplesOf(2, 0).map((sample) => ({ ...sample, targets: Float64Array.of(1) }));
   let pauses = 0;
-  await outOfFoldPredictions(samples, async () => void pauses++);
+  await outOfFoldPredictions(samples, { pause: async () => void pauses++ });
   // The three folds are posed, and then solved with the first penalty and its two neighbors.
   assert.equal(pauses, 3 * (1 + 3));
 });

@@ -1,4 +1,4 @@
-// Linear probe for comparing models: ridge regression on standardized features. The closed-form solution has no
+// Linear probe for comparing models and depths: ridge regression on standardized features. The closed-form solution has no
 // learning rate or epoch count that could favor one model, and it is invariant to feature scale. Each sample is
 // predicted by a head fitted on the other folds.
 
@@ -15,13 +15,20 @@ export interface HeadSample {
 const penalties = [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30] as const;
 const firstPenalty = penalties.indexOf(0.3);
 
+export interface ProbeOptions {
+  /** Awaited between chunks of work; may throw to abort. */
+  readonly pause: () => Promise<void>;
+  /** Set to skip the search for the penalty, which takes at least three times as many solves. */
+  readonly hasFixedPenalty?: true;
+}
+
 /**
  * Returns out-of-fold predictions, [samples, targets]. All folds share one penalty, which is lowered or raised while
- * the squared error falls. `pause` is awaited between chunks of work and may throw to abort.
+ * the squared error falls.
  */
 export async function outOfFoldPredictions(
   samples: readonly HeadSample[],
-  pause: () => Promise<void>,
+  { pause, hasFixedPenalty }: ProbeOptions,
 ): Promise<Matrix> {
   const folds = await foldProblems(samples, pause);
   const predictionsAt = async (penaltyIndex: number) => {
@@ -36,7 +43,7 @@ export async function outOfFoldPredictions(
     return { step: penaltyIndex, predictions, error: squaredError(predictions, samples) };
   };
   let best = await predictionsAt(firstPenalty);
-  for (const direction of [1, -1]) {
+  for (const direction of hasFixedPenalty ? [] : [1, -1]) {
     while (best.step + direction in penalties) {
       const next = await predictionsAt(best.step + direction);
       if (!(next.error < best.error)) break;
@@ -71,7 +78,7 @@ async function foldProblems(samples: readonly HeadSample[], pause: () => Promise
     indices.map((index) => matrix[index] as Float64Array);
   const targets = samples.map((sample) => sample.targets);
   const isWide = (rows[0]?.length ?? 0) >= rows.length;
-  const fullGram = gram(isWide ? rows : transposed(rows));
+  const fullGram = await gram(isWide ? rows : transposed(rows), pause);
   const problems: FoldProblem[] = [];
   for (const fold of new Set(samples.map((sample) => sample.fold))) {
     await pause();
@@ -81,14 +88,14 @@ async function foldProblems(samples: readonly HeadSample[], pause: () => Promise
     const means = trainTargets.map(meanOf);
     const centered = trainTargets.map((row, target) => row.map((value) => value - (means[target] as number)));
     if (isWide) {
-      const trainColumns = (row: Float64Array) => Float64Array.from(trainIndices, (index) => row[index] as number);
+      const trainColumns = (row: Float64Array) => new Float64Array(trainIndices.map((index) => row[index] as number));
       const [system, heldOutRows] = [
         rowsAt(trainIndices, fullGram).map(trainColumns),
         rowsAt(indices, fullGram).map(trainColumns),
       ];
       problems.push({ system, right: centered, heldOutRows, indices, means });
     } else {
-      const heldOutGram = gram(transposed(rowsAt(indices)));
+      const heldOutGram = await gram(transposed(rowsAt(indices)), pause);
       const system = heldOutGram.map((row, i) =>
         row.map((value, j) => ((fullGram[i] as Float64Array)[j] as number) - value),
       );
@@ -109,16 +116,27 @@ async function foldProblems(samples: readonly HeadSample[], pause: () => Promise
  * column.
  */
 function standardized(rows: readonly Float32Array[]): Matrix {
-  const varying = transposed(rows.map((row) => Float64Array.from(row))).filter((column) =>
-    column.some((value) => value !== column[0]),
-  );
-  const scaled = varying.map((column) => {
-    const mean = meanOf(column);
-    const variance = meanOf(column.map((value) => (value - mean) ** 2));
-    const factor = 1 / Math.sqrt(variance * varying.length);
-    return column.map((value) => (value - mean) * factor);
+  const width = rows[0]?.length ?? 0;
+  const sums = new Float64Array(width);
+  for (const row of rows) for (let i = 0; i < width; i++) sums[i] = (sums[i] as number) + (row[i] as number);
+  const means = sums.map((sum) => sum / rows.length);
+  const squares = new Float64Array(width);
+  for (const row of rows) {
+    for (let i = 0; i < width; i++) {
+      const centered = (row[i] as number) - (means[i] as number);
+      squares[i] = (squares[i] as number) + centered * centered;
+    }
+  }
+  const varying = [...squares.keys()].filter((i) => squares[i] !== 0);
+  const factors = squares.map((sum) => 1 / Math.sqrt((sum / rows.length) * varying.length));
+  return rows.map((row) => {
+    const scaled = new Float64Array(varying.length + 1).fill(1);
+    for (let at = 0; at < varying.length; at++) {
+      const i = varying[at] as number;
+      scaled[at] = ((row[i] as number) - (means[i] as number)) * (factors[i] as number);
+    }
+    return scaled;
   });
-  return transposed([...scaled, new Float64Array(rows.length).fill(1)]);
 }
 
 function meanOf(values: Float64Array): number {

@@ -1,0 +1,22 @@
+// Report section on the choice of the backbone's depth and the head's pooling. Only jobs with a head search have it.
+
+import type { HeadScore } from '@thaw/common/evaluation/measurements.ts';
+import { isSameCandidate } from '@thaw/common/model/head-search/candidates.ts';
+import { chosenHeadText } from '@thaw/common/results/head-text.ts';
+import { shareText } from '@thaw/common/text/number-text.ts';
+import { note, type Section, tableMarkup } from '../../../parts.ts';
+import type { PageData } from '../page-data.ts';
+
+export function headSearchSection({ report: { head } }: PageData): readonly Section[] {
+  if (!head) return [];
+  const table = tableMarkup<HeadScore>({
+    caption: 'Cross-validated accuracy, or average precision for tags, on training and validation clips',
+    rows: head.candidates,
+    columns: [
+      { title: 'last layer', cell: ({ cut }) => cut },
+      { title: 'pooling', cell: (one) => (isSameCandidate(one, head) ? `${one.pooling} (chosen)` : one.pooling) },
+      { title: 'score', isNumber: true, cell: ({ score }) => shareText(score) },
+    ],
+  });
+  return [{ id: 'head', title: 'Depth and pooling', body: [note(`The model uses ${chosenHeadText(head)}.`), table] }];
+}

@@ -1,0 +1,45 @@
+// Estimates the LoRA stage of the preset `lp-lora`, which takes many times as long as the head. The estimate is an upper
+// bound: it covers all epochs and the whole backbone. Pure.
+
+import { epochsOf } from '@thaw/common/job/job-plan.ts';
+import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
+import { plural, roughTimeText } from '@thaw/common/text/number-text.ts';
+import { engineTimes } from './engine-times.ts';
+import { stageTimes } from './gpu-job-time.ts';
+import { sampleWork } from './gpu-pass-time.ts';
+import { defaultHardware, type Hardware } from './gpu-step-time.ts';
+import type { PreparedJob } from './prepared-job.ts';
+
+export interface UnfreezingCost {
+  readonly stage: string;
+  readonly trainers: number;
+  readonly seconds: number;
+  /** The hardware that the estimate assumes, as a singular noun. */
+  readonly device: string;
+}
+
+/** Null for any other schedule. */
+export function unfreezingCost(prepared: PreparedJob, hardware: Hardware = defaultHardware): UnfreezingCost | null {
+  const { job, plan } = prepared;
+  const stage = job.stages[0]?.skipsAdapters && plan.stages[1];
+  if (!stage) return null;
+  const trainers = Math.min(job.trainers.replicas, plan.shards);
+  const cost = (device: string, stepSeconds: number, epochEndSeconds: number): UnfreezingCost => ({
+    stage: stage.name,
+    trainers,
+    seconds: stage.steps * stepSeconds + epochsOf(stage) * epochEndSeconds,
+    device,
+  });
+  if (job.trainers.gpus === 0) {
+    const { shardSeconds = 0, validationSeconds = 0 } = engineTimes(prepared).stages[1] ?? {};
+    return cost('typical CPU trainer', Math.ceil(plan.shards / trainers) * shardSeconds, validationSeconds / trainers);
+  }
+  const group = { ...hardware, work: sampleWork(prepared, hardware), gpus: trainers, placement: 'nodes' } as const;
+  const { fastest, epochEndSeconds } = stageTimes(prepared, 1, group)(trainers);
+  return cost(hardware.slowdowns ? 'GPU' : `${referenceGpu.name} GPU`, fastest.stepSeconds, epochEndSeconds);
+}
+
+export function unfreezingText({ stage, trainers, seconds, device }: UnfreezingCost): string {
+  const time = `up to about ${roughTimeText(seconds)} on ${plural(trainers, device)}`;
+  return `unfreezing (stage "${stage}") takes ${time}; train.schedule.preset: linear-probe trains only the head`;
+}

@@ -1,0 +1,128 @@
+// The defaults of video jobs, as prepared from job files with little more than a task, a model and a dataset.
+
+import assert from 'node:assert/strict';
+import { rename } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, it } from 'node:test';
+import { chosenModel } from '@thaw/common/job/chosen-model.ts';
+import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
+import { candidatesOf } from '@thaw/common/model/head-search/candidates.ts';
+import { storedShapeOf } from '@thaw/common/model/head-search/clip-pooling.ts';
+import { clipModelNames, writeClipModel } from '../../test/support/fixtures/clip-models.ts';
+import { writeFlashClips } from '../../test/support/fixtures/flash-clips.ts';
+import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { type PrepareOptions, prepareJob } from './prepare-job.ts';
+import type { PreparedJob } from './prepared-job.ts';
+import { featureLevelBytes } from './trainer-needs.ts';
+import { unfreezingCost } from './unfreezing-cost.ts';
+
+const folder = await temporaryFolder({ after });
+
+before(async () => {
+  for (const name of clipModelNames) await writeClipModel(path.join(folder, name), name);
+  for (const clips of [31, 999, 1000, 20_000]) {
+    await writeFlashClips(folder, clips);
+    await rename(path.join(folder, 'flashes.csv'), path.join(folder, `${clips}.csv`));
+  }
+});
+
+function prepare(clips: number, set: string[] = [], options: Partial<PrepareOptions> = {}): Promise<PreparedJob> {
+  const jobText = JSON.stringify({ task: 'videoClassification', model: 'file:V-JEPA 2', data: `file:${clips}.csv` });
+  return prepareJob({
+    jobText,
+    fileName: 'job.yaml',
+    set,
+    baseDir: folder,
+    cacheDirectory: `${folder}/cache`,
+    ...options,
+  });
+}
+
+function summaryOf({ job: { model, data, stages } }: PreparedJob) {
+  const { resize, width } = model.preprocessing as ClipSettings;
+  return {
+    resize,
+    width,
+    depths: model.search?.cuts.length ?? 0,
+    stages: stages.map(({ name, views = data.views }) => `${name}:${views}`).join(' '),
+    augment: data.augment.map(({ kind }) => kind).join(' '),
+  };
+}
+
+const staged = { resize: 'squash', width: 112, depths: 2, stages: 'head:plain lora:fresh', augment: 'moment crop' };
+const headOnly = { stages: 'head:1', augment: '' };
+
+for (const [clips, set, differences] of [
+  [31, [], { ...headOnly, depths: 0 }],
+  [999, [], headOnly],
+  [1000, [], {}],
+  [20_000, [], { width: 224 }],
+  [20_000, ['model.input.size=64'], { width: 64 }],
+  [20_000, ['defaults=4'], { ...headOnly, resize: 'crop', depths: 0 }],
+  [20_000, ['repeat={schedule: "@daily"}'], { ...headOnly, depths: 0 }],
+  [999, ['train.schedule.preset=lp-lora'], {}],
+  [1000, ['train.schedule.preset=linear-probe'], headOnly],
+  [1000, ['train.schedule.preset=lp-ft'], { stages: 'head:1 all:1', augment: '', depths: 0 }],
+  [1000, ['task=videoTagging'], {}],
+  [1000, ['epochs=2'], {}],
+  [1000, ['data.testViews.crops=3'], { resize: 'crop' }],
+  [1000, ['data.augment=[]'], { stages: 'head:plain lora:1', augment: '' }],
+  [1000, ['data.augment=[{flip: {}}]', 'data.views=2'], { stages: 'head:plain lora:2', augment: 'flip' }],
+  [1000, ['model.head=[{attentivePooling: {}}]'], { depths: 0 }],
+  [1000, ['model.adapters.layers=["last(1)"]'], { depths: 1 }],
+] as const) {
+  it(`the defaults for ${clips} training clips with ${set.join(' and ') || 'no settings'}`, async () => {
+    assert.deepEqual(summaryOf(await prepare(clips, [...set])), { ...staged, ...differences });
+  });
+}
+
+it('the first stage of a large job has the settings and the cache of the head-only job', async () => {
+  const [both, probe] = [await prepare(20_000), await prepare(20_000, ['train.schedule.preset=linear-probe'])];
+  assert.deepEqual(both.job.stages[0], { ...probe.job.stages[0], views: 'plain', skipsAdapters: true });
+  assert.deepEqual(both.stages[0]?.partition, probe.stages[0]?.partition);
+  assert.deepEqual(featureLevelBytes(both), featureLevelBytes(probe));
+  assert.ok(both.graph.layers.some(({ kind }) => kind === 'AttentivePooling'));
+});
+
+it('a resumed job keeps the smaller micro-batch of its LoRA stage', async () => {
+  const { job, jobDigest } = await prepare(1000, ['model.input.size=24']);
+  assert.deepEqual(
+    job.stages.map(({ microBatch }) => microBatch),
+    [12, 2],
+  );
+  const overrides = { microBatch: job.train.microBatch, views: job.data.views, preprocessing: job.model.preprocessing };
+  assert.equal((await prepare(1000, ['model.input.size=24'], { overrides })).jobDigest, jobDigest);
+});
+
+it('model.cut between two blocks works with model.features', async () => {
+  const { graph } = await prepare(999, ['model.cut=block_0_add2', 'model.features={grid: 7}']);
+  assert.deepEqual(storedShapeOf(graph), [4, 7, 7, 32]);
+  assert.equal(graph.layers.filter(({ kind }) => kind === 'Attention').length, 1);
+});
+
+for (const name of clipModelNames) {
+  it(`a searched depth of ${name} equals the model with that cut`, async () => {
+    const set = [`model.source=file:${name}`, 'model.input.segments=2'];
+    const prepared = await prepare(1000, set);
+    const candidates = candidatesOf(prepared.job.model.search ?? assert.fail('no search'));
+    const [whole, shallow] = candidates
+      .filter(({ pooling }) => pooling === 'mean')
+      .map((one) => chosenModel(prepared, one).graph);
+    assert.deepEqual(whole, prepared.graph);
+    assert.deepEqual(shallow, (await prepare(1000, [...set, 'model.cut=block_0_add2'])).graph);
+  });
+}
+
+for (const gpus of [0, 1]) {
+  it(`the estimated time of unfreezing on ${gpus ? 'GPUs' : 'CPUs'} is proportional to the epochs`, async () => {
+    const secondsOf = async (field: string) =>
+      unfreezingCost(await prepare(1000, [`trainers.gpus=${gpus}`, field]))?.seconds;
+    assert.equal(Number(await secondsOf('epochs=4')) / Number(await secondsOf('epochs=2')), 2);
+    assert.equal(await secondsOf('train.schedule.preset=linear-probe'), undefined);
+  });
+}
+
+it('lp-lora refuses trained adapters', async () => {
+  const set = ['train.schedule.preset=lp-lora', 'model.adapters.source=file:adapter'];
+  await assert.rejects(prepare(999, set), { code: 'JobInvalid', message: /schedule\.preset.*lp-ft/ });
+});

@@ -1,0 +1,35 @@
+// The model that a stage runs. It differs from the job's planned model after a head search, and in a stage that skips the
+// adapters. All variants share the engine's weights.
+
+import { chosenModel } from '@thaw/common/job/chosen-model.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
+import { initialHeadWeights } from '@thaw/common/model/head.ts';
+import type { HeadCandidate } from '@thaw/common/model/head-search/candidates.ts';
+import { stageGraph } from '@thaw/common/model/stages/feature-levels.ts';
+import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
+import type { EngineModel } from '../../engine/engine.ts';
+import type { JobContext } from './job-context.ts';
+
+export interface JobModel {
+  readonly context: JobContext;
+  readonly model: EngineModel;
+}
+
+/** The engine caches programs by the identity of their graph. */
+const graphsWithoutAdapters = new WeakMap<Graph, Graph>();
+
+export function stageModel({ context, model }: JobModel, stage: ResolvedStage): JobModel {
+  if (!stage.skipsAdapters) return { context, model };
+  const graph = graphsWithoutAdapters.get(context.graph) ?? stageGraph(context.graph, stage);
+  graphsWithoutAdapters.set(context.graph, graph);
+  return { context: { ...context, graph }, model: model.onGraph(graph) };
+}
+
+/** Replaces the head's weights in the engine, so the planned model can no longer run. */
+export function adoptHead({ context, model }: JobModel, head: HeadCandidate): JobModel {
+  const { job, graph } = chosenModel(context, head);
+  const initial = initialHeadWeights(graph, job.train.seed);
+  model.writeWeights(initial);
+  const source = new Map([...context.source, ...initial]);
+  return { context: { ...context, job, graph, source }, model: model.onGraph(graph) };
+}

@@ -1,0 +1,41 @@
+// Builds a stage's update rule: the optimizer, the regularization and each tensor's factor on the learning rate.
+
+import { linearProbeBiasRate } from '@thaw/common/job/linear-probe.ts';
+import type { WeightRole } from '@thaw/common/layers/layer.ts';
+import { clipProbeOf } from '@thaw/common/model/head-search/clip-pooling.ts';
+import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
+import { linearProbeWeights, standardizationOf } from '@thaw/common/model/standardization.ts';
+import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
+import type { UpdateRule } from '../state/update-rule.ts';
+import type { JobContext } from './job-context.ts';
+
+export function updateRuleOf(
+  { job, graph, source }: JobContext,
+  { index, stage }: { readonly index: number; readonly stage: ResolvedStage },
+  layout: TensorLayout,
+): UpdateRule {
+  const specs = new Map(
+    graph.layers.flatMap((layer) => layer.weights.map((spec) => [spec.name, { spec, path: layer.path }])),
+  );
+  const blocks = blocksOf(graph).reverse();
+  const distance = (path: string): number => 1 + blocks.findIndex(({ layers }) => layers.includes(path));
+  const entries = layout.entries.map(({ name }) => specs.get(name));
+  const featureWidth = standardizationOf(graph)?.outputShape.at(-1) ?? 1;
+  const biasRate = linearProbeBiasRate(featureWidth) * (clipProbeOf(job.model.head, graph)?.scale ?? 1);
+  const layerRate = (path = ''): number =>
+    path.startsWith('head/') ? (stage.headRateFactor ?? 1) : stage.layerDecay ** distance(path);
+  const [, linearProbeBias] = index === 0 ? linearProbeWeights(graph) : [];
+  return {
+    optimizer: stage.optimizer,
+    rateFactors: entries.map((entry) => (entry?.spec.name === linearProbeBias ? biasRate : layerRate(entry?.path))),
+    roles: entries.map((entry) => entry?.spec.role as WeightRole),
+    l2: job.train.l2,
+    l2sp: stage.l2sp,
+    pretrained: new Map([...source].filter(([name]) => name.startsWith('backbone/'))),
+    clipNorm: job.train.gradientClip?.norm ?? null,
+    normalizesRounds: stage.normalizesRounds,
+    emaDecay: stage.emaDecay,
+    stage: { index, name: stage.name },
+  };
+}

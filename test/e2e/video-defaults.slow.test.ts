@@ -1,0 +1,106 @@
+// The head search and the LoRA stage through the CLI: determinism, caching, rollback and the exported model.
+
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, it } from 'node:test';
+import { readGraph } from '@thaw/common/results/read-graph.ts';
+import type { Report } from '@thaw/common/results/report.ts';
+import { reportIn } from '../support/determinism.ts';
+import { exportedPredictions, predictionDistance } from '../support/exported-predictions.ts';
+import { flashInput, writeFlashClips, writeShallowModel } from '../support/fixtures/flash-clips.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
+import { onnxPython } from '../support/onnx-python.ts';
+import { ownCache, packsBelow } from '../support/own-cache.ts';
+import { holdAfterStep } from '../support/pacing.ts';
+import { eventsOf, killAll, startThaw, thawOutput, until } from '../support/thaw-process.ts';
+import { trainedTwice } from '../support/trained-twice.ts';
+
+const cwd = await temporaryFolder({ after });
+const reportOf = (out: string) => reportIn(path.join(cwd, out));
+let [alone, killed]: readonly Report[] = [];
+
+before(async () => {
+  await writeFlashClips(cwd);
+  await writeShallowModel(path.join(cwd, 'model'));
+  const job = {
+    task: 'videoClassification',
+    model: { source: 'file:model', input: flashInput },
+    data: { source: 'file:flashes.csv', shards: 4 },
+    train: { schedule: { preset: 'lp-lora', epochs: 3 } },
+    // The head alone is always right, so only the loss can show a gain.
+    output: { metric: 'loss', formats: ['safetensors', 'onnx'] },
+  };
+  await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(job));
+  [alone, killed] = await trainedTwice(cwd, 'job.yaml', 'out');
+});
+
+it('one and three trainers choose the same head, and the export drops the later blocks', async () => {
+  assert.deepEqual([alone?.head?.cut, alone?.head?.pooling, alone?.test.accuracy], ['block_0_add2', 'ordered', 1]);
+  assert.deepEqual(killed?.head, alone?.head);
+  assert.deepEqual(
+    alone?.stages.map(({ name, rolledBack }) => [name, rolledBack]),
+    [
+      ['head', undefined],
+      ['lora', undefined],
+    ],
+  );
+  const { layers } = await readGraph(path.join(cwd, 'out/model/graph.json'));
+  assert.deepEqual(
+    layers.filter(({ path }) => /block_1_|adapter/.test(path)),
+    [],
+  );
+});
+
+it('a run that is killed in the head stage resumes to the same weights with an empty cache', async () => {
+  const { env, release } = await holdAfterStep(cwd, 7);
+  const thaw = await startThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'resumed', '--json'], { cwd, env });
+  await until(thaw, () => eventsOf(thaw.stdout()).some(({ kind }) => kind === 'snapshotStored'));
+  await killAll(thaw);
+  await release();
+  await thawOutput(['run', '--resume', 'resumed'], { cwd });
+  const { head, weightsDigest } = await reportOf('resumed');
+  assert.deepEqual([head, weightsDigest], [alone?.head, alone?.weightsDigest]);
+});
+
+it('a LoRA stage without a gain caches nothing, and leaves the model of the head-only job', async () => {
+  const cache = await ownCache(path.join(cwd, 'cache'));
+  const run = async (out: string, field: string) => {
+    await thawOutput(['run', 'job.yaml', '--trainers', '1', '--out', out, '--set', field], {
+      cwd,
+      env: { THAW_CACHE: cache },
+    });
+    return reportOf(out);
+  };
+  const cachedRows = async () =>
+    (await packsBelow(path.join(cache, 'features'))).flatMap(({ index }) => index.samples).length;
+  const probe = await run('probe', 'train.schedule.preset=linear-probe');
+  assert.equal(probe.featureCache?.computed, 48);
+  const staged = await run('staged', 'output.metric=accuracy');
+  assert.deepEqual([staged.stages[1]?.epochs, staged.stages[1]?.rolledBack], [2, { toEpoch: 2 }]);
+  assert.deepEqual([staged.weightsDigest, staged.featureCache?.computed], [probe.weightsDigest, 0]);
+  // The search has stored its 40 clips at both depths.
+  assert.equal(await cachedRows(), 48 + 40);
+  const again = await run('again', 'output.metric=accuracy');
+  assert.deepEqual(
+    [again.stepsReused, again.head, again.weightsDigest],
+    [again.steps, probe.head, probe.weightsDigest],
+  );
+});
+
+it('predict, serve and onnxruntime give the same probabilities', async (context) => {
+  const python = await onnxPython();
+  if (typeof python === 'string') return context.skip(python);
+  const { probabilities } = JSON.parse(await thawOutput(['predict', 'out', 'flashes.mp4', '--json'], { cwd }));
+  const server = await startThaw(['serve', 'out', '--listen', '127.0.0.1:0', '--processes', '1', '--json'], { cwd });
+  context.after(() => killAll(server));
+  const url = await until(server, () => eventsOf(server.stdout())[0]?.url);
+  const response = await fetch(`${url}predict`, {
+    method: 'POST',
+    body: await readFile(path.join(cwd, 'flashes.mp4')),
+  });
+  const query = { out: path.join(cwd, 'out'), names: ['flashes.mp4'], folder: cwd };
+  const [exported] = (await exportedPredictions('onnxruntime', python, [query])).flat();
+  for (const other of [await response.json(), exported] as { probabilities: object }[])
+    assert.ok(predictionDistance(other.probabilities, probabilities) < 1e-3, JSON.stringify([other, probabilities]));
+});
