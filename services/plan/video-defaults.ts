@@ -72,10 +72,10 @@ type SearchFacts = Pick<JobFacts, 'labels' | 'features' | 'defaultCut' | 'hasPre
 
 /** The candidates that the job file leaves open; undefined if there is nothing to choose. */
 export function headSearchOf(spec: JobSpec, trunk: Graph, facts: SearchFacts): HeadSearch | undefined {
-  const { model, train, output, repeat, retention } = spec;
+  const { model, train, repeat, retention } = spec;
   // The other presets cache features for the last blocks, which must be known before the pass.
   const suitsSchedule = hasLoraPreset(spec) || presetOf(train.schedule) === 'linear-probe';
-  const keepsArchitecture = repeat || retention || facts.hasPretrainedHead || output.formats?.includes('transformers');
+  const keepsArchitecture = repeat || retention || facts.hasPretrainedHead;
   const isOpen = hasVideoDefaults(spec) && allowsLinearProbe(spec) && suitsSchedule && !keepsArchitecture;
   if (!isOpen || facts.labels.values.length < clipsMin.headSearch) return undefined;
   const namesLayers = model.cut !== undefined || model.adapters?.layers;

@@ -40,7 +40,12 @@ before(async () => {
         augment: [{ moment: {} }, { crop: { area: [0.8, 1] } }],
         views: 2,
       },
-      train: { microBatch: 2, schedule: { stages: [{ name: 'all', trainable: ['**'], epochs: 12 }] } },
+      train: {
+        microBatch: 2,
+        schedule: { stages: [{ name: 'all', trainable: ['**'], epochs: 16, learningRate: 0.003 }] },
+      },
+      // The accuracy of two validation clips can be perfect by chance.
+      output: { metric: 'loss' },
     },
   });
   await writeFile(path.join(folder, 'job.yaml'), job);

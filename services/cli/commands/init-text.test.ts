@@ -9,7 +9,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { initCommand, initJob } from './init.ts';
-import { jobText } from './job-text.ts';
+import { datasetNotes, jobText } from './job-text.ts';
 import { jobFileFor } from './job-to-run.ts';
 
 async function aFolder(context: TestContext, files: Readonly<Record<string, string | Uint8Array>>) {
@@ -78,6 +78,19 @@ test('thaw init on a GPU chooses linear probing then fine-tuning for images, and
   assert.ok(guessed);
   const ofImages = jobText({ ...guessed, task: 'imageClassification' }, { dataPath: 'many', gpus: 1 });
   assert.deepEqual(parse(ofImages).train, { schedule: { preset: 'lp-ft' } });
+});
+
+test('thaw init writes the head-only preset if it skips unfreezing, and otherwise suggests it', async (context) => {
+  const { world } = await aFolder(context, pets);
+  const { guessed } = await initJob(world, 'My pets', { gpus: 0 });
+  assert.ok(guessed);
+  const videos = (isSkipped: boolean) =>
+    ({ ...guessed, task: 'videoClassification', unfreezing: { seconds: 5 * 3600, isSkipped } }) as const;
+  const written = (isSkipped: boolean) => jobText(videos(isSkipped), { dataPath: 'clips' });
+  assert.deepEqual(parse(written(true)).train, { schedule: { preset: 'linear-probe' } });
+  assert.match(datasetNotes(videos(true)).join(), /unfreezing would take up to about 5.* without a GPU/);
+  assert.equal(parse(written(false)).train, undefined);
+  assert.match(written(false), /# +schedule: \{preset: linear-probe\}/);
 });
 
 test('thaw init chooses full fine-tuning for NER only if the dataset is large enough', async (context) => {
