@@ -86,7 +86,7 @@ test('thaw init writes the head-only preset if it skips unfreezing, and otherwis
   assert.ok(guessed);
   const videos = (isSkipped: boolean) =>
     ({ ...guessed, task: 'videoClassification', unfreezing: { seconds: 5 * 3600, isSkipped } }) as const;
-  const written = (isSkipped: boolean) => jobText(videos(isSkipped), { dataPath: 'clips' });
+  const written = (isSkipped: boolean) => jobText(videos(isSkipped), { dataPath: 'clips', gpus: 0 });
   assert.deepEqual(parse(written(true)).train, { schedule: { preset: 'linear-probe' } });
   assert.match(datasetNotes(videos(true)).join(), /unfreezing would take up to about 5.* without a GPU/);
   assert.equal(parse(written(false)).train, undefined);

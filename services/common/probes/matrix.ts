@@ -53,13 +53,13 @@ function addTiles(sums: Float64Array, slice: Float64Array, first: number): void 
       bc += b * value;
       cc += c * value;
     }
-    addThree(sums, other, aa, ab, ac);
-    addThree(sums, size + other, ba, bb, bc);
-    addThree(sums, 2 * size + other, ca, cb, cc);
+    addThree(sums, other, [aa, ab, ac]);
+    addThree(sums, size + other, [ba, bb, bc]);
+    addThree(sums, 2 * size + other, [ca, cb, cc]);
   }
 }
 
-function addThree(sums: Float64Array, at: number, a: number, b: number, c: number): void {
+function addThree(sums: Float64Array, at: number, [a, b, c]: readonly [number, number, number]): void {
   sums[at] = (sums[at] as number) + a;
   sums[at + 1] = (sums[at + 1] as number) + b;
   sums[at + 2] = (sums[at + 2] as number) + c;
