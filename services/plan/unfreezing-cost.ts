@@ -1,5 +1,5 @@
-// Estimates the LoRA stage of the preset `lp-lora`, which takes many times as long as the head. The estimate is an upper
-// bound: it covers all epochs and the whole backbone. Pure.
+// Estimates the LoRA stage of the preset `lp-lora`, for all epochs and the whole backbone. The stage takes longer if
+// trainers have fewer cores for decoding than the estimate assumes. Pure.
 
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
 import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';

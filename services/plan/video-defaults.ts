@@ -1,6 +1,6 @@
 // The defaults of video classification and tagging from version 5 on: whole frames, the input size, the head search and
 // the LoRA stage (ADRs 39 and 40). They follow from the job file, the model and the number of training clips. The runs of
-// a recurring job are compared with each other, so nothing in it follows from the dataset.
+// a recurring job are compared with each other, so its defaults do not depend on the dataset.
 
 import { hasFifthDefaults } from '@thaw/common/job/defaults-version.ts';
 import type { JobFacts } from '@thaw/common/job/job-facts.ts';

@@ -31,7 +31,7 @@ export interface ResolvedStage {
   /** Set if a round adds the shards' mean gradient to the second moment (ADR 28), as it does from `defaults: 4` on. */
   readonly normalizesRounds?: true;
   /**
-   * The training samples, unless they are the job's `data.views`. `plain` has no augmentation. `fresh` draws a new view
+   * Overrides the job's `data.views` in this stage. `plain` has no augmentation. `fresh` draws a new view
    * in every epoch, and caches none.
    */
   readonly views?: 'plain' | 'fresh';

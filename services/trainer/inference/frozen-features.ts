@@ -113,7 +113,7 @@ function timed(model: EngineModel, time: Timer): EngineModel {
     },
     prefixProgram(options) {
       const program = model.prefixProgram(options);
-      // Only a head search computes stored features with such a program. Length buckets would be too fast.
+      // Only a head search is timed here. Short length buckets would understate a text model's time.
       const isSearch = options.from === null && model.graph.layers.some(storesFeatures);
       return isSearch ? { ...program, start: (rows) => finished(time(() => program.run(rows))) } : program;
     },
