@@ -46,8 +46,8 @@ export function lrFindCommand(world: World): Command {
 }
 
 async function findRate(world: World, job: string, { from, to, steps }: RateRange): Promise<RangeTestResult> {
-  // A job that sets the suggested rate keeps the base batch size on a large dataset, so the test uses that size too.
-  const prepared = await prepareFile(world, job, { keepsDigests: false, overrides: { shardFactor: 1 } });
+  // The test uses the batch size that the job has once it sets the suggested rate.
+  const prepared = await prepareFile(world, job, { keepsDigests: false, overrides: { assumesOptimizer: true } });
   requireLocalData(job, prepared, 'the range test runs');
   const { points, ended, engineClass } = await trainWithRange(world, prepared, { from, to, steps });
   const stage = prepared.job.stages[0] as ResolvedStage;

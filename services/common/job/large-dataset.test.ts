@@ -55,9 +55,7 @@ test('the default hyperparameters for a large dataset do not depend on the numbe
 for (const setting of [
   'data.shards=8',
   'train.microBatch=8',
-  'train.optimizer.adam.learningRate=0.001',
   'train.ema.decay=0.99',
-  'train.schedule.stages=[{name: all, trainable: ["**"], epochs: 1}]',
   'model.head=[{flatten: {}}]',
   'task=languageModeling',
 ]) {
@@ -90,3 +88,24 @@ test('a large dataset gets the same default shard count whatever the number of l
   assert.deepEqual(roundsOf('train.localSteps=4'), [32, 4, true]);
   assert.deepEqual(roundsOf('train.localSteps=4', 'defaults=3'), [8, 4, undefined]);
 });
+
+const written = (fields: string) =>
+  `train.schedule.stages=[{name: head, trainable: [head/**], epochs: 1${fields}}, {name: all, trainable: ["**"], epochs: 2${fields}}]`;
+
+for (const [setting, head, unfrozen] of [
+  [[written('')], [32, 4e-4, 0, undefined], [8, 2e-4, 0, 64]],
+  [[written(', learningRate: 0.00123, warmup: 900')], [32, 0.00123, 900, undefined], [8, 0.00123, 900, 64]],
+  [[written(', microBatch: 4, localSteps: 2')], [4, 2e-4, 0, 2], [4, 2e-4, 0, 2]],
+  [
+    [lastBlocks, 'train.optimizer.adamw.learningRate=0.001'],
+    [32, 1e-3, 0, undefined],
+    [8, 1e-4, 0, 64],
+  ],
+] as const) {
+  test(`a large dataset keeps the defaults that the job does not set: ${setting.at(-1)}`, () => {
+    const { data, stages } = resolved(200_000, setting);
+    const values = stages.map((stage) => [stage.microBatch, stage.learningRate, stage.warmupSteps, stage.localSteps]);
+    assert.deepEqual([data.shards, ...values.slice(0, 2)], [32, head, unfrozen]);
+    assert.deepEqual(resolved(200_000, [...setting, 'defaults=4']).data.shards, 8);
+  });
+}

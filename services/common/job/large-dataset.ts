@@ -6,7 +6,7 @@ import { advisedLocalStepsMax, commonLocalSteps, localLearningRateMax } from '..
 import type { ResolvedStage } from '../schedule/resolved-stage.ts';
 import { stageStepsMax } from '../schedule/steps.ts';
 import { objectiveOf } from '../tasks.ts';
-import { hasFourthDefaults } from './defaults-version.ts';
+import { hasFifthDefaults, hasFourthDefaults } from './defaults-version.ts';
 import { defaultShards } from './schema/data.ts';
 import type { JobSpec } from './schema/job.ts';
 
@@ -27,11 +27,11 @@ export function shardFactorOf(spec: JobSpec, trainSamples: number): number {
   return 2 ** doublingSamples.filter((samples) => trainSamples >= samples).length;
 }
 
-/** Whether the job file has neither a batch size nor a setting that is chosen for one. */
-function leavesBatchOpen({ data, train }: JobSpec): boolean {
-  return [data.shards, train.microBatch, train.optimizer, train.ema, train.schedule?.stages].every(
-    (setting) => setting === undefined,
-  );
+/** Whether the job file has neither a batch size nor an EMA decay. Up to version 4, an optimizer or stages count too. */
+function leavesBatchOpen(spec: JobSpec): boolean {
+  const { data, train } = spec;
+  const schedule = hasFifthDefaults(spec) ? [] : [train.optimizer, train.schedule?.stages];
+  return [data.shards, train.microBatch, train.ema, ...schedule].every((setting) => setting === undefined);
 }
 
 /**
@@ -47,17 +47,23 @@ function suitsMoreShards({ task, model }: JobSpec): boolean {
 export interface DatasetScale {
   readonly trainSamples: number;
   readonly shardFactor: number;
+  /** The stage as the job file lists it; absent for a preset's stage. */
+  readonly written?:
+    | { readonly microBatch?: number | undefined; readonly learningRate?: number | undefined }
+    | undefined;
 }
 
 /**
- * Adapts a preset's stage to more shards. It keeps its epochs, and Adam's learning rate grows with the square root of the
- * batch size. Adapters keep theirs, which is high already.
+ * Adapts a stage to more shards. It keeps its epochs, and Adam's learning rate grows with the square root of the
+ * batch size. Adapters keep theirs, which is high already. Values that the job file sets stay as they are.
  */
-export function scaledStage(stage: ResolvedStage, { task }: JobSpec, scale: DatasetScale): ResolvedStage {
-  const { trainSamples, shardFactor } = scale;
+export function scaledStage(stage: ResolvedStage, { task, train }: JobSpec, scale: DatasetScale): ResolvedStage {
+  const { trainSamples, shardFactor, written } = scale;
   if (shardFactor === 1) return stage;
   const isHead = stage.select.every((pattern) => pattern.startsWith('head/'));
-  const microBatch = isHead ? Math.min(headMicroBatchMax, shardFactor * stage.microBatch) : stage.microBatch;
+  const isRateSet = (train.optimizer ?? written?.learningRate) !== undefined;
+  const microBatch =
+    isHead && !written?.microBatch ? Math.min(headMicroBatchMax, shardFactor * stage.microBatch) : stage.microBatch;
   const shards = shardFactor * defaultShards;
   const epochSteps = Math.ceil(trainSamples / (shards * microBatch));
   const rateFactor = Math.sqrt((shardFactor * microBatch) / stage.microBatch);
@@ -66,11 +72,12 @@ export function scaledStage(stage: ResolvedStage, { task }: JobSpec, scale: Data
   const scaled = {
     ...stage,
     microBatch,
-    learningRate: Number(learningRate.toPrecision(2)),
-    warmupSteps: Math.min(stage.warmupSteps, Math.ceil(epochSteps / 2)),
+    learningRate: isRateSet ? stage.learningRate : Number(learningRate.toPrecision(2)),
+    warmupSteps: written ? stage.warmupSteps : Math.min(stage.warmupSteps, Math.ceil(epochSteps / 2)),
   };
   if (isHead || objectiveOf(task).predictions.isGenerative) return scaled;
   const longest = Math.min(advisedLocalStepsMax, 2 ** Math.floor(Math.log2(epochSteps / epochRoundsMin)));
   const localSteps = commonLocalSteps(task, [{ localSteps: longest, steps: stageStepsMax(stage, epochSteps) }]);
+  if (isRateSet) return { ...scaled, localSteps };
   return { ...scaled, localSteps, learningRate: Math.min(scaled.learningRate, localLearningRateMax(shards)) };
 }
