@@ -75,6 +75,7 @@ const bottlenecks: Readonly<Record<Bottleneck, string>> = {
   disk: 'Disk',
   startup: 'Startup',
   trainers: 'Too few trainers',
+  recomputation: 'Cache misses',
 };
 const bottleneck = Object.keys(bottlenecks)
   .map((one, i) => `${i} * max(${jobMetric('thaw_coordinator_bottleneck_info', `, resource="${one}"`)})`)
@@ -259,6 +260,7 @@ const charts = [
       width: 16,
       description:
         'compute: running the model. bucket, decoding, cache: waiting for downloads, decoders or the feature cache. ' +
+        'recomputation: running the frozen layers for samples that the cache lacks. ' +
         'exchange: sending gradients or waiting for a slower trainer.',
     },
     {

@@ -22,8 +22,8 @@ export interface CoordinatorCache {
   readonly isWorkspace: boolean;
 }
 
-/** The size of a workspace volume that the operator creates, unless its settings have another one. */
-const workspaceBytesDefault = 100 * 2 ** 30;
+/** The room for features on a workspace volume that the operator creates, unless its settings have another size. */
+export const workspaceStoreBytes = workspaceShare * 100 * 2 ** 30;
 const bucketRemedy = 'set trainers.cache.shared to s3://BUCKET/FOLDER';
 
 /** The folder of a job that does not share its features in a bucket. */
@@ -57,7 +57,7 @@ export function plannedCacheWarnings(prepared: PreparedJob, cacheDirectory: stri
   const neededBytes = sumOf(featureLevelBytes(prepared));
   const onCluster =
     !prepared.sharedBucket &&
-    neededBytes > workspaceShare * workspaceBytesDefault &&
+    neededBytes > workspaceStoreBytes &&
     `on Kubernetes, the job's features (${bytesText(neededBytes)}) do not fit on the default workspace volume; ` +
       `${workspaceRemedy(neededBytes)}, or ${bucketRemedy}`;
   return [cacheWarning(prepared, { cacheDirectory, isWorkspace: false }), onCluster].filter(

@@ -1,6 +1,7 @@
 // Estimates the host memory of a trainer with a GPU, without its data loader. Activations and gradients are on the GPU.
 // The constants were measured under the null driver (test/gpu/memory.gpu.ts, `npm run bench -- gpu`). Pure.
 
+import { readAheadBytes } from '@thaw/common/modalities/loader-layout.ts';
 import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
 import { isStoredAsHalf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
@@ -44,8 +45,9 @@ export function gpuHostBytes(prepared: PreparedJob, planned: PreparedStage, size
   const vectors = gradientBytes * (trainableCopies + (Math.min(trainers.max, data.shards) > 1 ? exchangeCopies : 0));
   const copies = isStreamed ? streamedCopies * data.shards : microBatchCopies;
   const batches = Math.min(batchBytesMax, copies * planned.stage.microBatch * sampleBytes);
+  const readAhead = Math.min(readAheadBytes.gpu, prepared.plan.samples.train * sampleBytes);
   const graphs = planned.trainable.every(({ name }) => name.startsWith('head/')) ? 0 : backboneGraphBytes;
-  const samples = featureOverhead * featureBytes + batches;
+  const samples = featureOverhead * featureBytes + batches + (isStreamed ? readAhead : 0);
   return Math.ceil(processBytes + graphs + weightBytes(prepared) + states + vectors + samples);
 }
 

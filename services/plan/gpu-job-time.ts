@@ -4,15 +4,15 @@
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
-import { jobCosts, podCacheBytesMax } from '@thaw/common/schedule/cost-constants.ts';
+import { jobCosts } from '@thaw/common/schedule/cost-constants.ts';
 import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { type StepTime, trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
 import { expectedSteps } from '@thaw/common/schedule/steps.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { type EpochInput, epochInput } from './gpu-epoch-input.ts';
 import { stateVectors } from './gpu-memory.ts';
 import {
-  featureStoreOf,
-  freshEpochSeconds,
+  decodingCores,
   type PassTimes,
   passTimes,
   type SampleWork,
@@ -56,6 +56,10 @@ export interface GpuStageTime extends StepTime {
   readonly featureSeconds: number;
   /** Validating one epoch. Its state is stored in the background. */
   readonly epochEndSeconds: number;
+  readonly input: EpochInput;
+  readonly bottleneck: keyof EpochInput['seconds'] | 'training';
+  /** The CPU cores that keep one GPU busy, including one for the compute thread. */
+  readonly cores: number;
   /** The whole stage. */
   readonly seconds: number;
 }
@@ -108,22 +112,18 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
   const timeOn = (trainers: number): GpuStageTime => {
     const members = { ...group, gpus: trainers };
     const [step, share] = [stepOn(members), largestShare(prepared, trainers)];
-    const fetchSeconds = (bytes: number): number => transferSeconds(bytes, featureStoreOf(prepared), members);
-    // Features that do not fit on a pod's disk are fetched in every epoch, while the GPU computes.
-    const cachedShare = Math.min(
-      1,
-      (prepared.job.trainers.cache?.diskBytes ?? podCacheBytesMax) / Math.max(1, share * features.bytes),
-    );
-    const inputSeconds =
-      stage.views === 'fresh'
-        ? freshEpochSeconds(prepared, group.work, members)
-        : fetchSeconds((1 - cachedShare) * features.epochBytes);
-    const stepSeconds = Math.max(step.stepSeconds, inputSeconds / plan.stepsPerEpoch);
+    const input = epochInput(prepared, features, members);
+    const { recomputation, download, decoding, cache } = input.seconds;
+    const epochEndSeconds = validationSeconds / trainers + jobCosts.epochEndSeconds;
+    const trainingSeconds = plan.stepsPerEpoch * step.stepSeconds + epochEndSeconds;
+    const gpuSeconds = trainingSeconds + recomputation;
+    // Downloads and features share a node's link.
+    const epochSeconds = Math.max(gpuSeconds, decoding, download + cache);
+    const stepSeconds = step.stepSeconds + (epochSeconds - trainingSeconds) / plan.stepsPerEpoch;
     const featureSeconds =
       index > 0 && features.frozenSeconds > 0
-        ? share * features.frozenSeconds
-        : fetchSeconds(cachedShare * features.bytes);
-    const epochEndSeconds = validationSeconds / trainers + jobCosts.epochEndSeconds;
+        ? share * (1 - input.missShare) * features.frozenSeconds
+        : input.fillSeconds;
     return {
       name: stage.name,
       fastest: { ...step, trainers, stepSeconds },
@@ -133,6 +133,9 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
       ...stepOnAll,
       featureSeconds,
       epochEndSeconds,
+      input,
+      bottleneck: bottleneckOf(input, trainingSeconds),
+      cores: 1 + Math.ceil((decoding * decodingCores(members)) / gpuSeconds),
       seconds: featureSeconds + steps * stepSeconds + epochs * epochEndSeconds + stageEndSecondsOf(planned),
     };
   };
@@ -142,6 +145,14 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
     const pass = index === 0 ? Math.max(...Object.values(passTimes(prepared, group.work, { ...group, gpus }))) : 0;
     return { ...best, featureSeconds: pass + best.featureSeconds, seconds: pass + best.seconds };
   };
+}
+
+function bottleneckOf({ seconds }: EpochInput, trainingSeconds: number): GpuStageTime['bottleneck'] {
+  const { recomputation, download, decoding, cache } = seconds;
+  if (trainingSeconds + recomputation >= Math.max(decoding, download + cache))
+    return recomputation > trainingSeconds ? 'recomputation' : 'training';
+  if (decoding >= download + cache) return 'decoding';
+  return download > cache ? 'download' : 'cache';
 }
 
 /** The part of the startup that does not depend on the number of trainers. */

@@ -1,12 +1,14 @@
 // Estimates the peak of TensorFlow's GPU allocator in a stage. The CUDA context and cuDNN's workspace come on top.
 // Cached features are left out, because a trainer evicts them when it needs the memory.
-// test/gpu/memory.gpu.ts compares the estimate with the allocator.
+// test/gpu/memory.gpu.ts compares the estimate with the allocator. Video jobs get their activation checkpoints from this
+// estimate, so a change that moves those needs a new version of `spec.defaults`.
 
 import { attentionScores } from '@thaw/common/layers/attention.ts';
 import type { Layer } from '@thaw/common/layers/layer.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
+import { rankedCount } from '@thaw/common/model/stages/ranked.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
@@ -15,6 +17,8 @@ import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { largestLive, withLossPositions } from './activation-sizes.ts';
 import { chunkShares } from './gpu-tensors.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+
+export type SizedJob = Pick<PreparedJob, 'job' | 'graph' | 'weights' | 'lossPositionsMax'>;
 
 const floatBytes = 4;
 
@@ -28,21 +32,34 @@ const chunkBytes = 256 * 2 ** 20;
  * The resident weights and optimizer state, plus the largest of an inference block, the last shard's backward pass and
  * the update.
  */
-export function gpuMemoryBytes(prepared: PreparedJob, planned: PreparedStage): number {
+export function gpuMemoryBytes(prepared: SizedJob, planned: PreparedStage): number {
   const { stage, partition, trainable } = planned;
   const graph = withLossPositions(prepared);
   const gradient = floatBytes * trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const shareOf = chunkShares(prepared.job.task, graph);
   const inference = (paths: readonly string[]) => floatBytes * blockSizeOf(graph) * largestLive(graph, paths, shareOf);
-  const suffix = graph.layers.filter(({ path }) => partition.suffix.includes(path));
+  const saved = backwardParts(graph, planned).map((layers) => savedFloats(graph, layers, planned));
   // The backward pass holds the saved activations, and the gradients of the activations that are live at once.
-  const sampleFloats = savedFloats(graph, suffix, planned) + largestLive(graph, partition.suffix, shareOf);
+  const sampleFloats = Math.max(...saved) + largestLive(graph, partition.suffix, shareOf);
   const activations = floatBytes * stage.microBatch * sampleFloats;
   const { vectors, waiting, update } = stepVectorBytes(prepared, planned, gradient);
   // Gradients replace activations during the backward pass, and are then copied into one vector.
-  const backward = waiting + Math.max(activations, 2 * gradient);
+  const backward = waiting + Math.max(activations + (1 - 1 / saved.length) * gradient, 2 * gradient);
   const resident = weightBytes(prepared, planned) + foldedBytes(graph, planned) + stateVectors(planned) * gradient;
   return resident + vectors + Math.max(inference(partition.prefix), inference(partition.suffix), backward, update);
+}
+
+/** The layers that save activations, split at the stage's checkpoints. Frozen layers after a shared boundary save none. */
+function backwardParts({ layers }: Graph, { stage, partition, layers: trained }: PreparedStage): Layer[][] {
+  const suffix = layers.filter(({ path }) => partition.suffix.includes(path));
+  const first =
+    stage.boundary && rankedCount(stage.select) === null ? suffix.findIndex(({ path }) => trained.includes(path)) : 0;
+  const parts: Layer[][] = [[]];
+  for (const layer of suffix.slice(Math.max(0, first))) {
+    parts.at(-1)?.push(layer);
+    if (stage.checkpoints?.includes(layer.path)) parts.push([]);
+  }
+  return parts;
 }
 
 interface StepVectorBytes {
@@ -58,7 +75,7 @@ interface StepVectorBytes {
  * Without local steps, a trainer holds a gradient per shard, and the most with trainers.min trainers. With local steps,
  * its shards take turns on one working copy of the values and optimizer slots, and add up in one int32 vector.
  */
-function stepVectorBytes({ job }: PreparedJob, { stage }: PreparedStage, gradient: number): StepVectorBytes {
+function stepVectorBytes({ job }: SizedJob, { stage }: PreparedStage, gradient: number): StepVectorBytes {
   const slots = optimizerSlots(stage.optimizer);
   if (localStepsOf(stage) > 1)
     return { vectors: (slots + 2) * gradient, waiting: 0, update: updateBytes(gradient, slots) };
@@ -85,7 +102,7 @@ function optimizerSlots(optimizer: Optimizer): number {
 }
 
 /** Frozen weights stored in 16 bits stay in 16 bits, and are converted one at a time. */
-function weightBytes({ graph, weights }: PreparedJob, { trainable }: PreparedStage): number {
+function weightBytes({ graph, weights }: SizedJob, { trainable }: PreparedStage): number {
   const trained = new Set(trainable.map(({ name }) => name));
   const isHalf = (name: string): boolean => isStoredAsHalf(weights.get(name));
   const halfPrecisionSizes = graph.layers

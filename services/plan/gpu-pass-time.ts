@@ -10,6 +10,7 @@ import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { jobCosts } from '@thaw/common/schedule/cost-constants.ts';
 import { linkSeconds, nodesFor } from '@thaw/common/schedule/scale-estimate.ts';
+import { workspaceStoreBytes } from './feature-space.ts';
 import { decodeSecondsOf } from './gpu-feeding.ts';
 import { type GpuLayout, type Hardware, topologyOf } from './gpu-step-time.ts';
 import { gpuInferenceSeconds, inputValues, readsFeatures } from './gpu-times.ts';
@@ -35,6 +36,12 @@ export interface StageFeatures {
   /** The size of the features or decoded samples that the stage reads, and of those that one epoch reads. */
   readonly bytes: number;
   readonly epochBytes: number;
+  /** The bytes of the earlier stages' levels, which have priority in the shared store. */
+  readonly precedingBytes: number;
+  /** Whether an earlier stage reads the same rows. */
+  readonly isReused: boolean;
+  /** The work of an epoch in which every row is a cache miss: GPU time, CPU time and downloads. */
+  readonly uncached: { readonly frozenSeconds: number; readonly decodeSeconds: number; readonly fileBytes: number };
 }
 
 export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): SampleWork {
@@ -46,43 +53,66 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
     graph,
     job.stages.map((stage) => withEveryBlock(stage, graph)),
   );
-  const stored = new Map<string, number>();
+  const fileBytes = fileBytesOf(prepared);
+  const epochRows = train + validation;
+  const stored = new Map<string, { readonly bytes: number; readonly precedingBytes: number }>();
+  const storedBytes = (): number => sumOf([...stored.values()].map(({ bytes }) => bytes));
   const stages = prepared.stages.map((stage, index) => {
     const { partition } = stage;
     const [hasFeatures, isCached] = [readsFeatures(prepared, stage), isCachedEarlier(cuts, index)];
     const rowBytes = hasFeatures
       ? sampleBytesAt(graph, partition) / (plan.windows?.ofSample ?? 1)
       : inputValues(prepared);
-    const rowSeconds = hasFeatures && !isCached ? gpuInferenceSeconds(prepared, partition.prefix) : 0;
-    if (stage.stage.views === 'fresh') return { frozenSeconds: 0, bytes: 0, epochBytes: 0 };
-    const bytes = rowsOf(stage) * rowBytes;
-    if (index === 0 || isCached) stored.set(partition.boundary.join(), bytes);
-    const frozenSeconds = (rowsOf(stage) * rowSeconds * (slowdowns?.[index]?.frozen ?? 1)) / jobCosts.blockFill;
-    return { frozenSeconds, bytes, epochBytes: (train + validation) * rowBytes };
+    const prefixSeconds = hasFeatures ? gpuInferenceSeconds(prepared, partition.prefix) : 0;
+    const rowSeconds = (prefixSeconds * (slowdowns?.[index]?.frozen ?? 1)) / jobCosts.blockFill;
+    const isFresh = stage.stage.views === 'fresh';
+    const bytes = isFresh ? 0 : rowsOf(stage) * rowBytes;
+    const key = partition.boundary.join();
+    const isReused = stored.has(key);
+    const precedingBytes = stored.get(key)?.precedingBytes ?? storedBytes();
+    if (index === 0 || isCached || !hasFeatures) stored.set(key, { bytes, precedingBytes });
+    return {
+      frozenSeconds: isCached || isFresh ? 0 : rowsOf(stage) * rowSeconds,
+      bytes,
+      epochBytes: epochRows * rowBytes,
+      precedingBytes,
+      isReused,
+      uncached: {
+        frozenSeconds: epochRows * rowSeconds,
+        decodeSeconds: epochRows * (decodeSecondsOf(prepared) ?? 0),
+        fileBytes: (fileBytes * epochRows) / (epochRows + test),
+      },
+    };
   });
   return {
-    fileBytes: fileBytesOf(prepared),
+    fileBytes,
     decodeSeconds: rowsOf(prepared.stages[0] as PreparedStage) * (decodeSecondsOf(prepared) ?? 0),
-    storedBytes: sumOf([...stored.values()]),
+    storedBytes: storedBytes(),
     stages,
   };
 }
 
 export function passTimes(prepared: PreparedJob, work: SampleWork, group: Hardware & GpuLayout): PassTimes {
-  const cores = Math.min(topologyOf(group, group).coresPerTrainer, loaderCoresMax);
   return {
     download: transferSeconds(work.fileBytes, prepared.remote ? 'bucket' : 'coordinator', group),
-    decoding: work.decodeSeconds / (cores * group.gpus),
+    decoding: work.decodeSeconds / (decodingCores(group) * group.gpus),
     frozenLayers: (work.stages[0]?.frozenSeconds ?? 0) / group.gpus,
-    storing: transferSeconds(work.storedBytes, featureStoreOf(prepared), group),
+    storing: transferSeconds(
+      Math.min(work.storedBytes, storeBytesOf(prepared, group)),
+      featureStoreOf(prepared),
+      group,
+    ),
   };
 }
 
-/** The time to download and decode the training set once, which a stage with fresh views does in every epoch. */
-export function freshEpochSeconds(prepared: PreparedJob, work: SampleWork, group: Hardware & GpuLayout): number {
-  const { train, validation, test } = prepared.plan.samples;
-  const { download, decoding } = passTimes(prepared, work, group);
-  return (Math.max(download, decoding) * train) / (train + validation + test);
+export function decodingCores(group: Hardware & GpuLayout): number {
+  return Math.min(topologyOf(group, group).coresPerTrainer, loaderCoresMax);
+}
+
+/** The capacity of the shared store. On nodes, it is that of the default workspace volume. */
+export function storeBytesOf({ job, sharedFolder }: PreparedJob, { placement }: GpuLayout): number {
+  if (sharedFolder !== undefined) return Number.POSITIVE_INFINITY;
+  return placement === 'nodes' ? workspaceStoreBytes : (job.trainers.cache?.diskBytes ?? Number.POSITIVE_INFINITY);
 }
 
 type Store = 'bucket' | 'coordinator';

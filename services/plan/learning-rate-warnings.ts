@@ -2,9 +2,11 @@
 
 import { hasFirstDefaults } from '@thaw/common/job/defaults-version.ts';
 import { fineTuningRate } from '@thaw/common/job/fit-preset.ts';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { adapterLayers } from '@thaw/common/model/adapters/adapters.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
+import { localLearningRateMax } from '@thaw/common/schedule/local-steps-advice.ts';
 import { shortText } from '@thaw/common/text/number-text.ts';
 import type { PreparedStage } from './prepared-job.ts';
 
@@ -30,6 +32,19 @@ export function learningRateWarnings(spec: JobSpec, graph: Graph, stages: readon
     return [
       `stage "${name}" trains pretrained layers with ${optimizer.kind} at a learning rate of ` +
         `${shortText(learningRate)}, which can destroy their features; try ${shortText(usual)} with a warmup`,
+    ];
+  });
+}
+
+/** A default rate is lowered for default local steps, but one that the job file sets is not. */
+export function localRateWarnings({ train }: JobSpec, { data, stages }: ResolvedJob): string[] {
+  const rateMax = localLearningRateMax(data.shards);
+  return stages.flatMap(({ name, optimizer, learningRate, localSteps }, index) => {
+    const isDefault = localSteps && (train.localSteps ?? train.schedule?.stages?.[index]?.localSteps) === undefined;
+    if (!isDefault || optimizer.kind === 'sgd' || optimizer.kind === 'momentum' || learningRate <= rateMax) return [];
+    return [
+      `stage "${name}" takes ${localSteps} local steps on ${data.shards} shards, for which its learning rate of ` +
+        `${shortText(learningRate)} is high; try ${shortText(rateMax)}, or set train.localSteps: 1`,
     ];
   });
 }

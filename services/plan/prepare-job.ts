@@ -43,7 +43,7 @@ import { centerCropOf, cropWarnings } from './crop-warnings.ts';
 import { withDetectionDefaults } from './detection-defaults.ts';
 import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
 import { jobWarnings } from './job-warnings.ts';
-import { isTransformer, learningRateWarnings } from './learning-rate-warnings.ts';
+import { isTransformer, learningRateWarnings, localRateWarnings } from './learning-rate-warnings.ts';
 import { withLoraAdapters } from './lora-defaults.ts';
 import { openPretrained, type Pretrained } from './open-pretrained.ts';
 import { planJob, sampleCounts } from './plan-job.ts';
@@ -214,14 +214,14 @@ interface Parts {
 
 async function assemble(
   parsed: ParsedJob,
-  { job, model, cut, previousTask, sampling }: Parts,
+  { job: resolved, model, cut, previousTask, sampling }: Parts,
   options: PrepareOptions,
 ): Promise<PreparedJob> {
   const { graph, source, learned } = model;
   const data = previousTask && !options.stored ? withPreviousTask(cut.data, previousTask) : cut.data;
   const { manifest, root, remote, missing, reading, labelForm } = data;
+  const { job, stages } = await prepareStages(parsed, { job: resolved, graph, manifest, weights: model.weights });
   const digest = jobDigest(job, { model: source.digest, data: manifest.digest });
-  const stages = await prepareStages(parsed, { job, graph, manifest });
   const warnings = [
     ...(source.warnings ?? []),
     ...cut.samples.warnings,
@@ -230,6 +230,7 @@ async function assemble(
     ...(await samplingWarnings(job, source, sampling)),
     ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train, classes: manifest.classes }),
     ...learningRateWarnings(parsed.job.spec, graph, stages),
+    ...localRateWarnings(parsed.job.spec, job),
     ...stages.flatMap((stage) => stage.warnings),
   ];
   const { pretrained, tokenizer, transformersConfig, torchModules } = source;

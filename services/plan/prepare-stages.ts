@@ -16,23 +16,40 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { timeLine, windowsOfSample } from '@thaw/common/model/windows.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
+import { withActivationCheckpoints } from './activation-checkpoints.ts';
 import { checkStatistics } from './check-statistics.ts';
 import { locateStageField, withJobLocation } from './error-locations.ts';
+import type { SizedJob } from './gpu-memory.ts';
 import { requireGpuTensors } from './gpu-tensors.ts';
 import { requireCutmixGrid } from './mixing.ts';
-import type { PreparedStage } from './prepared-job.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import { withStageBoundaries } from './stage-boundaries.ts';
+import { hasVideoDefaults } from './video-defaults.ts';
 
-interface StageInputs {
+interface StageInputs extends Pick<SizedJob, 'weights'> {
   readonly job: ResolvedJob;
   readonly graph: Graph;
   readonly manifest: DataManifest;
 }
 
-/** Prepares the stages in order. Throws JobInvalid with the location of the first invalid one. */
+/**
+ * Prepares the stages, and completes the job with their settings that depend on the whole model. Throws JobInvalid with the
+ * location of the first invalid stage.
+ */
 export async function prepareStages(
   parsed: ParsedJob,
-  { job, graph, manifest }: StageInputs,
-): Promise<PreparedStage[]> {
+  inputs: StageInputs,
+): Promise<Pick<PreparedJob, 'job' | 'stages'>> {
+  const { spec } = parsed.job;
+  const prepare = async (job: ResolvedJob) => ({ job, stages: await prepareInOrder(parsed, { ...inputs, job }) });
+  const checked = await prepare(inputs.job);
+  if (!hasVideoDefaults(spec)) return checked;
+  const isRounded = spec.model.features?.precision !== 'float32';
+  const { job, stages } = await prepare(withStageBoundaries(inputs.job, inputs.graph, isRounded));
+  return prepare(withActivationCheckpoints({ ...inputs, job }, stages));
+}
+
+async function prepareInOrder(parsed: ParsedJob, { job, graph, manifest }: StageInputs): Promise<PreparedStage[]> {
   const stages: PreparedStage[] = [];
   for (const index of job.stages.keys()) {
     stages.push(
@@ -64,7 +81,11 @@ function prepareStage(graph: Graph, job: ResolvedJob, options: StageOptions): Pr
     views: job.data.views,
   });
   const changing = selectTrainable(graph, deepest.select).tensors.map(({ name }) => name);
-  const partition = partitionFor(stageGraph(graph, stage), [...changing, ...statisticsNames(statistics.moved)]);
+  const partition = partitionFor(
+    stageGraph(graph, stage),
+    [...changing, ...statisticsNames(statistics.moved)],
+    stage.boundary,
+  );
   requireFrozenWindows(graph, stage, partition);
   if (job.trainers.gpus > 0) requireGpuTensors(job.task, graph, { stage, partition, trainable: tensors });
   return { stage, plan: stagePlan(job, stage, options), trainable: tensors, layers, statistics, partition, warnings };

@@ -8,9 +8,13 @@ import { chosenModel } from '@thaw/common/job/chosen-model.ts';
 import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
 import { candidatesOf } from '@thaw/common/model/head-search/candidates.ts';
 import { storedShapeOf } from '@thaw/common/model/head-search/clip-pooling.ts';
+import { precisionOf } from '@thaw/common/model/stored-features.ts';
 import { clipModelNames, writeClipModel } from '../../test/support/fixtures/clip-models.ts';
 import { writeFlashClips } from '../../test/support/fixtures/flash-clips.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { workspaceStoreBytes } from './feature-space.ts';
+import { epochInput } from './gpu-epoch-input.ts';
+import { defaultHardware } from './gpu-step-time.ts';
 import { type PrepareOptions, prepareJob } from './prepare-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { featureLevelBytes } from './trainer-needs.ts';
@@ -125,4 +129,58 @@ for (const gpus of [0, 1]) {
 it('lp-lora refuses trained adapters', async () => {
   const set = ['train.schedule.preset=lp-lora', 'model.adapters.source=file:adapter'];
   await assert.rejects(prepare(999, set), { code: 'JobInvalid', message: /schedule\.preset.*lp-ft/ });
+});
+
+const stagesOf = (...stages: (readonly [string, number])[]): string =>
+  `train.schedule.stages=${JSON.stringify(stages.map(([last, epochs], i) => ({ name: `s${i}`, trainable: ['head/**', last], epochs })))}`;
+const lastBlock = stagesOf(['head/**', 1], ['backbone/block_1_*', 1]);
+
+for (const [set, expected] of [
+  [[lastBlock], 'block_0_add2:float16'],
+  [[lastBlock, 'model.features.precision=float32', 'model.input.size=32'], 'block_0_add2:float32'],
+  [[lastBlock, 'defaults=4'], 'block_0_add2:float32'],
+  [[stagesOf(['head/**', 1], ['backbone/block_1_*', 1], ['**', 1])], 'clip:float32'],
+  [['train.schedule.preset=ulmfit'], 'clip:float32'],
+  [['train.schedule.preset=lp-lora', 'data.augment=[]'], 'clip:float32'],
+] as const) {
+  it(`all unfrozen stages read one cache level, ${expected}, with ${set.join(' ')}`, async () => {
+    const prepared = await prepare(31, [...set]);
+    const read = prepared.stages
+      .slice(1)
+      .map(({ partition }) => `${partition.boundary}:${precisionOf(prepared.graph, partition)}`);
+    assert.deepEqual([...new Set(read)], [`backbone/${expected}`]);
+    assert.equal(featureLevelBytes(prepared).length, 2);
+  });
+}
+
+it('a stage that would not fit in 24 GB gets activation checkpoints, whatever its trainers', async () => {
+  const checkpointsWith = async (microBatch: number, ...set: string[]) =>
+    (
+      await prepare(31, [
+        'train.schedule.preset=full',
+        'model.input.size=224',
+        `train.microBatch=${microBatch}`,
+        ...set,
+      ])
+    ).job.stages[0]?.checkpoints;
+  assert.deepEqual([await checkpointsWith(2), await checkpointsWith(4096, 'defaults=4')], [undefined, undefined]);
+  assert.ok(await checkpointsWith(4096));
+  assert.deepEqual(await checkpointsWith(4096, 'trainers.replicas=8', 'trainers.min=8'), await checkpointsWith(4096));
+});
+
+it('the estimate of an epoch counts the rows that fit neither in the store nor on the disks', async () => {
+  const prepared = await prepare(1000, [lastBlock, 'trainers.gpus=1', 'trainers.cache.disk=30Gi']);
+  const bytes = 4 * workspaceStoreBytes;
+  const uncached = { frozenSeconds: 1000, decodeSeconds: 16_000, fileBytes: 0 };
+  const features = { bytes, epochBytes: bytes, precedingBytes: 0, isReused: false, frozenSeconds: 0, uncached };
+  const inputOf = (job: PreparedJob) => {
+    const { missShare, fetchedBytes, seconds } = epochInput(job, features, {
+      ...defaultHardware,
+      gpus: 2,
+      placement: 'nodes',
+    });
+    return [100 * missShare, (100 * fetchedBytes) / bytes, seconds.decoding, seconds.recomputation].map(Math.round);
+  };
+  assert.deepEqual(inputOf(prepared), [55, 25, 550, 275]);
+  assert.deepEqual(inputOf({ ...prepared, sharedFolder: 's3://features' }), [0, 80, 0, 0]);
 });

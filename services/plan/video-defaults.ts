@@ -22,7 +22,7 @@ import { canTrainLora } from './lora-defaults.ts';
 /** The number of training clips from which each default applies. */
 const clipsMin = { headSearch: 32, unfreezing: 1000, largeInput: 20_000 };
 
-function hasVideoDefaults(spec: JobSpec): boolean {
+export function hasVideoDefaults(spec: JobSpec): boolean {
   return modalityOf(spec.task) === clipModality && hasFifthDefaults(spec);
 }
 

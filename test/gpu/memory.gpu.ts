@@ -2,8 +2,11 @@
 // allocator, and the trainer's resident memory.
 
 import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
 import { it } from 'node:test';
 import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
+import { writeFlashClips } from '../support/fixtures/flash-clips.ts';
 import { runThaw } from '../support/thaw-process.ts';
 import { fullSizeWorkloads } from './full-size.ts';
 import { hostEstimateFor, withHostPeak } from './host-memory.ts';
@@ -27,5 +30,37 @@ for (const [name, workload] of Object.entries(fullSizeWorkloads)) {
     assert.ok(Math.abs(gpuMemoryBytes / peak - 1) <= 0.25, 'the GPU estimate is within 25 % of the peak');
     const hostMax = 1.5 * hostPeak;
     assert.ok(hostEstimate >= hostPeak && hostEstimate <= hostMax, 'the host estimate is 1 to 1.5 times the peak');
+  });
+}
+
+/** The memory of an L4 or an A10G, less the CUDA context. */
+const mebibytesOf24Gb = '22000';
+
+for (const [preset, segments] of [
+  ['lp-lora', 3],
+  ['lp-lora', 4],
+  ['full', 4],
+] as const) {
+  it(`V-JEPA 2 with ${preset} on ${segments} segments of 224 pixels fits on a GPU with 24 GB`, async (context) => {
+    const job = await aGpuJob(context, fullSizeWorkloads['V-JEPA 2, frozen'], {
+      ...logsPeaks,
+      NULL_GPU_MIB: mebibytesOf24Gb,
+    });
+    await writeFlashClips(job.cwd, 8);
+    const spec = {
+      task: 'videoClassification',
+      model: {
+        source: 'hf:facebook/vjepa2-vitl-fpc64-256',
+        input: { size: 224, segments },
+        head: [{ attentivePooling: {} }],
+      },
+      data: { source: 'file:flashes.csv', shards: 2 },
+      train: { localSteps: 64, schedule: { preset, epochs: 1 } },
+      trainers: { gpus: 1, replicas: 1 },
+      output: { formats: ['safetensors'] },
+    };
+    await writeFile(path.join(job.cwd, 'job.yaml'), JSON.stringify(spec));
+    await trainOnGpu(job);
+    context.diagnostic(`peak: ${Math.round((await peakBytes(job)) / 1e6)} MB`);
   });
 }

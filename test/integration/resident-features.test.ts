@@ -26,8 +26,8 @@ function aCache() {
     return { features, present: refs.map(isPresent) };
   };
   const prepared: number[][] = [];
-  const prepare: FeatureSource['prepare'] = async (refs, upcoming = []) =>
-    void prepared.push([...refs, ...upcoming].map(({ index }) => index));
+  const prepare: FeatureSource['prepare'] = async (refs, upcoming = () => []) =>
+    void prepared.push([...refs, ...upcoming(8)].map(({ index }) => index));
   const hits: number[] = [];
   const options = { device, shape: [1, 1], countHits: (samples: number) => void hits.push(samples) } as const;
   const cache = residentFeatures({ rows, isPresent, prepare } as FeatureSource, options);
@@ -56,7 +56,8 @@ it('the GPU feature cache keeps as many samples in GPU memory as fit', { skip },
   assert.deepEqual(fromHost(2, 3, 4, 5), [3, 4, 5]);
   assert.deepEqual(fromHost(4, 3, 2, 1), []);
   assert.deepEqual(fromHost(1, 5, 2), [5]);
-  assert.deepEqual(fromHost(1, 5, 6), [1, 5, 6]);
+  assert.deepEqual(fromHost(5, 1, 6, 7), [5, 6, 7]);
+  assert.deepEqual(fromHost(6, 5), [6, 5]);
   cache.dispose();
   assert.equal(liveDeviceTensors(), 0);
 });
@@ -96,8 +97,8 @@ it('features cached on the GPU are not loaded from host memory again', {
 }, async () => {
   const { device, cache, fromHost, prepared, hits } = aCache();
   fromHost(1, 2, 3);
-  await prepareBatches(cache, refsOf(3, 4), refsOf(1, 2));
-  await prepareBatches(cache, refsOf(1, 2), refsOf(3, 5));
+  await prepareBatches(cache, refsOf(3, 4), () => refsOf(1, 2));
+  await prepareBatches(cache, refsOf(1, 2), () => refsOf(3, 5));
   assert.deepEqual(
     [prepared, hits],
     [

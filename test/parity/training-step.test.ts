@@ -3,7 +3,9 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
 import { liveDeviceTensors } from '@thaw/trainer/engine/device/device.ts';
+import { smallGraph } from '@thaw/trainer/testing/small-model.ts';
 import { invalidStatistics } from '@thaw/trainer/train/state/batch-statistics.ts';
 import { encodeState, stateDigest, valuesOf } from '@thaw/trainer/train/state/train-state.ts';
 import { averagesOf } from '@thaw/trainer/train/state/weight-averages.ts';
@@ -160,4 +162,19 @@ describe('a training step on the device', { skip }, () => {
       computed[0]?.dispose?.();
       assert.equal(local.summed?.write(0, exponents, new Int32Array(layout.length)), false);
     }));
+});
+
+it('activation checkpoints change the trained weights only by rounding', { skip }, async () => {
+  const trained = (options: Case) =>
+    using('device', { optimizer: { kind: 'sgd' }, ...options }, async ({ train, state }) => {
+      await train(2);
+      return valuesOf(state);
+    });
+  const checkpoints = cutPointsOf(smallGraph()).filter((path) => path.endsWith('_bn'));
+  assert.ok(checkpoints.length >= 2);
+  const [plain, recomputed] = [await trained({}), await trained({ checkpoints })];
+  for (const [name, { data }] of plain) {
+    const distance = relativeDistance(recomputed.get(name)?.data ?? assert.fail(name), data);
+    assert.ok(distance < 1e-6, `${name}: ${distance}`);
+  }
 });

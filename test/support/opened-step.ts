@@ -30,6 +30,7 @@ export const adam = { kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-7 } as
 const bgr = { ...smallPreprocessing, channelOrder: 'bgr', mean: [0.4, 0.5, 0.6], std: [0.7, 0.8, 0.9] } as const;
 
 export interface Case extends Partial<UpdateRule> {
+  readonly checkpoints?: readonly string[];
   readonly bits?: 16 | 32;
   /** Whether a device has the state in several chunks. Each size of a chunk compiles its own kernels. */
   readonly isSplit?: boolean;
@@ -45,7 +46,7 @@ const defaultShards = [
 ];
 
 async function open(path: 'host' | 'device', options: Case) {
-  const { bits = 32, isSplit = false, batchNorm = 'frozen', shards = defaultShards, ...changes } = options;
+  const { bits = 32, isSplit = false, batchNorm = 'frozen', shards = defaultShards, checkpoints, ...changes } = options;
   const model = (await tensorflowOn(path)).loadModel(graph, source, imageInput(bgr));
   const { tensors } = selectTrainable(graph, ['**']);
   const running = stageStatistics(graph, { select: ['**'], batchNorm }).moved;
@@ -58,6 +59,7 @@ async function open(path: 'host' | 'device', options: Case) {
     task: 'imageClassification',
     loss: plainCrossEntropy,
     statistics: running,
+    ...(checkpoints && { checkpoints }),
   });
   const { layout } = program;
   const rule: UpdateRule = {

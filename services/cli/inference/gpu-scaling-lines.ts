@@ -21,6 +21,13 @@ const passParts: Readonly<Record<keyof PassTimes, { readonly name: string; reado
   frozenLayers: { name: 'frozen layers', limit: null },
   storing: { name: 'storing', limit: 'one network link limits storing the features' },
 };
+const bottleneckNames: Readonly<Record<GpuStageTime['bottleneck'], string>> = {
+  training: 'GPU',
+  recomputation: 'misses',
+  decoding: 'decode',
+  download: 'network',
+  cache: 'store',
+};
 const partKeys = Object.keys(passParts) as (keyof PassTimes)[];
 
 /** Returns lines of at most 80 columns. `hasPreset`: the job cannot set a field of a single stage. */
@@ -41,6 +48,12 @@ function tableLines(scaling: GpuScaling, placement: Placement): string[] {
   const timeRow = (head: string, seconds: (estimate: GpuEstimate) => number): string =>
     row(head, (one) => roughTimeText(seconds(one)));
   const pass = ({ configured }: GpuEstimate): number => Math.max(...Object.values(configured.passSeconds));
+  const inputRows = (stage: (one: GpuEstimate) => GpuStageTime): string[] => [
+    row('    decoded per epoch', (one) => `${Math.round(100 * stage(one).input.missShare)} %`),
+    row('    GB from the store', (one) => Math.round(stage(one).input.fetchedBytes / 1e9)),
+    row('    CPU cores per GPU', (one) => stage(one).cores),
+    row('    bottleneck', (one) => bottleneckNames[stage(one).bottleneck]),
+  ];
   const stageRows = (estimates[0]?.configured.stages ?? []).flatMap(({ name }, index) => {
     const stage = (one: GpuEstimate) => one.configured.stages[index] as GpuStageTime;
     return [
@@ -48,6 +61,7 @@ function tableLines(scaling: GpuScaling, placement: Placement): string[] {
       row('    GPUs that train', (one) => stage(one).fastest.trainers),
       timeRow('    step', (one) => stage(one).fastest.stepSeconds),
       timeRow('    of which exchange', (one) => stage(one).fastest.exchangeSeconds),
+      ...(estimates.some((one) => isStreamed(stage(one))) ? inputRows(stage) : []),
     ];
   });
   const advisedRows = [
@@ -67,6 +81,11 @@ function tableLines(scaling: GpuScaling, placement: Placement): string[] {
     ...stageRows,
     ...(estimates.some(({ advised, configured }) => advised.seconds < configured.seconds) ? advisedRows : []),
   ];
+}
+
+/** Whether the stage's epochs read more than the trainers' disks. On one machine, the default store is that disk. */
+function isStreamed({ input }: GpuStageTime): boolean {
+  return input.missShare > 0 || input.seconds.cache > 0;
 }
 
 function assumptionsText({ referenceGpu }: GpuScaling, topology: Topology): string {

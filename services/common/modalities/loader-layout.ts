@@ -6,6 +6,8 @@ import type { Modality } from '../modalities/modality.ts';
 export const loaderCoresMax = 64;
 /** Memory limit for prefetched blocks. One block is prefetched regardless of its size. */
 export const prefetchBytesMax = 512 * 2 ** 20;
+/** Memory limit for the cached rows that a trainer reads ahead. A GPU can consume 1 GB of them in a second. */
+export const readAheadBytes = { gpu: 256 * 2 ** 20, cpu: 32 * 2 ** 20 } as const;
 /** Memory for transfers: the bucket client's buffers, and chunks that are on disk but not yet garbage-collected. */
 export const downloadedBytesMax = 256 * 2 ** 20;
 /** Images are decoded in libuv's thread pool, which has four threads unless this is set before the process starts. */

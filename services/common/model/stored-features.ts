@@ -37,10 +37,13 @@ export function storesFeatures({ config }: Layer): boolean {
   return config.stored_as !== undefined;
 }
 
-/** Returns the dtype in which a boundary is cached. Only a clip's stored features can be float16. */
-export function precisionOf({ layers }: Graph, { boundary }: Pick<Partition, 'boundary'>): FeaturePrecision {
-  const isHalf = layers.some(({ path, config }) => config.stored_as === 'float16' && boundary.includes(path));
-  return isHalf ? 'float16' : 'float32';
+/** Returns the dtype in which a boundary is cached. Only a clip's features can be float16. */
+export function precisionOf(
+  { layers }: Graph,
+  { boundary, isHalf }: Pick<Partition, 'boundary' | 'isHalf'>,
+): FeaturePrecision {
+  const isPooledHalf = layers.some(({ path, config }) => config.stored_as === 'float16' && boundary.includes(path));
+  return isHalf || isPooledHalf ? 'float16' : 'float32';
 }
 
 /** Returns the cached bytes per sample at a boundary, or per window if samples have several. */

@@ -17,8 +17,11 @@ export const operations = [
 ] as const;
 export type Operation = (typeof operations)[number];
 
-/** What a trainer's time goes to. `bucket` covers all downloads of samples, and `cache` the feature cache's I/O. */
-export const resources = ['idle', 'compute', 'bucket', 'decoding', 'cache', 'exchange'] as const;
+/**
+ * What a trainer's time goes to. `bucket` covers all downloads of samples, `cache` the feature cache's I/O, and
+ * `recomputation` the frozen layers of samples whose features the cache lacks.
+ */
+export const resources = ['idle', 'compute', 'bucket', 'decoding', 'cache', 'recomputation', 'exchange'] as const;
 export type Resource = (typeof resources)[number];
 export type ResourceSeconds = Readonly<Record<Resource, number>>;
 
@@ -34,10 +37,16 @@ export const bottlenecks = [
   'startup',
   'trainers',
   'none',
+  'recomputation',
 ] as const;
 export type Bottleneck = (typeof bottlenecks)[number];
 
-const bottleneckTitles: Readonly<Record<string, string>> = { cache: 'feature cache', gpu: 'GPU', cpu: 'CPU' };
+const bottleneckTitles: Readonly<Record<string, string>> = {
+  cache: 'feature cache',
+  recomputation: 'cache misses',
+  gpu: 'GPU',
+  cpu: 'CPU',
+};
 
 export function bottleneckText(bottleneck: string): string {
   return bottleneckTitles[bottleneck] ?? bottleneck;

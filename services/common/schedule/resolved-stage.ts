@@ -39,6 +39,18 @@ export interface ResolvedStage {
   readonly skipsAdapters?: true;
   /** Factor on the learning rate of the head. Absent for 1. */
   readonly headRateFactor?: number;
+  /** Absent if the cache boundary is just before the first trained layer, in float32. */
+  readonly boundary?: StageBoundary;
+  /** The layers whose outputs a GPU keeps as activation checkpoints. It recomputes the layers before the last of them. */
+  readonly checkpoints?: readonly string[];
+}
+
+/** A cache boundary that several stages share (ADR 41). The frozen layers after it run in every step. */
+export interface StageBoundary {
+  /** A cut point, or the model's input. */
+  readonly layer: string;
+  /** Set if features are rounded to float16 there, whether or not they come from the cache. */
+  readonly isHalf?: true;
 }
 
 /** Ends the stage once `metric` on the validation set has not improved by minDelta for `patience` epochs. */

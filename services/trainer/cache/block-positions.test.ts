@@ -54,9 +54,10 @@ test('each sample is read only once per epoch, even without a feature cache', as
   const { source, work } = aTrainer(0);
   const all = first(4096);
   const step = (number: number) => all.filter(({ index }) => index % 32 === number);
-  for (let number = 0; number < 32; number++) await source.prepare(step(number), step(number + 1));
+  const order = Array.from({ length: 32 }, (_, number) => step(number));
+  for (const [number, own] of order.entries()) await source.prepare(own, () => order.slice(number + 1).flat());
   assert.equal(work.samplesRead, all.length);
-  assert.ok(work.blocks < (2.3 * all.length) / blockSize, `${work.blocks} blocks`);
+  assert.ok(work.blocks < (1.3 * all.length) / blockSize, `${work.blocks} blocks`);
 });
 
 test('feature extraction batches are on average about 90% full for a large dataset', () => {

@@ -33,7 +33,7 @@ function journalOf(bytes: readonly number[], blocksAhead: number | undefined): s
   try {
     for (const index of bytes) {
       const refs = [{ set: 'train' as const, index, view: 0 }];
-      runner.run(route, { refs, input: Uint8Array.of(index), present: [true], lost: [] });
+      runner.run(route, { refs, input: Uint8Array.of(index), present: [true] });
     }
   } catch {
     journal.push('failed');

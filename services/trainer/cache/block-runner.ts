@@ -2,13 +2,17 @@
 // before it and loads the one after it.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import type { LoadedBlock } from './block-feed.ts';
 import { atPositions } from './block-positions.ts';
 import { addComputed } from './feature-counts.ts';
 import type { FeatureSourceOptions, Route } from './feature-options.ts';
-import { inputLevelName } from './input-level.ts';
-import type { Entry, Level } from './level.ts';
+import { type InputBlock, inputLevelName } from './input-level.ts';
+import type { Entry, Level, SampleRef } from './level.ts';
 import { asStored } from './storage-dtype.ts';
+
+export interface LoadedBlock extends InputBlock {
+  /** The samples in `input`. */
+  readonly refs: readonly SampleRef[];
+}
 
 export interface BlockRunner {
   /** On a GPU, the block's rows are kept only during the next call. */
@@ -22,7 +26,10 @@ export interface BlockRunner {
 type RunnerOptions = Pick<
   FeatureSourceOptions,
   'level' | 'store' | 'counts' | 'board' | 'blockSize' | 'positionOf' | 'blocksAhead'
->;
+> & {
+  /** Whether a step needs the rows, because the cache lacks them. */
+  readonly isRecomputing?: boolean;
+};
 
 interface Started {
   readonly route: Route;
@@ -47,27 +54,29 @@ export function blockRunner(options: RunnerOptions, keep: (entries: readonly Ent
         store.write(passed, entriesOf(block, asStored(rows, passed), options));
       }
       if (level) addComputed(counts, route.from?.name ?? inputLevelName, block.present.filter(Boolean).length);
-      board.tick(block.refs.length);
+      board.tick(options.isRecomputing ? 0 : block.refs.length);
       keep(entriesOf(block, asStored(boundary as Float32Array, level), options));
     };
   };
-  const flush = (): void => download()();
+  const run: BlockRunner['run'] = (route, block) => {
+    const input = atPositions(block.refs, block.input, options);
+    const keepPrevious = download();
+    try {
+      running = { route, block, read: route.start(input) };
+    } finally {
+      keepPrevious();
+    }
+    if (!blocksAhead) download()();
+  };
+  const synchronize = (): void => {
+    const outputs = running?.read();
+    if (running && outputs) running = { ...running, read: () => outputs };
+  };
+  const timed = (work: () => void): void => (level && options.isRecomputing ? board.recomputing(work) : work());
   return {
-    run(route, block) {
-      const input = atPositions(block.refs, block.input, options);
-      const keepPrevious = download();
-      try {
-        running = { route, block, read: route.start(input) };
-      } finally {
-        keepPrevious();
-      }
-      if (!blocksAhead) flush();
-    },
-    synchronize() {
-      const outputs = running?.read();
-      if (running && outputs) running = { ...running, read: () => outputs };
-    },
-    flush,
+    run: (route, block) => timed(() => run(route, block)),
+    synchronize: () => timed(synchronize),
+    flush: () => timed(() => download()()),
   };
 }
 

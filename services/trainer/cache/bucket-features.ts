@@ -8,6 +8,7 @@ import type { FeatureSourceOptions } from './feature-options.ts';
 import type { FeatureSource } from './feature-source.ts';
 import type { FeatureStore } from './feature-store.ts';
 import type { Demand, SampleRef } from './level.ts';
+import { nothingUpcoming, type Upcoming } from './read-ahead.ts';
 
 /** One tensor of a cache boundary in a full-length row. */
 export interface RowPart {
@@ -89,8 +90,16 @@ export function featuresOfBuckets(options: BucketFeatureOptions): FeatureSource 
     async share(...lists) {
       for (const { source, refs, upcoming } of inBuckets(...lists)) await source.share(refs, upcoming);
     },
-    async prepare(...lists) {
-      for (const { source, refs, upcoming } of inBuckets(...lists)) await source.prepare(refs, upcoming);
+    async prepare(all, upcoming = nothingUpcoming) {
+      for (const [length, refs] of groupBy(all, lengthOf)) {
+        // Each bucket looks as far ahead as the longest one, so that together they keep to one byte limit.
+        const { source, sizes } = bucketAt(length);
+        const inBucket: Upcoming = (count) =>
+          upcoming(Math.max(all.length, Math.ceil((count * sumOf(sizes)) / floats))).filter(
+            (ref) => lengthOf(ref) === length,
+          );
+        await source.prepare(refs, inBucket);
+      }
     },
     rows(refs, rows, into) {
       const features = into?.fill(0, refs.length * floats) ?? new Float32Array(rows * floats);

@@ -2,22 +2,22 @@
 // this trainer reads. Nothing depends on the pass, because a fill computes whatever the cache still lacks.
 
 import { chunkCount } from '@thaw/common/features/chunk-count.ts';
-import type { BlockPipeline } from './block-pipeline.ts';
 import { discoverRows } from './discover-rows.ts';
 import type { FeatureSourceOptions } from './feature-options.ts';
 import type { Purpose } from './feature-store.ts';
 import { followingMax } from './input-level.ts';
 import type { Level, SampleRef } from './level.ts';
 import { costsOf } from './level-costs.ts';
+import type { ReadAhead } from './read-ahead.ts';
 import { fitOf } from './store-fit.ts';
 
-/** See Purpose. `joining` is like `training`, in a trainer that nobody waits for yet. */
+/** See Purpose. `joining` is like `training`, but waits for no rows: they are cached as the steps read them. */
 export type FillPurpose = 'reading' | 'training' | 'joining';
 
 export interface CacheFiller {
   /** Computes and caches the missing rows of `refs`, as a progress phase of its own. The first ones have priority. */
   fill(refs: readonly SampleRef[], purpose?: FillPurpose): Promise<void>;
-  /** Reserves the shared store for all samples of the extraction pass. */
+  /** Reserves the shared store for all samples of the extraction pass. The first ones have priority. */
   beginSharing(refs: readonly SampleRef[]): Promise<void>;
   /** The number of samples that share() would store a row of. */
   countUnshared(refs: readonly SampleRef[]): number;
@@ -25,16 +25,14 @@ export interface CacheFiller {
   share(refs: readonly SampleRef[], upcoming: readonly SampleRef[]): Promise<void>;
 }
 
-const copyBytesMax = 32 * 2 ** 20;
-const copyRowsMax = 4096;
-/** Rows of this size are read as fast one by one as in bulk, so training starts at once and copies them as it goes. */
+/** Rows of this size are read as fast one by one as in bulk. Smaller ones are copied in bulk, which saves most requests. */
 const streamedRowBytesMin = 256 * 1024;
 /** Looking for the rows of other processes takes at most this fraction of the time. */
 const discoveryShareMax = 0.02;
 const discoveryPauseMillisecondsMax = 60_000;
 
 /** `target` is the level that the stage reads: its boundary, or the decoded samples. */
-export function cacheFiller(target: Level, pipeline: BlockPipeline, options: FeatureSourceOptions): CacheFiller {
+export function cacheFiller(target: Level, queue: ReadAhead, options: FeatureSourceOptions): CacheFiller {
   const { routes, inputLevel, store, board, blockSize, wait, reserve = store.reserve.bind(store) } = options;
   const laterLevels = [...(routes.at(-1)?.passes ?? []), ...(inputLevel && inputLevel !== target ? [inputLevel] : [])];
   const isMissing = (ref: SampleRef): boolean => store.tierOf(target, ref) === null;
@@ -78,7 +76,7 @@ export function cacheFiller(target: Level, pipeline: BlockPipeline, options: Fea
         missing.slice(start + size, start + size + followingMax),
       ];
       if (start > 0) await discoverAgain(chunk);
-      await pipeline.cache(chunk.filter(isMissing), upcoming.filter(isMissing));
+      await queue.cache(chunk.filter(isMissing), upcoming.filter(isMissing));
       await wait(store.flush());
     }
   };
@@ -88,7 +86,12 @@ export function cacheFiller(target: Level, pipeline: BlockPipeline, options: Fea
       if (refs.some(isMissing)) await discoverRows(refs, options);
       if (purpose === 'reading' && !refs.some(isMissing)) return;
       await reserveFor(refs, purpose === 'reading' ? purpose : 'training');
-      if (purpose === 'joining' || target.rowBytes < streamedRowBytesMin) {
+      const isCopied = target.rowBytes < streamedRowBytesMin;
+      if (purpose === 'joining') {
+        if (isCopied) store.copyInBackground(target, store.promotable(target, refs));
+        return;
+      }
+      if (isCopied) {
         board.enter('loading');
         board.spendOn('features');
         await copyRows(target, store.promotable(target, refs), options);
@@ -113,7 +116,7 @@ export function cacheFiller(target: Level, pipeline: BlockPipeline, options: Fea
           options,
         );
       }
-      await pipeline.cache(unshared(refs), unshared(upcoming, isUncached));
+      await queue.cache(unshared(refs), unshared(upcoming, isUncached));
     },
   };
 }
@@ -131,18 +134,11 @@ async function copyRows(level: Level, refs: readonly SampleRef[], options: Featu
   const { store, counts, board, wait } = options;
   if (refs.length === 0) return;
   const started = performance.now();
-  const size = Math.max(1, Math.min(copyRowsMax, Math.floor(copyBytesMax / level.rowBytes)));
   const left = [...refs];
   const copy = async (): Promise<void> => {
     while (left.length > 0) {
-      const batch = left.splice(0, size);
-      const rows = await wait(store.read(level, batch));
-      store.write(
-        level,
-        batch.flatMap((ref, i) => (rows[i] ? [[ref, rows[i]] as const] : [])),
-      );
+      await wait(store.copySome(level, left));
       board.tick(0);
-      await wait(store.throttle());
       await options.checkCanceled();
     }
   };

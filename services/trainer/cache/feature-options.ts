@@ -4,7 +4,7 @@ import type { ProgressBoard } from '../comms/progress-board.ts';
 import type { BlockLayout } from './block-positions.ts';
 import type { FeatureChoice, FeatureCounts } from './feature-counts.ts';
 import type { FeatureStore } from './feature-store.ts';
-import type { LoadBlock } from './input-level.ts';
+import type { CachedInput, LoadBlock } from './input-level.ts';
 import type { Level, SampleRef } from './level.ts';
 import type { StoreFit } from './store-fit.ts';
 
@@ -36,6 +36,8 @@ export interface FeatureSourceOptions extends BlockLayout {
   /** Set if each view of a training sample is used once. Computing one is then no cache miss. */
   readonly hasFreshViews?: boolean;
   readonly loadBlock: LoadBlock;
+  /** Set if a device takes the decoded samples as they are, which are then the source's rows. */
+  readonly sampleRows?: { readonly rowBytes: number; readonly load: CachedInput['loadRows'] } | undefined;
   /** Number of blocks that load concurrently while a GPU computes; absent on a CPU. */
   readonly blocksAhead?: number | undefined;
   /** Samples that this process has already read. They are preferred for verifying rows from other processes. */

@@ -80,16 +80,16 @@ test('no cache-full message is logged if the features fill the cache exactly', a
   assert.deepEqual(said, []);
 });
 
-test('samples whose features do not fit in the cache are prefetched one training step ahead', async () => {
+test('samples whose features do not fit in the cache are prefetched, and share blocks with those of the next step', async () => {
   const { source, counts, refs, loaded } = aSource(4);
   await source.fill(refs(0, 1, 2, 4, 5, 6));
-  await source.prepare(refs(0, 1, 2), refs(4, 5));
-  assert.deepEqual(loaded, ['0', '1,2', '4,5']);
-  await source.prepare(refs(4, 5), refs(6, 0));
-  assert.deepEqual(loaded, ['0', '1,2', '4,5', '6']);
+  await source.prepare(refs(0, 1, 2), () => refs(4, 5));
+  assert.deepEqual(loaded, ['0', '1,2,4,5']);
+  await source.prepare(refs(4, 5), () => refs(6, 0));
+  assert.deepEqual(loaded, ['0', '1,2,4,5', '6']);
   assert.deepEqual([...source.rows(refs(4, 5), 2).features], [14, 15]);
   await source.prepare(refs(1, 6));
-  assert.deepEqual(loaded.slice(4), ['1,6'], 'another step than announced came');
+  assert.deepEqual(loaded.slice(3), ['1'], 'another step than announced came');
   assert.deepEqual([...source.rows(refs(1, 6), 2).features], [11, 16]);
   assert.equal(counts.misses, 6);
 });
@@ -97,9 +97,9 @@ test('samples whose features do not fit in the cache are prefetched one training
 test("the data loader is told the next step's samples in advance, for prefetching", async () => {
   const { source, refs, loaded, told } = aSource(4);
   await source.fill(refs(0));
-  await source.prepare(refs(1, 2, 4, 5, 6, 7, 8, 9, 10, 11), refs(12, 13, 14, 15, 16));
-  assert.deepEqual(loaded, ['0', '1,2,4,5', '6,7,8,9', '10,11', '12,13,14,15']);
-  assert.deepEqual(told, ['', '6,7,8,9,10,11,12,13,14,15,16', '10,11,12,13,14,15,16', '12,13,14,15,16', '16']);
+  await source.prepare(refs(1, 2, 4, 5, 6, 7, 8, 9, 10, 11), () => refs(12, 13, 14, 15, 16));
+  assert.deepEqual(loaded, ['0', '1,2,4,5', '6,7,8,9', '10,11,12,13', '14,15,16']);
+  assert.deepEqual(told, ['', '6,7,8,9,10,11,12,13,14,15,16', '10,11,12,13,14,15,16', '14,15,16', '']);
   assert.deepEqual([...source.rows(refs(1, 6, 10), 3).features], [11, 16, 20]);
 });
 

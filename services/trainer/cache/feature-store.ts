@@ -1,6 +1,7 @@
 // The tiers of a trainer's feature cache: its memory, its own disk, and the store that all trainers of the job share.
 // A row is written to every tier that has admitted it, and is read from the nearest one that has it.
 
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import type { PackFolder } from '@thaw/common/features/pack-folder.ts';
 import type { Demand, Entry, Level, Row, SampleRef } from './level.ts';
 import type { SampleKeyOf } from './sample-key.ts';
@@ -29,6 +30,12 @@ export type Purpose = 'sharing' | 'training' | 'reading';
 /** The features that the shared store has room for: those of all stages, of the current stage only, or not even those. */
 export type SharedRoom = 'job' | 'stage' | 'none';
 
+/** `shared` is on another machine. */
+export type Tier = 'memory' | 'disk' | 'shared';
+
+const copyBytesMax = 32 * 2 ** 20;
+const copyRowsMax = 4096;
+
 export class FeatureStore {
   readonly memory: MemoryRows;
   /** The persistent tiers, nearest first. */
@@ -36,6 +43,8 @@ export class FeatureStore {
   readonly #parts: StoreTiers;
   #demanded: Record<'current' | 'later', readonly Level[]> = { current: [], later: [] };
   #retained: readonly Level[] = [];
+  /** The rows that the background copy has not reached yet. */
+  #uncopied: SampleRef[] = [];
 
   constructor(parts: StoreTiers) {
     this.memory = parts.memory;
@@ -48,8 +57,8 @@ export class FeatureStore {
     return this.#parts.keyOf?.(ref) ?? '';
   }
 
-  /** The nearest tier with the row; `shared` is on another machine. Corruption is detected only on reading. */
-  tierOf(level: Level, ref: SampleRef): 'memory' | 'disk' | 'shared' | null {
+  /** The nearest tier with the row. Corruption is detected only on reading. */
+  tierOf(level: Level, ref: SampleRef): Tier | null {
     const { local, shared, isSharedLocal } = this.#parts;
     if (this.memory.get(level, ref) !== undefined) return 'memory';
     const sample = this.keyOf(ref);
@@ -61,18 +70,29 @@ export class FeatureStore {
   /** Reads rows in the order of `refs`, and copies them to the other tiers. A missing or corrupt row is undefined. */
   async read(level: Level, refs: readonly SampleRef[]): Promise<(Row | undefined)[]> {
     const found = refs.map((ref) => ({ ref, row: this.memory.get(level, ref) }));
-    for (const tier of this.tiers) {
-      const hits = found.filter(({ ref, row }) => row === undefined && tier.has(level, this.keyOf(ref)));
-      if (hits.length === 0) continue;
-      const rows = await tier.read(
-        level,
-        hits.map(({ ref }) => this.keyOf(ref)),
-      );
+    /** All tiers start at once, because the caller may block this thread before the nearest one answers. */
+    const readFrom = async ([tier, ...farther]: readonly PackTier[], wanted: typeof found): Promise<void> => {
+      if (!tier || wanted.length === 0) return;
+      const byPresence = groupBy(wanted, ({ ref }) => (tier.has(level, this.keyOf(ref)) ? 'hits' : 'others'));
+      const hits = byPresence.get('hits') ?? [];
+      const keys = hits.map(({ ref }) => this.keyOf(ref));
+      const [rows] = await Promise.all([
+        keys.length > 0 ? tier.read(level, keys) : [],
+        readFrom(farther, byPresence.get('others') ?? []),
+      ]);
       for (const [i, hit] of hits.entries()) {
         hit.row = rows[i];
         if (hit.row) this.write(level, [[hit.ref, hit.row]]);
       }
-    }
+      await readFrom(
+        farther,
+        hits.filter(({ row }) => !row),
+      );
+    };
+    await readFrom(
+      this.tiers,
+      found.filter(({ row }) => !row),
+    );
     return found.map(({ row }) => row);
   }
 
@@ -81,6 +101,27 @@ export class FeatureStore {
     for (const tier of this.tiers) {
       for (const [ref, row] of entries) if (row !== 'bad') tier.add(level, this.keyOf(ref), row);
     }
+  }
+
+  /** Removes a batch from the front of `refs`, and copies its cached rows to every tier that has admitted them. */
+  async copySome(level: Level, refs: SampleRef[]): Promise<void> {
+    const batch = refs.splice(0, Math.max(1, Math.min(copyRowsMax, Math.floor(copyBytesMax / level.rowBytes))));
+    const rows = await this.read(level, batch);
+    this.write(
+      level,
+      batch.flatMap((ref, i) => (rows[i] ? [[ref, rows[i]] as const] : [])),
+    );
+    await this.throttle();
+  }
+
+  /** Copies rows until the next call or retain(). An error only ends the copy, because the steps read the same rows. */
+  copyInBackground(level: Level, refs: readonly SampleRef[]): void {
+    const left = [...refs];
+    this.#uncopied = left;
+    const copy = async (): Promise<void> => {
+      while (this.#uncopied === left && left.length > 0) await this.copySome(level, left);
+    };
+    copy().catch(() => undefined);
   }
 
   /**
@@ -139,6 +180,7 @@ export class FeatureStore {
   /** Declares which levels are still needed; all others are evicted from memory. */
   retain(levels: readonly Level[]): void {
     this.#retained = levels;
+    this.#uncopied = [];
     for (const tier of [this.memory, ...this.tiers]) tier.retain(levels);
   }
 

@@ -37,7 +37,7 @@ export interface InputLevelOptions {
 export interface CachedInput {
   readonly loadBlock: LoadBlock;
   /** Reads the rows of a block without joining them. The caller must not change them. */
-  loadRows(refs: readonly SampleRef[]): Promise<readonly Row[]>;
+  loadRows(refs: readonly SampleRef[], following: readonly SampleRef[]): Promise<readonly Row[]>;
 }
 
 /** Wraps a LoadBlock with a read-through cache. */
@@ -74,7 +74,7 @@ export function cachedInput({ level, store, counts, blockSize, loadBlock }: Inpu
       const { whole, rows } = await load(refs, following);
       return whole ?? blockOf(rows);
     },
-    loadRows: async (refs) => (await load(refs, [])).rows,
+    loadRows: async (refs, following) => (await load(refs, following)).rows,
   };
 
   function blockOf(cached: readonly Row[]): InputBlock {

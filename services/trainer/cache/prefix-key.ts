@@ -21,7 +21,7 @@ export interface PrefixKeyInputs {
 /** The key of features at a boundary, hex sha256. `digestOf`: the digest of a weight's current value. */
 export function prefixKey(
   { graph, preprocessing, engineClass, blockSize, rules }: PrefixKeyInputs,
-  { prefix, boundary }: Partition,
+  { prefix, boundary, isHalf }: Partition,
   digestOf: (weight: string) => string,
 ): string {
   const wanted = new Set(prefix);
@@ -33,7 +33,16 @@ export function prefixKey(
     });
   // Most updates of a library change no bits, so versions are left to the verification of other writers' rows.
   const { version: _, ...hardware } = engineClass;
-  return hexDigest({ numericsVersion, layers, boundary, preprocessing, hardware, blockSize, rules });
+  return hexDigest({
+    numericsVersion,
+    layers,
+    boundary,
+    preprocessing,
+    hardware,
+    blockSize,
+    rules,
+    ...(isHalf && { isHalf }),
+  });
 }
 
 /** The key of decoded samples, before they enter a model. `reader` is the sample reader's key. */

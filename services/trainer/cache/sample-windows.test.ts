@@ -56,12 +56,16 @@ test("a video segment's features are cached in fixed-length time windows", async
     asked.push(lists.map((refs) => refs?.map(({ window }) => window?.number).join('')).join(' then '));
   };
   const source = featuresOfWindows(
-    { fill: (refs) => note(refs), share: note, prepare: note } as FeatureSource,
+    {
+      fill: (refs) => note(refs),
+      share: note,
+      prepare: (refs, upcoming) => note(refs, upcoming?.(4)),
+    } as FeatureSource,
     windows,
   );
   await source.fill([sample(2)]);
   await source.share([sample(0), sample(1)], [sample(2)]);
-  await source.prepare([sample(1)], [sample(2)]);
+  await source.prepare([sample(1)], () => [sample(2)]);
   assert.deepEqual(asked, ['01', '012345 then 01', '2345 then 01']);
 });
 

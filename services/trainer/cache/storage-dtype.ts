@@ -1,9 +1,8 @@
-// Converts features to and from their level's storage dtype. Features of a float16 level are rounded as soon as they
+// Converts features to their level's storage dtype. Features of a float16 level are rounded as soon as they
 // are computed, so training sees the same values on cache hits and misses.
 
-import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { float16Max, fromFloat16, toFloat16 } from '@thaw/common/tensors/half-precision.ts';
+import { float16Max, toFloat16 } from '@thaw/common/tensors/half-precision.ts';
 import type { Level } from './level.ts';
 
 export type StoredNumbers = Float32Array | Uint16Array;
@@ -11,16 +10,13 @@ export type StoredNumbers = Float32Array | Uint16Array;
 /** Converts features to the level's dtype. Throws NonFinite if a value overflows float16. */
 export function asStored(features: Float32Array, level: Level | null): StoredNumbers {
   if (!level?.isHalf) return features;
-  const large = features.find((value) => Math.abs(value) > float16Max);
+  let first = 0;
+  while (first < features.length && !(Math.abs(features[first] as number) > float16Max)) first += 1;
+  const large = features[first];
   if (large === undefined) return toFloat16(features);
   throw new ThawError(
     'NonFinite',
     `feature value ${large} at ${level.name} exceeds the float16 maximum of ${float16Max}; ` +
       'set model.features.precision to float32',
   );
-}
-
-/** The bytes of a cached row, converted to float32. */
-export function floatBytesOf(row: Uint8Array, level: Level | null): Uint8Array {
-  return level?.isHalf ? viewBytes(fromFloat16(row)) : row;
 }

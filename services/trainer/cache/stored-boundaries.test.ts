@@ -17,8 +17,8 @@ test('feature computation starts from the deepest layer whose output is cached',
 test("a sample's file is not prefetched if an intermediate layer's output for that sample is cached", async (context) => {
   const { atEarly, atLate, loaded } = (await aMachine(context)).aTrainer();
   await atEarly.fill(0, 1);
-  await atLate.source.prepare(refs(5), refs(0, 6, 1));
-  assert.deepEqual(loaded, ['0,1', '5', '6']);
+  await atLate.source.prepare(refs(5), () => refs(0, 6, 1));
+  assert.deepEqual(loaded, ['0,1', '5,6']);
 });
 
 test('a corrupt cache entry is recomputed and counts as a miss', async (context) => {

@@ -18,7 +18,8 @@ export function featuresOfWindows(source: FeatureSource, { of: windowsOf, count 
     beginSharing: (samples) => source.beginSharing(allOf(samples)),
     countUnshared: (samples) => source.countUnshared(allOf(samples)),
     share: (samples, upcoming) => source.share(allOf(samples), allOf(upcoming)),
-    prepare: (samples, upcoming = []) => source.prepare(allOf(samples), allOf(upcoming)),
+    prepare: (samples, upcoming) =>
+      source.prepare(allOf(samples), upcoming && ((windows) => allOf(upcoming(Math.ceil(windows / count))))),
     rows(samples, rows, into) {
       const windows = samples.map((sample) => windowsOf(sample));
       const all = windows.flat();

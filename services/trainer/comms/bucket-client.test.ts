@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { instantRetries } from '@thaw/common/testing/instant-retries.ts';
 import { serveHttp } from '../../../test/support/loopback-server.ts';
-import { bucketClient, bufferedBytesMax, type Locate, requestsMax } from './bucket-client.ts';
+import { bucketClient, bufferedBytesMax, type Locate, readWeight, requestsMax } from './bucket-client.ts';
 
 const content = '0123456789';
 
@@ -117,13 +117,13 @@ test('a bucket upload that fails with HTTP 503 is retried with the complete body
 
 test('bucket reads and writes share the limits on concurrent requests and buffered bytes', async (context) => {
   for (const [bytes, expected] of [
-    [1, requestsMax],
+    [1, 1 + (requestsMax - 1) / readWeight],
     [bufferedBytesMax / 4, 4],
   ] as const) {
     const client = bucketClient(instantRetries().patience);
     const locate = context.mock.fn(() => new Promise<string>(() => undefined));
     void client.write(locate, new Uint8Array(bytes));
-    for (let i = 0; i < requestsMax; i++) void client.read(locate, { from: 0, to: bytes });
+    for (let i = 0; i < requestsMax / readWeight; i++) void client.read(locate, { from: 0, to: bytes });
     await turn();
     assert.deepEqual([locate.mock.callCount(), client.isBusy()], [expected, true]);
   }

@@ -54,6 +54,8 @@ export interface Download extends WantedRange {
 }
 
 export const requestsMax = 32;
+/** A read of features counts as this share of a request. At a latency of 60 ms, a GPU can need over 50 of them at once. */
+export const readWeight = 1 / 4;
 /** Limits the buffers of reads and writes. A download holds only one chunk at a time. */
 export const bufferedBytesMax = 128 * 2 ** 20;
 const uploadChunkBytes = 2 ** 16;
@@ -64,8 +66,12 @@ export function bucketClient(patience: BucketPatience, timing?: RetryTiming): Bu
   const [withBytes, withRequest] = [semaphore(bufferedBytesMax), semaphore(requestsMax)];
   const transfers = new PendingWork();
 
-  const transfer = (locate: Locate, attempt: (send: Send, progressed: () => void) => Promise<void>): Promise<void> => {
-    const work = withRequest(1, async () => {
+  const transfer = (
+    locate: Locate,
+    attempt: (send: Send, progressed: () => void) => Promise<void>,
+    weight = 1,
+  ): Promise<void> => {
+    const work = withRequest(weight, async () => {
       const first = new URL(await locate(false));
       const [send, shown] = [sender(first, locate), withoutSignature(first)];
       const policy = { shown, patience: () => patience, timing };
@@ -78,10 +84,10 @@ export function bucketClient(patience: BucketPatience, timing?: RetryTiming): Bu
     return transfers.during(work);
   };
 
-  const download: BucketClient['download'] = (locate, { offset, bytes, stamp, write, route }) => {
+  const download = (locate: Locate, { offset, bytes, stamp, write, route }: Download, weight = 1): Promise<void> => {
     let received = 0;
     let firstStamp: string | undefined;
-    return transfer(locate, async (send, progressed) => {
+    const attempt = async (send: Send, progressed: () => void): Promise<void> => {
       const get: SendRequest = async (headers, signal) => {
         const response = await send(() => ({ headers, signal }));
         const etag = response.headers.get('etag');
@@ -99,7 +105,8 @@ export function bucketClient(patience: BucketPatience, timing?: RetryTiming): Bu
         for await (const chunk of streamRange(get, remainderOf({ offset, bytes }, received))) await take(chunk);
       };
       await (route ? route({ direct, received: () => received, write: take }) : direct());
-    });
+    };
+    return transfer(locate, attempt, weight);
   };
 
   return {
@@ -112,7 +119,7 @@ export function bucketClient(patience: BucketPatience, timing?: RetryTiming): Bu
           bytes.set(chunk, length);
           length += chunk.length;
         };
-        await download(locate, { offset: from, bytes: bytes.length, write });
+        await download(locate, { offset: from, bytes: bytes.length, write }, readWeight);
         if (length === bytes.length) return bytes;
         const shown = withoutSignature(new URL(await locate(false)));
         throw new ThawError(

@@ -18,7 +18,7 @@ const activityOf: Readonly<Partial<Record<Phase, Activity>>> = {
 };
 
 /** What the compute thread spends its time on. Only the comms thread knows whether `samples` are downloaded or decoded. */
-const uses = ['idle', 'compute', 'samples', 'cache', 'exchange'] as const;
+const uses = ['idle', 'compute', 'samples', 'cache', 'recomputation', 'exchange'] as const;
 type Use = (typeof uses)[number];
 export type WaitReason = Extract<Use, 'idle' | 'samples' | 'cache'>;
 
@@ -79,6 +79,8 @@ export interface ProgressBoard {
   tick(samples?: number): void;
   /** Counts the time until `work` settles as a wait. Of overlapping waits, the newest counts. */
   waitFor<T>(awaited: WaitReason, work: Promise<T>): Promise<T>;
+  /** Counts `work` as the recomputation of features that the cache lacks. */
+  recomputing(work: () => void): void;
   /** Seconds by use since the first phase, including a wait that is still running. */
   useSeconds(): Readonly<Record<Use, number>>;
   /** While set, phase() is `loading`, in which the coordinator expects no ticks. Compilation can take minutes. */
@@ -110,7 +112,7 @@ export function progressBoard(buffer: SharedArrayBuffer): ProgressBoard {
   const clock = sharedClock(activities, values.subarray(fields.length));
   const useClock = sharedClock(uses, values.subarray(fields.length + clockLength(activities)));
   const phase = (): Phase => (value(at('compiling')) ? 'loading' : current());
-  const waits: WaitReason[] = [];
+  const waits: Use[] = [];
   const updateUse = (): void => useClock.enter(waits.at(-1) ?? useOf[phase()]);
   let interrupted: Activity = 'startup';
   return {
@@ -144,6 +146,16 @@ export function progressBoard(buffer: SharedArrayBuffer): ProgressBoard {
         updateUse();
         if (awaited === 'samples' && current() === 'features')
           values[featureWaitAt] = value(featureWaitAt) + (sharedNow() - started) / 1000;
+      }
+    },
+    recomputing(work) {
+      waits.push('recomputation');
+      updateUse();
+      try {
+        work();
+      } finally {
+        waits.pop();
+        updateUse();
       }
     },
     setCompiling(isCompiling) {

@@ -53,6 +53,7 @@ it("the trainer's time breakdown does not count compilation or a failed cache re
   pass(3);
   await assert.rejects(failing, /gone/);
   board.enter('exchange');
+  board.recomputing(() => pass(2));
   pass(4);
-  assert.deepEqual(spent(), { idle: 7, cache: 3, exchange: 4 });
+  assert.deepEqual(spent(), { idle: 7, cache: 3, recomputation: 2, exchange: 4 });
 });

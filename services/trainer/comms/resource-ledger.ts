@@ -12,13 +12,13 @@ export interface ResourceLedger {
 }
 
 export function resourceLedger(board: Pick<ProgressBoard, 'useSeconds'>): ResourceLedger {
-  const totals = { idle: 0, compute: 0, bucket: 0, decoding: 0, cache: 0, exchange: 0 };
+  const totals = { idle: 0, compute: 0, bucket: 0, decoding: 0, cache: 0, recomputation: 0, exchange: 0 };
   let samplesCause: 'bucket' | 'decoding' = 'decoding';
   const seconds = (): ResourceSeconds => {
     const { samples, ...others } = board.useSeconds();
     // Another thread writes the board concurrently, so a total may briefly appear to decrease.
     totals[samplesCause] += Math.max(0, samples - totals.bucket - totals.decoding);
-    for (const use of ['idle', 'compute', 'cache', 'exchange'] as const)
+    for (const use of ['idle', 'compute', 'cache', 'recomputation', 'exchange'] as const)
       totals[use] = Math.max(totals[use], others[use]);
     return { ...totals };
   };

@@ -56,7 +56,7 @@ export interface Program {
 export function compileStage(options: ProgramOptions): Program {
   const { graph, trainable, statistics = noStatistics } = options;
   const changing = new Set([...trainable, ...statisticsNames(statistics)]);
-  const partition = partitionFor(graph, [...changing]);
+  const partition = partitionFor(graph, [...changing], options.boundary);
   const trainableNames = new Set(trainable);
   const specs = graph.layers.flatMap(({ weights }) => weights).filter(({ name }) => trainableNames.has(name));
   const prefix = compile(graph, partition.prefix, partition.boundary);

@@ -3,9 +3,9 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 
-/** Messages of TensorFlow's allocator, of a failed upload, of the driver, and of cuBLAS and cuDNN. */
+/** Messages of TensorFlow's allocator, of XLA, of a failed upload, of the driver, and of cuBLAS and cuDNN. */
 const outOfMemory =
-  /OOM when allocating .*GPU|failed to allocate (memory|the scratch space)|Dst tensor is not initialized|CUDA_ERROR_OUT_OF_MEMORY|(CUDA|cuda).*out of memory|_STATUS_\w*ALLOC(ATION)?_FAILED/;
+  /OOM when allocating .*GPU|Out of memory while trying to allocate|failed to allocate (memory|the scratch space)|Dst tensor is not initialized|CUDA_ERROR_OUT_OF_MEMORY|(CUDA|cuda).*out of memory|_STATUS_\w*ALLOC(ATION)?_FAILED/;
 
 const otherRemedies =
   'If other processes use the GPU (see nvidia-smi), stop them and resume the run. `thaw plan` estimates GPU memory';

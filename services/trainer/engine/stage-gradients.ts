@@ -9,6 +9,7 @@ import { type Values, weightsOf } from '../model/affine.ts';
 import { dropoutMask, dropoutRate } from '../model/dropout-mask.ts';
 import { execute, type RunOptions } from '../model/execute.ts';
 import { splitBoundary } from './boundary-rows.ts';
+import { checkpointedGradients } from './checkpointed-gradients.ts';
 import { scoredHead } from './chunked-layers.ts';
 import {
   feedLossPositions,
@@ -131,14 +132,13 @@ function compileGradients(
     // A CPU computes all logits at once, because chunks would change the order of the gradient's sums.
     const perToken = trace ? program.learning.perToken : undefined;
     const extraOutputs: tf.Tensor[] = [];
-    const lossOf = (...trainable: tf.Tensor[]): tf.Scalar => {
-      const replaced = new Map(names.map((name, i) => [name, trainable[i] as tf.Tensor]));
+    const runOptions = (replaced: ReadonlyMap<string, tf.Tensor>): RunOptions => {
       const values: Values = (name) => replaced.get(name) ?? value(name);
       const scored =
         perToken &&
         scoredHead(program, rowByRow, perToken.tokens(tf, truth), (...chunk) => perToken.loss(tf, ...chunk));
       const head = headAtPositions(program, lossPositions, scored);
-      const run = {
+      return {
         value: values,
         mask,
         moments: measured.of,
@@ -146,9 +146,8 @@ function compileGradients(
         logitsOf,
         around: trace && isFused ? withFusedBatchNorm(head, program, { trace, measured, values }) : head,
       };
-      const logits = length
-        ? runTrimmed(program, { inputs, length }, run)
-        : (execute(suffix, inputs, run).get(graph.output) as tf.Tensor);
+    };
+    const lossOf = (logits: tf.Tensor): tf.Scalar => {
       const batch = { ...truth, outputs: logits, skeleton: program.outputSpec.skeleton };
       const perSample = perToken?.mean(tf, logits, truth) ?? program.learning.losses(tf, batch, options.loss);
       // Logits are read back only if accuracy needs them, because they are large for language models.
@@ -156,7 +155,25 @@ function compileGradients(
       extraOutputs.push(tf.keep(tf.clone(perSample)), tf.keep(tf.clone(toReadBack)));
       return tf.sum(tf.mul(weights, perSample)) as tf.Scalar;
     };
-    const { grads } = tf.valueAndGrads(lossOf)(names.map(value));
+    const wholePass = (...trainable: tf.Tensor[]): tf.Scalar => {
+      const run = runOptions(new Map(names.map((name, i) => [name, trainable[i] as tf.Tensor])));
+      return lossOf(
+        length
+          ? runTrimmed(program, { inputs, length }, run)
+          : (execute(suffix, inputs, run).get(graph.output) as tf.Tensor),
+      );
+    };
+    const grads =
+      trace && options.checkpoints
+        ? checkpointedGradients({
+            operations: suffix,
+            checkpoints: options.checkpoints,
+            trainable: new Map(names.map((name) => [name, value(name)])),
+            trace,
+            run: (part, input, replaced) => execute(part, new Map([...inputs, ...input]), runOptions(replaced)),
+            lossOf: (outputs) => lossOf(outputs.get(graph.output) as tf.Tensor),
+          })
+        : tf.valueAndGrads(wholePass)(names.map(value)).grads;
     const flat = grads.map((gradient) => tf.reshape(gradient, [-1]));
     return [trace ? paddedRows(flat) : tf.concat(flat), ...extraOutputs, ...measured.take()];
   });

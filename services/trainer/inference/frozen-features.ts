@@ -44,7 +44,7 @@ export async function frozenFeatures(
   });
   const trainable = selectTrainable(graph, stage.select).tensors.map(({ name }) => name);
   const blockSeconds: number[] = [];
-  const options = programOptions(context, { trainable, microBatch: stage.microBatch });
+  const options = programOptions(context, { trainable, microBatch: stage.microBatch }, stage);
   const model = timed(loaded.model, blockTimer(blockSeconds, job.trainers.gpus > 0));
   const program = model.stageProgram(options);
   const counts = noFeatureCounts();

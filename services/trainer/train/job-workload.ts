@@ -12,6 +12,7 @@ import { type FeatureCounts, samplesComputed, takeCounts, takeSavings } from '..
 import type { FeatureStore } from '../cache/feature-store.ts';
 import type { LoadBlock } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
+import type { Upcoming } from '../cache/read-ahead.ts';
 import type { Collective } from '../collective/collective.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import { labelsOf } from '../data/labels.ts';
@@ -52,8 +53,14 @@ export function jobWorkload(parts: JobParts): Workload {
     return { ...parts, ...assignment, runtime, context: runtime.context };
   };
   const written = { bytes: 0 };
+  /** For each open stage, the samples of the epoch after the one that was trained last. */
+  const nextEpochs = new WeakMap<StageRuntime, Upcoming>();
   return {
-    dataOf: (assignment) => epochData(inStage(assignment)),
+    dataOf(assignment) {
+      const data = epochData(inStage(assignment));
+      nextEpochs.set(stages.entered(), data.afterValidation);
+      return data;
+    },
     beginStage: (assignment) => beginStage(inStage(assignment), stages),
     async warmUp(assignment) {
       await fillFeatures(inStage(assignment), 'joining');
@@ -68,7 +75,7 @@ export function jobWorkload(parts: JobParts): Workload {
       if (searchStep === 'scores') return headScorer({ ...work, depths, pause });
       return jobExtractor(work, { chunks, refs: searchRefs(work.context), features: depths.all });
     },
-    evaluate: (work, membership) => evaluate(parts, work, membership),
+    evaluate: (work, membership) => evaluate(parts, work, membership, nextEpochs.get(stages.entered())),
     rankBlocks: (membership, open) => measureBlocks({ ...parts, ...membership, owned: ownedShards(membership), open }),
     featureWork() {
       if (parts.counts.misses > 0) forgetFill(stages.entered());
@@ -81,6 +88,7 @@ async function evaluate(
   { link, context, stages, model, baselines }: JobParts,
   work: Evaluate__Output,
   { generation, rank, revision }: Membership,
+  nextEpoch: Upcoming | undefined,
 ) {
   const runtime = stages.entered();
   const set = work.split as SetName;
@@ -105,6 +113,7 @@ async function evaluate(
       model.device && !views && !videos && set !== 'retention' ? deviceBatchSize(all, blockSize, runtime) : blockSize,
     program,
     features,
+    later: set === 'validation' && !usesTestViews ? nextEpoch : undefined,
     board: link.board,
     checkCanceled: () => checkCanceled(link, revision),
   };

@@ -13,6 +13,7 @@ import type { Collective } from '../collective/collective.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import { openSamples } from '../data/open-samples.ts';
 import { jobWorkload } from './job-workload.ts';
+import { checkGpuMemory } from './probe/memory-check.ts';
 import { runProbe } from './probe/probe.ts';
 import { probeCache } from './probe/probe-cache.ts';
 import { checkRuntime } from './probe/runtime-check.ts';
@@ -61,6 +62,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const { engineClass } = engine;
   if (engineClass.device === 'GPU') link.observe({ kind: 'gpuOpened' });
   if (model.device) model.device.onCompiling = link.board.setCompiling;
+  checkGpuMemory({ context, model }, loaded.reader.rowBytes);
   const cache = probeCache(options.cacheDirectory, engineClass, loaded.reader.key);
   const probeOptions = { model, context, loadBlock, hasFixedPositions: hasFixedPositions(engineClass), cache };
   const probe = await runProbe({ ...probeOptions, tick: () => link.board.tick() });

@@ -194,7 +194,7 @@ test("training is bitwise identical to a single trainer's when a second trainer 
   const straight = resultOf(await first.ask(epoch(0)));
   const prepare = epoch(0);
   assert.deepEqual((await joining.ask({ prepare, generation: pair })).prepared, {});
-  assert.equal(joining.board.get('prepared'), 12, 'it has the features of its shard');
+  assert.equal(joining.board.get('prepared'), 0, 'it joins without computing features');
   const partBytes = 2048;
   first.requestHalt([1]);
   const { halted } = await first.ask(epoch(0, { restoreDigest: sourceState }));
@@ -203,7 +203,10 @@ test("training is bitwise identical to a single trainer's when a second trainer 
   const rest = { ...epoch(0, { firstStep: 2, priorSums: halted.sums, transfer }), generation: pair };
   const reports = await Promise.all([first.ask(rest), joining.ask(rest)]);
   assert.deepEqual(reports.map(resultOf), [straight, straight]);
-  assert.equal(reports[1].features?.computed, 12, 'none of them is computed again');
+  assert.ok(
+    Number(reports[1].features?.computed) <= 12 + prepared.plan.samples.validation,
+    'no sample is computed twice',
+  );
   const stateReceived = [first, joining].map(({ sent }) => sent.filter(({ report }) => report?.stateReceived).length);
   assert.deepEqual(stateReceived, [0, 1]);
   for (const { ask } of [first, joining]) await ask({ finish: { outcome: 'Succeeded', reason: '' } });

@@ -62,7 +62,7 @@ spec:
         - alert: ThawGoodputLow
           expr: >
             sum by (namespace, finetunejob) (
-              rate(thaw_trainer_resource_seconds_total{resource="compute"}[5m])
+              rate(thaw_trainer_resource_seconds_total{resource=~"compute|recomputation"}[5m])
                 or (rate(thaw_trainer_resource_seconds_total{resource="decoding"}[5m])
                     unless on (namespace, finetunejob) thaw_coordinator_engine_info{device="GPU"}))
               / thaw:trainers_active:rate5m < 0.3

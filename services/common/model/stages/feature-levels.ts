@@ -18,6 +18,8 @@ export interface StageCut {
   readonly entersChanged: boolean;
   /** Whether the stage runs another graph than the later stages, and so caches nothing for them. */
   readonly isSeparate: boolean;
+  /** Whether the stage draws new views in every epoch, and so reads nothing from the cache. */
+  readonly isFresh: boolean;
 }
 
 /** The graph that a stage runs. */
@@ -27,7 +29,7 @@ export function stageGraph(graph: Graph, { skipsAdapters }: Pick<ResolvedStage, 
 
 export function stageCuts(
   graph: Graph,
-  stages: readonly Pick<ResolvedStage, 'select' | 'batchNorm' | 'skipsAdapters'>[],
+  stages: readonly Pick<ResolvedStage, 'select' | 'batchNorm' | 'skipsAdapters' | 'boundary' | 'views'>[],
 ): StageCut[] {
   return stages.map((stage) => {
     const { tensors } = selectTrainable(graph, stage.select);
@@ -35,10 +37,11 @@ export function stageCuts(
     const names = new Set([...tensors.map(({ name }) => name), ...statisticsNames(moved)]);
     const trains = graph.layers.filter(({ weights }) => weights.some(({ name }) => names.has(name)));
     return {
-      partition: partitionFor(stageGraph(graph, stage), [...names]),
+      partition: partitionFor(stageGraph(graph, stage), [...names], stage.boundary),
       trained: new Set(trains.map(({ path }) => path)),
       entersChanged: stage.batchNorm === 'adapt',
       isSeparate: stage.skipsAdapters === true,
+      isFresh: stage.views === 'fresh',
     };
   });
 }
@@ -58,7 +61,7 @@ export function isPrefixOf(inner: Partition, outer: Partition): boolean {
 }
 
 export function sameBoundary(a: Partition, b: Partition): boolean {
-  return a.boundary.join() === b.boundary.join();
+  return a.boundary.join() === b.boundary.join() && a.isHalf === b.isHalf;
 }
 
 /** Returns the later stages' boundaries that stage `index` caches along with its own, in stage order. */
@@ -113,18 +116,19 @@ export function isCachedEarlier(cuts: readonly StageCut[], index: number): boole
  * computed from a boundary that stage `index` caches.
  */
 export function needsInputAgain(cuts: readonly StageCut[], index: number): boolean {
-  const current = cuts[index]?.partition;
-  if (!current || !prefixComputes(current)) return true;
-  if (cuts[index]?.isSeparate) return false;
-  const stored = [current, ...upcomingBoundaries(cuts, index)];
-  return cuts
-    .slice(index + 1)
-    .some(
-      ({ partition }, i) =>
-        !stored.some(
-          (level) => isPrefixOf(level, partition) && staysUnchanged(level, cuts, { from: index, to: index + 1 + i }),
-        ),
-    );
+  const { partition: current, isSeparate, isFresh } = cuts[index] as StageCut;
+  // Decoded validation clips alone would only crowd out features.
+  if (isFresh) return false;
+  if (!prefixComputes(current)) return true;
+  const stored = isSeparate ? [] : [current, ...upcomingBoundaries(cuts, index)];
+  const isServed = (partition: Partition, to: number): boolean =>
+    stored.some((level) => leadsTo(level, partition) && staysUnchanged(level, cuts, { from: index, to }));
+  return cuts.some((cut, later) => later > index && !cut.isFresh && !isServed(cut.partition, later));
+}
+
+/** Returns whether the features at `to` can be computed from those at `from`. Rounded features would change them. */
+export function leadsTo(from: Partition, to: Partition): boolean {
+  return from.isHalf ? sameBoundary(from, to) : isPrefixOf(from, to);
 }
 
 /** Returns whether the prefix of stage `index` still has the pretrained weights when the stage trains. */

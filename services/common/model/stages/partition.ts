@@ -7,6 +7,7 @@ import { invariant, ThawError } from '../../errors/thaw-error.ts';
 import type { Layer } from '../../layers/layer.ts';
 import { sizesOf } from '../../layers/layer-config.ts';
 import { kindOf } from '../../layers/layers.ts';
+import type { StageBoundary } from '../../schedule/resolved-stage.ts';
 import { adapterKernels } from '../adapters/adapters.ts';
 import type { Graph, Partition } from '../graph.ts';
 import { standardizationPath } from '../standardization.ts';
@@ -17,10 +18,11 @@ import { cutPointsOf } from './blocks.ts';
  * Partitions the model for a non-empty list of trainable weights. Throws NotSupported if the backward pass reaches a
  * layer without a gradient.
  */
-export function partitionFor(graph: Graph, trainable: readonly string[]): Partition {
+export function partitionFor(graph: Graph, trainable: readonly string[], boundary?: StageBoundary): Partition {
   const names = new Set(trainable);
   invariant(names.size > 0, 'a stage without trainable tensors');
   requireGradients(graph, trainable);
+  if (boundary) return partitionAfter(graph, boundary);
   const suffix = new Set<string>();
   const stored = graph.layers.find(storesFeatures)?.path;
   for (const layer of graph.layers) {
@@ -41,6 +43,12 @@ export function partitionFor(graph: Graph, trainable: readonly string[]): Partit
 export function beforeStoredFeatures(graph: Graph): Partition | null {
   const first = graph.layers.findIndex(storesFeatures);
   return first < 0 ? null : partitionAt(graph, new Set(graph.layers.slice(first).map(({ path }) => path)));
+}
+
+function partitionAfter(graph: Graph, { layer, isHalf }: StageBoundary): Partition {
+  const paths = graph.layers.map(({ path }) => path);
+  invariant(paths.includes(layer), `the cache boundary ${layer} is not in the model`);
+  return { ...partitionAt(graph, new Set(paths.slice(paths.indexOf(layer) + 1))), ...(isHalf && { isHalf }) };
 }
 
 function partitionAt(graph: Graph, suffix: ReadonlySet<string>): Partition {

@@ -58,13 +58,16 @@ export async function describeGpu(
   ].join(', ');
 }
 
-/** Returns a function that reads the memory of the GPU that TensorFlow computes on. */
+/** TensorFlow's allocator leaves up to this much to NVIDIA's libraries (MinSystemMemory in its gpu_device.cc). */
+const systemBytesMax = 1800 * 2 ** 20;
+
+/** Returns a function that reads the memory of TensorFlow's GPU. Only what TensorFlow can allocate counts as free. */
 export function gpuMemoryReader(load: LoadFunctions): () => { freeBytes: number; totalBytes: number } {
   const query = load('libcudart.so.12')('int cudaMemGetInfo(void *free, void *total)');
   return () => {
     const [free, total] = [new BigUint64Array(1), new BigUint64Array(1)];
     query(free, total);
-    return { freeBytes: Number(free[0]), totalBytes: Number(total[0]) };
+    return { freeBytes: Math.max(0, Number(free[0]) - systemBytesMax), totalBytes: Number(total[0]) };
   };
 }
 

@@ -9,7 +9,7 @@ import type { Library, Pointer } from './library.ts';
 
 /** The values of a tfjs tensor. */
 export type TensorValues = Float32Array | Int32Array | Uint8Array;
-export type ElementValues = TensorValues | Uint32Array | Float64Array | BigInt64Array | BigUint64Array;
+export type ElementValues = TensorValues | Uint16Array | Uint32Array | Float64Array | BigInt64Array | BigUint64Array;
 export type ElementType = tf.DataType | KnownType;
 
 export interface TensorSpec {
@@ -36,6 +36,7 @@ const types = {
   int32: { number: 3, array: Int32Array },
   bool: { number: 10, array: Uint8Array },
   uint8: { number: 4, array: Uint8Array },
+  float16: { number: 19, array: Uint16Array },
   uint32: { number: 22, array: Uint32Array },
   float64: { number: 2, array: Float64Array },
   int64: { number: 9, array: BigInt64Array },
@@ -48,7 +49,11 @@ type KnownType = keyof typeof types;
 export type HalfType = Exclude<FloatType, 'F32'>;
 
 /** TF_DataType enum values. */
-export const floatTypeNumbers: Readonly<Record<FloatType, number>> = { F32: types.float32.number, F16: 19, BF16: 14 };
+export const floatTypeNumbers: Readonly<Record<FloatType, number>> = {
+  F32: types.float32.number,
+  F16: types.float16.number,
+  BF16: 14,
+};
 
 export function typeNumber(dtype: ElementType): number {
   return typeOf(dtype).number;

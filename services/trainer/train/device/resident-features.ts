@@ -2,12 +2,13 @@
 // used, and never replaced: every epoch reads all rows once, so replacing one gains nothing. If training needs the
 // memory, all rows are dropped and the budget is halved.
 
-import type { FeatureSource } from '../../cache/feature-source.ts';
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import type { FeatureSource, RowFeatureSource } from '../../cache/feature-source.ts';
 import { refKey, type SampleRef } from '../../cache/level.ts';
 import { type Device, type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
 import type { DeviceCache } from '../../engine/device/device-caches.ts';
 import { deviceKernel } from '../../engine/device/device-kernel.ts';
-import { type BatchSource, reusedBuffer } from '../stage/batch-source.ts';
+import type { BatchSource } from '../stage/batch-source.ts';
 
 /** The share of the device's memory that features may take. */
 const memoryShare = 0.25;
@@ -18,56 +19,63 @@ export interface ResidentOptions {
   readonly device: Device;
   /** The shape of one sample's features: [windows, boundaryFloats]. */
   readonly shape: readonly [number, number];
+  /** Set for float16 features. They are uploaded and kept as they are, and the device converts each batch. */
+  readonly copyHalves?: RowFeatureSource['copyRows'] | undefined;
   /** Called with the number of samples whose rows the source did not have to supply. */
   countHits(samples: number): void;
 }
 
 export function residentFeatures(source: FeatureSource, options: ResidentOptions): BatchSource & { dispose(): void } {
   const { device, shape, countHits } = options;
-  const floats = shape[0] * shape[1];
   const resident = residentRows(source, options);
-  const joining = deviceKernel(device, 'batch', (ops, ...rows) => [ops.concat(rows)]);
-  const batchBuffer = reusedBuffer(Float32Array);
-  let isAllPrepared = true;
+  const isMissing = (ref: SampleRef): boolean => !resident.has(ref);
+  const joining = deviceKernel(device, 'batch', (ops, ...rows) => {
+    const joined = ops.concat(rows);
+    return [joined.dtype === 'float32' ? joined : ops.cast(joined, 'float32')];
+  });
+  const splitting = deviceKernel(device, 'rows', (ops, rows) =>
+    ops.split(ops.reshape(rows, [-1, ...shape]), 0).map((row) => ops.reshape(row, shape)),
+  );
+
+  /** Every upload waits for the device, so rows that will not be kept are uploaded together. */
+  const partsOf = (refs: readonly SampleRef[], present: readonly boolean[], rows: number): DeviceTensor[] => {
+    const streamed = refs.some(isMissing) && !resident.hasRoom() ? refs.filter(isMissing) : [];
+    if (streamed.length === refs.length) return [resident.upload(refs, rows)];
+    // Few distinct lengths need few compiled kernels.
+    const uploaded = streamed.length > 0 ? resident.upload(streamed, 2 ** Math.ceil(Math.log2(streamed.length))) : null;
+    const split = uploaded ? splitting.run(uploaded) : [];
+    const parts = Array.from({ length: rows }, (_, row) => {
+      const own = split[streamed.indexOf(refs[row] as SampleRef)];
+      return own ? device.share(own) : resident.rowOf(present[row] ? refs[row] : undefined);
+    });
+    disposeAll([uploaded, ...split]);
+    return parts;
+  };
+
   return {
     ...source,
-    prepare(refs, upcoming) {
-      isAllPrepared = true;
-      return source.prepare(refs, upcoming);
-    },
-    prepareBatches(refs, upcoming = []) {
-      const isMissing = (ref: SampleRef): boolean => !resident.has(ref);
+    prepareBatches(refs, upcoming) {
       const missing = refs.filter(isMissing);
-      // batch() may then upload all rows at once.
-      const isMostlyMissing = (some: readonly SampleRef[]): boolean => some.filter(isMissing).length > some.length / 2;
-      isAllPrepared = isMostlyMissing(refs);
-      resident.pin(isAllPrepared ? [] : refs);
-      if (!isAllPrepared) countHits(refs.length - missing.length);
-      return source.prepare(
-        isAllPrepared ? refs : missing,
-        isMostlyMissing(upcoming) ? upcoming : upcoming.filter(isMissing),
-      );
+      resident.pin(refs.filter(resident.has));
+      countHits(refs.length - missing.length);
+      return source.prepare(missing, upcoming && ((count) => upcoming(count).filter(isMissing)));
     },
     batch(refs, rows) {
-      const missing = refs.filter((ref) => !resident.has(ref));
-      // Every upload waits for the device, so one batch is faster than many rows.
-      if (isAllPrepared && missing.length > 0 && !resident.hasRoom() && missing.length > refs.length / 2)
-        return source.rows(refs, rows, batchBuffer(rows * floats));
       const present = refs.map((ref) => resident.has(ref) || source.isPresent(ref));
       const assemble = (): DeviceTensor => {
-        const parts = Array.from({ length: rows }, (_, row) => resident.rowOf(present[row] ? refs[row] : undefined));
+        const parts = partsOf(refs, present, rows);
         const [joined] = joining.run(...parts);
         disposeAll(parts);
         return joined;
       };
       return { features: { assemble }, present };
     },
-    dispose: () => disposeAll([joining, resident]),
+    dispose: () => disposeAll([joining, splitting, resident]),
   };
 }
 
-function residentRows(source: FeatureSource, { device, shape }: ResidentOptions) {
-  const rowBytes = Math.max(rowBytesMin, 4 * shape[0] * shape[1]);
+function residentRows(source: FeatureSource, { device, shape, copyHalves }: ResidentOptions) {
+  const rowBytes = Math.max(rowBytesMin, (copyHalves ? 2 : 4) * shape[0] * shape[1]);
   const rows = new Map<string, DeviceTensor>();
   let rowsMax = Math.floor((device.memory().totalBytes * memoryShare) / rowBytes);
   let pinned: readonly SampleRef[] = [];
@@ -83,9 +91,13 @@ function residentRows(source: FeatureSource, { device, shape }: ResidentOptions)
     },
   };
   device.caches.add(cache);
-  const upload = (refs: readonly SampleRef[]): DeviceTensor =>
-    device.write({ dtype: 'float32', shape }, (values) => source.rows(refs, 1, values as Float32Array));
+  const upload = (refs: readonly SampleRef[], length = 1): DeviceTensor =>
+    device.write({ dtype: copyHalves ? 'float16' : 'float32', shape: [length * shape[0], shape[1]] }, (values) =>
+      copyHalves ? copyHalves(refs, viewBytes(values)) : source.rows(refs, length, values as Float32Array),
+    );
   return {
+    /** Uploads prepared rows as one tensor, zero-padded to `length` rows, and does not keep them. */
+    upload,
     has: (ref: SampleRef): boolean => rows.has(refKey(ref)),
     /** Protects rows that the source has not prepared from eviction, in place of those protected before. */
     pin(refs: readonly SampleRef[]): void {

@@ -22,6 +22,7 @@ import { labelsOf } from '../../data/labels.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import type { SearchFeatures } from '../stage/search-features.ts';
 import { firstView } from '../stage/train-refs.ts';
+import { listedFrom } from '../step/reading-order.ts';
 import type { ChunkExtractor } from './extract-chunks.ts';
 
 export interface ScoringWork {
@@ -72,7 +73,7 @@ async function readExamples(
   const size = readBlocks * blockSizeOf(context.graph);
   for (let start = 0; start < refs.length; start += size) {
     const batch = refs.slice(start, start + size);
-    await source.prepare(batch, refs.slice(start + size, start + 2 * size));
+    await source.prepare(batch, listedFrom(refs, start + size));
     link.board.tick(0);
     for (const [i, ref] of batch.entries()) {
       const { features, present } = source.rows([ref], 1);

@@ -49,7 +49,7 @@ export async function jobExtractor(
     fileOf: ({ set, index }) => fileNameOf(columnsOf(manifest, set), index),
     fileSamplesMax: /^(s3|https?):/.test(job.data.source) ? refs.length : localFileShareMax * refs.length,
   });
-  await features.beginSharing(layout.flat());
+  await features.beginSharing(inStoringOrder(refs));
   // Each run has its own order, so that concurrent runs on the same data find each other's chunks in the store.
   const ordered = Array.from(
     hashOrder(chunks, (chunk) => `${runToken} ${chunk}`),
@@ -66,6 +66,17 @@ export async function jobExtractor(
     extract: (chunk, upcoming) => features.share(refsOf(chunk), upcoming.flatMap(refsOf)),
     flush: () => store.flush(),
   };
+}
+
+/**
+ * Orders the samples so that a store that is too small holds an equal share of every shard, and no trainer waits for
+ * another's misses. Multiples of the golden ratio spread evenly over any range. The test set is read once, and comes last.
+ */
+export function inStoringOrder(refs: readonly SampleRef[]): SampleRef[] {
+  return refs
+    .map((ref, i) => ({ ref, priority: Number(ref.set === 'test') + ((i * 0.618_033_988_75) % 1) }))
+    .sort((a, b) => a.priority - b.priority)
+    .map(({ ref }) => ref);
 }
 
 /**

@@ -126,11 +126,11 @@ function stageChecker(
   { refs, input, partitions, bucket }: Unchecked,
 ): (shape: StageShape) => string {
   const featuresOf = prefixFeatures({ model, partitions, input, hasFixedPositions, tick });
-  return ({ trainable, microBatch, statistics }) => {
+  return ({ stage, trainable, microBatch, statistics }) => {
     const hash = createHash('sha256').update(input);
     if (statistics.adapted.length > 0) hash.update(measuredBlock(model, statistics.adapted, input));
     const program = model.stageProgram(
-      programOptions(context, { trainable, microBatch, statistics: statistics.moved }),
+      programOptions(context, { trainable, microBatch, statistics: statistics.moved }, stage),
     );
     try {
       const blockFeatures = featuresOf(program);
@@ -177,6 +177,7 @@ async function cacheKeys(
 interface StageShape {
   /** Stages with the same name open the same program. */
   readonly name: string;
+  readonly stage: ResolvedStage;
   readonly trainable: readonly string[];
   readonly microBatch: number;
   readonly statistics: StageStatistics;
@@ -196,8 +197,9 @@ function shapeOf({ graph }: JobContext, stage: ResolvedStage): StageShape {
     [...trainable].sort(),
     ...measured,
     ...(stage.skipsAdapters ? ['base'] : []),
+    ...[stage.boundary, stage.checkpoints].filter(Boolean),
   ]);
-  return { name, trainable, microBatch, statistics };
+  return { name, stage, trainable, microBatch, statistics };
 }
 
 /** Measures one block's batch statistics, for a stage that adapts them. */

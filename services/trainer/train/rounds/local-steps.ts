@@ -9,6 +9,7 @@ import { invalidStatistics } from '../state/batch-statistics.ts';
 import type { RoundOutcome } from '../step/epoch-work.ts';
 import { isSkipped, nonFiniteParts } from '../step/non-finite.ts';
 import type { RoundObserver } from '../step/observe-step.ts';
+import { samplesAfter } from '../step/reading-order.ts';
 import type { RunningEpoch } from '../step/running-epoch.ts';
 import type { Replica } from './replica.ts';
 import { readTotals, ShardTotals } from './round-totals.ts';
@@ -47,7 +48,7 @@ export async function trainRound(epoch: RunningEpoch, round: Round, observer: Ro
 
 /** Takes one shard's steps: batch, backward pass, update. The next batch is built while a GPU computes. */
 async function trainShard({ epoch, round, replica, observer }: RunningRound, shard: number) {
-  const batchAt = shardBatches(epoch, round, shard);
+  const batchAt = shardBatches(epoch, shard);
   const totals = new ShardTotals(round);
   replica.beginShard();
   let next = await batchAt(round.first);
@@ -70,21 +71,16 @@ async function trainShard({ epoch, round, replica, observer }: RunningRound, sha
   return totals.contribution(shard, totals.count > 0 ? replica.endShard(shard) : new BigInt64Array(length));
 }
 
-/** Returns a function that builds the shard's micro-batch of a step, and starts to load the one after it. */
-function shardBatches(epoch: RunningEpoch, round: Round, shard: number): (step: number) => Promise<ShardWork> {
-  const { shards, directive, link, revision } = epoch;
+/** Returns a function that builds the shard's micro-batch of a step. */
+function shardBatches(epoch: RunningEpoch, shard: number): (step: number) => Promise<ShardWork> {
+  const { link, revision } = epoch;
   const batches = epoch.batchesOf([shard]);
-  const following = shards[shards.indexOf(shard) + 1];
-  const afterRound = () => {
-    if (following !== undefined) return epoch.batchesOf([following]).cached(round.first);
-    return round.last < directive.lastStep ? epoch.batchesOf(shards.slice(0, 1)).cached(round.last + 1) : [];
-  };
   return async (step) => {
     epoch.enter('features');
     // A round can take minutes, in which signals and the coordinator's messages must still arrive.
     await epoch.turn();
     link.check(revision);
-    await batches.prepare(step, step < round.last ? batches.cached(step + 1) : afterRound());
+    await batches.prepare(step, samplesAfter(epoch, { step, shard }));
     epoch.enter('compute');
     return batches.make(step, shard);
   };

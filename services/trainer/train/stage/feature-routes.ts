@@ -1,7 +1,7 @@
 // Builds the routes by which a stage's features are computed: from the samples, or from an earlier cached boundary.
 
 import type { Partition } from '@thaw/common/model/graph.ts';
-import { isPrefixOf, sameBoundary } from '@thaw/common/model/stages/feature-levels.ts';
+import { isPrefixOf, leadsTo, sameBoundary } from '@thaw/common/model/stages/feature-levels.ts';
 import type { Route } from '../../cache/feature-options.ts';
 import type { Level } from '../../cache/level.ts';
 import type { EngineModel, PrefixProgram, StageProgram } from '../../engine/engine.ts';
@@ -30,7 +30,7 @@ interface RouteOptions {
 export function routesTo(program: RouteEnd, { model, blockSize, levels, toCome }: RouteOptions) {
   const { partition } = program;
   const intermediate = levels
-    .filter((other) => !sameBoundary(other.partition, partition) && isPrefixOf(other.partition, partition))
+    .filter((other) => !sameBoundary(other.partition, partition) && leadsTo(other.partition, partition))
     .sort((a, b) => b.partition.prefix.length - a.partition.prefix.length);
   const opened: PrefixProgram[] = [];
   const route = (from: LevelOf | null): Route | null => {
@@ -67,11 +67,11 @@ interface RouteParts extends Pick<RouteOptions, 'model' | 'blockSize'> {
 function openRoute({ program, model, blockSize, from, passed, opened }: RouteParts): Route | null {
   const { partition } = program;
   const start = from?.partition ?? null;
-  const leadsTo = (...targets: Partition[]): boolean => model.canPass({ from: start, targets });
-  if (!leadsTo(partition)) return null;
+  const canPass = (...targets: Partition[]): boolean => model.canPass({ from: start, targets });
+  if (!canPass(partition)) return null;
   const passes: LevelOf[] = [];
   for (const one of passed) {
-    if (leadsTo(partition, ...[...passes, one].map((other) => other.partition))) passes.push(one);
+    if (canPass(partition, ...[...passes, one].map((other) => other.partition))) passes.push(one);
   }
   const targets = [partition, ...passes.map((one) => one.partition)];
   let pass: PrefixProgram | null = null;

@@ -20,9 +20,7 @@ export interface SearchFeatures {
   at(depth: number): FeatureSource;
 }
 
-export interface SearchOptions
-  extends JobModel,
-    Omit<FeatureSourceOptions, 'level' | 'boundaryFloats' | 'routes' | 'inputLevel'> {
+export interface SearchOptions extends JobModel, Omit<FeatureSourceOptions, 'level' | 'boundaryFloats' | 'routes'> {
   readonly levelOf: (graph: Graph, partition: Partition) => Level;
 }
 
@@ -35,20 +33,19 @@ interface Depth {
 }
 
 export function searchFeatures(options: SearchOptions): SearchFeatures {
-  const { context, store, blockSize, levelOf } = options;
+  const { context, store, blockSize, levelOf, inputLevel } = options;
   const depths = (context.job.model.search?.cuts ?? []).map((cut): Depth => {
     const graph = withoutAdapters(chosenModel(context, { cut, pooling: 'mean' }).graph);
     const stored = boundaryAt(graph, graph.layers.find(storesFeatures)?.path as string);
     return { cut, model: options.model.onGraph(graph), stored, level: levelOf(graph, stored) };
   });
-  store.retain(depths.map(({ level }) => level));
+  store.retain([...depths.map(({ level }) => level), ...(inputLevel ? [inputLevel] : [])]);
   const sourceOf = (deepest: Depth, ...shallower: Depth[]): FeatureSource =>
     featureSource({
       ...options,
       level: deepest.level,
       boundaryFloats: deepest.stored.boundaryFloats,
       routes: [routeThrough(deepest, shallower, blockSize)],
-      inputLevel: null,
     });
   return { all: sourceOf(...(depths as [Depth])), at: (depth) => sourceOf(depths[depth] as Depth) };
 }

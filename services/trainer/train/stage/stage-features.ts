@@ -8,6 +8,7 @@ import {
   boundariesOfOtherJobs,
   needsInputAgain,
   prefixComputes,
+  type StageCut,
   sameBoundary,
   stageCuts,
   upcomingBoundaries,
@@ -82,6 +83,8 @@ export interface StageFeaturesFactory {
 export interface StagePosition {
   readonly index: number;
   readonly stages: readonly ResolvedStage[];
+  /** The model with the layers of all stages, if this stage runs without some of them. */
+  readonly graph?: Graph;
 }
 
 export interface StagePrograms {
@@ -136,11 +139,22 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
   return {
     openSearch(callbacks) {
       const levelOf = (of: Graph, partition: Partition): Level => (levelsAt(of, [partition])[0] as LevelOf).level;
-      return searchFeatures({ ...options, ...callbacks, blockSize, positionOf, readBefore, loadBlock, levelOf });
+      const inputLevel = needsInputAgain(cutsOf(graph, job.stages), 0) ? input : null;
+      return searchFeatures({
+        ...options,
+        ...callbacks,
+        blockSize,
+        positionOf,
+        readBefore,
+        loadBlock,
+        levelOf,
+        inputLevel,
+      });
     },
     open(position, { model = options.model, program, previousTask }, callbacks) {
       const { graph } = model;
-      const { known, toCome, cachesInput } = relatedBoundaries({ job, graph }, position, program.partition);
+      const { known, toCome } = relatedBoundaries({ job, graph }, position, program.partition);
+      const cachesInput = needsInputAgain(cutsOf(position.graph ?? graph, position.stages), position.index);
       const levels = levelsAt(graph, known);
       const [previousTaskLevel] =
         previousTask && context.previousGraph ? levelsAt(context.previousGraph, [previousTask.partition]) : [];
@@ -156,18 +170,19 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
         bucketSources(shared, { partition: program.partition, levels, toCome, lengthOf, positionsIn });
       const retained = [...levels, ...(previousTaskLevel ? [previousTaskLevel] : [])].map((one) => one.level);
       store.retain([...retained, ...(buckets?.levels ?? []), input]);
-      const source =
-        buckets?.source ??
-        featureSource({
-          ...shared,
-          blockSize,
-          // Without frozen layers nothing is computed, so positions do not matter.
-          positionOf: level ? positionOf : undefined,
-          level,
-          boundaryFloats: program.partition.boundaryFloats,
-          routes: opened.routes,
-          inputLevel: cachesInput ? input : null,
-        });
+      const { device } = model;
+      const takesSamples = Boolean(device) && !level && !windows;
+      const rows = featureSource({
+        ...shared,
+        blockSize,
+        // Without frozen layers nothing is computed, so positions do not matter.
+        positionOf: level ? positionOf : undefined,
+        level,
+        boundaryFloats: program.partition.boundaryFloats,
+        routes: opened.routes,
+        inputLevel: cachesInput ? input : null,
+        sampleRows: takesSamples ? { rowBytes: reader.rowBytes, load: loadRows } : undefined,
+      });
       // The previous task's features always start from the samples, because the stage's boundaries belong to another
       // graph.
       const previousTaskSource = (one: StageProgram): FeatureSource =>
@@ -182,15 +197,14 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
           routes: [{ from: null, passes: [], start: one.startFeatures }],
           inputLevel: null,
         });
-      const onCpu = windows ? featuresOfWindows(source, windows) : source;
-      const { device } = model;
+      const onCpu = windows ? featuresOfWindows(rows, windows) : (buckets?.source ?? rows);
       const shape = [windowsOfSample(graph), program.partition.boundaryFloats] as const;
       const countHits = (samples: number): void => addMemoryHits(options.counts, level as Level, samples * shape[0]);
-      const resident = device && level && residentFeatures(onCpu, { device, shape, countHits });
-      const takesSamples = Boolean(device) && !level && !windows;
-      const sampleOptions = { ...options, program, loadRows, blockSize, rowBytes: reader.rowBytes };
+      const copyHalves = level?.isHalf && onCpu === rows ? rows.copyRows : undefined;
+      const resident = device && level && residentFeatures(onCpu, { device, shape, countHits, copyHalves });
+      const sampleOptions = { program, blockSize, rowBytes: reader.rowBytes };
       return {
-        source: takesSamples ? sampleBatches(source, sampleOptions) : (resident ?? onCpu),
+        source: takesSamples ? sampleBatches(rows, sampleOptions) : (resident ?? onCpu),
         takesSamples,
         previousTask: previousTask && previousTaskSource(previousTask),
         loadBlock,
@@ -209,19 +223,23 @@ function onSameGraph({ index, stages }: StagePosition): StagePosition {
 /** The boundaries whose cached features a stage can start from, and those that it caches for later stages and jobs. */
 function relatedBoundaries({ job, graph }: Pick<JobContext, 'job' | 'graph'>, position: StagePosition, own: Partition) {
   const { index, stages } = onSameGraph(position);
-  // Until blocks are ranked, assume that a stage trains all of them, so no speculative boundary is cached.
-  const cuts = stageCuts(
+  const cuts = cutsOf(graph, stages);
+  const ofOtherJobs = boundariesOfOtherJobs(graph, own, job.trainers.cache?.alsoFor ?? []);
+  // A sweep's earlier trial, or a job with older defaults, may have cached the same boundary in float32.
+  const { isHalf: _, ...unrounded } = own;
+  const finer = beforeStoredFeatures(graph);
+  return {
+    known: distinct([...cuts.map(({ partition }) => partition), unrounded, ...ofOtherJobs, ...(finer ? [finer] : [])]),
+    toCome: [...upcomingBoundaries(cuts, index), ...ofOtherJobs],
+  };
+}
+
+/** Until blocks are ranked, a stage is assumed to train all of them, so that no speculative boundary is cached. */
+function cutsOf(graph: Graph, stages: readonly ResolvedStage[]): StageCut[] {
+  return stageCuts(
     graph,
     stages.map((stage) => withEveryBlock(stage, graph)),
   );
-  const ofOtherJobs = boundariesOfOtherJobs(graph, own, job.trainers.cache?.alsoFor ?? []);
-  const finer = beforeStoredFeatures(graph);
-  return {
-    known: distinct([...cuts.map(({ partition }) => partition), ...ofOtherJobs, ...(finer ? [finer] : [])]),
-    toCome: [...upcomingBoundaries(cuts, index), ...ofOtherJobs],
-    // Decoded validation clips would crowd out features that cost far more to compute.
-    cachesInput: stages[index]?.views !== 'fresh' && needsInputAgain(cuts, index),
-  };
 }
 
 function distinct(partitions: readonly Partition[]): Partition[] {

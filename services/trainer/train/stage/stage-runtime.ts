@@ -246,14 +246,16 @@ function openStage(options: StagesOptions, entry: StageEntry): Current {
   holdStatistics(state, statisticsNames(statistics.moved), context.source);
   const trainable = tensors.map(({ name }) => name);
   const { microBatch } = stage;
-  const program = model.stageProgram(programOptions(context, { trainable, microBatch, statistics: statistics.moved }));
+  const program = model.stageProgram(
+    programOptions(context, { trainable, microBatch, statistics: statistics.moved }, stage),
+  );
   const onFull = (fit: StoreFit): void => options.log.warn({ stage: stage.name, ...fit }, fitText(fit));
   const changing = [...trainable, ...statisticsNames(statistics.moved)];
   const previousTask = context.previousGraph
     ? openPreviousTask(options, context.previousGraph, { stage, changing })
     : null;
   const features = options.features.open(
-    { index, stages },
+    { index, stages, graph: options.context.graph },
     { model, program, previousTask },
     { checkCanceled, onFull },
   );
@@ -369,7 +371,9 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
   };
 }
 
-function openStep({ context, model, index, stage, statistics, program, state }: RuntimeParts): TrainingStep {
+type StepParts = Pick<RuntimeParts, 'context' | 'model' | 'index' | 'stage' | 'statistics' | 'program' | 'state'>;
+
+export function openStep({ context, model, index, stage, statistics, program, state }: StepParts): TrainingStep {
   const { microBatch } = stage;
   const shards = context.shards.length;
   const options = {

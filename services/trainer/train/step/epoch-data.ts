@@ -1,4 +1,5 @@
-// The data of a member's epoch. The feature cache is filled before training, as a phase of its own.
+// The data of a member's epoch. The feature cache is filled when a stage starts, as a phase of its own. Later, the other
+// members would wait for that, so rows are cached as the steps read them.
 
 import { viewOf } from '@thaw/common/data/epoch-order.ts';
 import { assignParts, evaluationPartCount, evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
@@ -6,23 +7,59 @@ import { sumOf } from '@thaw/common/data/sum.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { FillPurpose } from '../../cache/cache-filler.ts';
 import type { SampleRef } from '../../cache/level.ts';
+import type { Upcoming } from '../../cache/read-ahead.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import type { StageRuntime } from '../stage/stage-runtime.ts';
 import { rowsNewIn, trainRefs } from '../stage/train-refs.ts';
-import { epochBatches } from './epoch-batches.ts';
+import { type EpochBatches, epochBatches } from './epoch-batches.ts';
 import { type Assignment, type EpochData, ownedShards } from './epoch-work.ts';
+import { listedFrom, samplesAfter } from './reading-order.ts';
 
 export interface FillWork extends Assignment {
   readonly context: JobContext;
   readonly runtime: StageRuntime;
 }
 
-export function epochData(work: FillWork): EpochData {
-  return { fill: () => fillFeatures(work), batchesOf: (shards) => epochBatches(work, shards) };
+export function epochData(work: FillWork): EpochData & { readonly afterValidation: Upcoming } {
+  const afterValidation = nextEpoch(work);
+  let validation: SampleRef[] | undefined;
+  return {
+    fill: () => fillFeatures(work),
+    batchesOf: keptBatches(work),
+    afterEpoch(count) {
+      validation ??= validationRefs(work);
+      return listedFrom(validation, 0, afterValidation)(count);
+    },
+    afterValidation,
+  };
 }
 
-/** The generation for which a stage has cached all that it will read. Checking a large cache again takes seconds. */
-const filledFor = new WeakMap<StageRuntime, number>();
+/** Batches shuffle their shards when they are created, so they are kept for the epoch. */
+function keptBatches(work: FillWork): EpochData['batchesOf'] {
+  const kept = new Map<string, EpochBatches>();
+  return (shards) => {
+    const batches = kept.get(shards.join()) ?? epochBatches(work, shards);
+    kept.set(shards.join(), batches);
+    return batches;
+  };
+}
+
+/** The samples of the stage's next epoch, if it has one. */
+function nextEpoch(work: FillWork): Upcoming {
+  const { directive: current, runtime } = work;
+  const firstStep = current.lastStep + 1;
+  const lastStep = Math.min(firstStep + runtime.stepsPerEpoch, current.stageFirstStep + runtime.stageSteps) - 1;
+  const directive = { ...current, epoch: current.epoch + 1, epochFirstStep: firstStep, firstStep, lastStep };
+  return samplesAfter({
+    directive,
+    runtime,
+    shards: ownedShards(work),
+    batchesOf: keptBatches({ ...work, directive }),
+  });
+}
+
+/** The shards and rank for which a stage has cached all that it will read. Checking a large cache again takes seconds. */
+const filledFor = new WeakMap<StageRuntime, string>();
 
 /** Makes the next epoch fill the cache again, because rows have been missing. */
 export function forgetFill(runtime: StageRuntime): void {
@@ -30,15 +67,20 @@ export function forgetFill(runtime: StageRuntime): void {
 }
 
 /** Caches the features that this member will read in the stage, up to the cache's budget. */
-export async function fillFeatures(work: FillWork, purpose: FillPurpose = 'training'): Promise<void> {
-  const { context, runtime, generation } = work;
-  if (filledFor.get(runtime) === generation.number) return;
+export async function fillFeatures(work: FillWork, purpose = purposeOf(work)): Promise<void> {
+  const { context, runtime, generation, rank } = work;
   const shards = ownedShards(work);
+  const ownership = `${shards} as ${rank} of ${generation.members.length}`;
+  if (filledFor.get(runtime) === ownership) return;
   const rows = Uint32Array.from(cachedRows(work, shards));
   const [epochRefs = [], ...otherViewRefs] = viewRefs(work, rows);
   await runtime.features.fill([...epochRefs, ...validationRefs(work), ...otherViewRefs.flat()], purpose);
   const isComplete = rows.length === sumOf(shards.map((shard) => context.shards[shard]?.length ?? 0));
-  if (isComplete && purpose === 'training') filledFor.set(runtime, generation.number);
+  if (isComplete) filledFor.set(runtime, ownership);
+}
+
+function purposeOf({ directive, generation }: FillWork): FillPurpose {
+  return directive.firstStep === directive.stageFirstStep || generation.members.length === 1 ? 'training' : 'joining';
 }
 
 /** The training samples of some shards that the epoch reads from the cache. Those of its remaining steps come first. */

@@ -3,6 +3,7 @@
 import type { Round } from '@thaw/common/schedule/rounds.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
+import type { Upcoming } from '../../cache/read-ahead.ts';
 import type { Collective, Generation, StepResult } from '../../collective/collective.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { Checkpoints, StepDone } from '../checkpoints/checkpoints.ts';
@@ -32,6 +33,8 @@ export interface EpochData {
   /** Computes the features that the epoch will read and the cache lacks. */
   fill(): Promise<void>;
   batchesOf(shards: readonly number[]): EpochBatches;
+  /** The samples that this member is likely to read after the epoch. */
+  readonly afterEpoch?: Upcoming;
 }
 
 export interface EpochWork extends Assignment {

@@ -10,6 +10,7 @@ import { addRound, requireSamples } from './epoch-sums.ts';
 import type { EpochWork, RoundOutcome } from './epoch-work.ts';
 import { isSkipped, nonFiniteParts } from './non-finite.ts';
 import { roundObserver } from './observe-step.ts';
+import { samplesAfter } from './reading-order.ts';
 import { type RunningEpoch, startEpoch } from './running-epoch.ts';
 import type { StepClock } from './step-clock.ts';
 import type { ComputedShard } from './training-step.ts';
@@ -72,8 +73,7 @@ async function computeGradients(epoch: RunningEpoch, step: number): Promise<Comp
   gradients.begin(directive.stage, step, shards);
   const missing = shards.filter((shard) => gradients.found(shard) === null);
   epoch.enter('features');
-  const upcoming = step < directive.lastStep ? batches.cached(step + 1) : [];
-  await epoch.batchesOf(missing).prepare(step, upcoming);
+  await epoch.batchesOf(missing).prepare(step, samplesAfter(epoch, { step, shard: Math.max(...shards) }));
   for (const shard of missing) {
     link.check(epoch.revision);
     epoch.enter('compute');

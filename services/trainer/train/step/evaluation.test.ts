@@ -253,16 +253,26 @@ for (const [kind, schema] of Object.entries(classLosses)) {
   });
 }
 
-test('evaluation prefetches the next batch and checks for cancellation after each batch', async () => {
+test('evaluation reads ahead across its parts and beyond them, and checks for cancellation after each batch', async () => {
   const did: string[] = [];
   const named = (refs: readonly SampleRef[]) => refs.map(({ index }) => index).join();
   const features = {
     fill: async (refs: readonly SampleRef[]) => void did.push(`fill ${named(refs)}`),
-    prepare: async (...both: SampleRef[][]) => void did.push(both.map(named).join(' then ')),
+    prepare: async (refs: SampleRef[], upcoming: (count: number) => SampleRef[]) =>
+      void did.push(`${named(refs)} then ${named(upcoming(3))}`),
     rows: () => ({ present: [false, false] }),
   };
   const program = { counting: () => ({ counts: () => ({}) }), evaluate: () => ({ outputs: [] }) };
-  const options = { set: 'test', parts: new Map([[0, [1, 2, 3, 4, 5]]]), labels: () => [0], blockSize: 2 };
+  const options = {
+    set: 'test',
+    parts: new Map([
+      [1, [3, 4, 5]],
+      [0, [1, 2]],
+    ]),
+    later: () => [{ index: 9 }],
+    labels: () => [0],
+    blockSize: 2,
+  };
   const checkCanceled = async () => void did.push('check');
   await evaluateParts({
     ...options,
@@ -271,5 +281,5 @@ test('evaluation prefetches the next batch and checks for cancellation after eac
     checkCanceled,
     board: progressBoard(newBoardBuffer()),
   } as never);
-  assert.deepEqual(did, ['fill 1,2,3,4,5', '1,2 then 3,4', 'check', '3,4 then 5', 'check', '5 then ', 'check']);
+  assert.deepEqual(did, ['fill 1,2,3,4,5', '1,2 then 3,4,5', 'check', '3,4 then 5,9', 'check', '5 then 9', 'check']);
 });

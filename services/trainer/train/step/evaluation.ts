@@ -15,10 +15,12 @@ import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import { framedRef, type SampleRef } from '../../cache/level.ts';
+import type { Upcoming } from '../../cache/read-ahead.ts';
 import type { ProgressBoard } from '../../comms/progress-board.ts';
 import type { Evaluated, StageProgram } from '../../engine/engine.ts';
 import { predictWindows } from '../../engine/sliding-windows.ts';
 import { type BatchSource, batchOf, prepareBatches } from '../stage/batch-source.ts';
+import { listedFrom } from './reading-order.ts';
 
 /**
  * Maximum loss of one sample. A larger loss indicates divergence, and could not be summed exactly over a large split.
@@ -44,6 +46,8 @@ export interface EvaluationOptions extends Pick<EvaluationRequest, 'isForThresho
   readonly blockSize: number;
   readonly program: StageProgram;
   readonly features: BatchSource;
+  /** The samples that are read after the evaluation. */
+  readonly later?: Upcoming | undefined;
   readonly board: ProgressBoard;
   readonly checkCanceled: () => Promise<void>;
 }
@@ -65,10 +69,23 @@ export async function evaluateParts(options: EvaluationOptions): Promise<Evaluat
   const jackknife = options.needsJackknife
     ? jackknifeTally(options, () => program.counting({ temperatures: [], samples, isTest: false, isByVideo }))
     : null;
-  await options.features.fill(inViews(refsOf(set, [...options.parts.values()].flat()), options.views));
+  const sorted = [...options.parts].sort(([a], [b]) => a - b);
+  const order = inViews(
+    refsOf(
+      set,
+      sorted.flatMap(([, rows]) => rows),
+    ),
+    options.views,
+  );
+  let position = 0;
+  const advance = (rows: number): Upcoming => {
+    position += rows;
+    return listedFrom(order, position, options.later);
+  };
+  await options.features.fill(order);
   options.board.enter('evaluate', total);
-  for (const [part, rows] of [...options.parts].sort(([a], [b]) => a - b)) {
-    parts.push(await evaluatePart({ part, rows, counting, jackknife }, options));
+  for (const [part, rows] of sorted) {
+    parts.push(await evaluatePart({ part, rows, counting, jackknife, advance }, options));
   }
   return { parts, counts: counting.counts(), ...(jackknife && { jackknife: jackknife.totals() }) };
 }
@@ -87,10 +104,12 @@ interface Part {
   readonly rows: readonly number[];
   readonly counting: Accumulator;
   readonly jackknife: JackknifeTally | null;
+  /** Moves on by a number of rows, and returns the samples after them. */
+  advance(rows: number): Upcoming;
 }
 
 async function evaluatePart(
-  { part, rows, counting, jackknife }: Part,
+  { part, rows, counting, jackknife, advance }: Part,
   options: EvaluationOptions,
 ): Promise<EvaluatedPart__Output> {
   const { blockSize, labels, set } = options;
@@ -98,7 +117,7 @@ async function evaluatePart(
   let [count, badSamples] = [0, 0];
   for (let start = 0; start < rows.length; start += blockSize) {
     const refs = refsOf(set, rows.slice(start, start + blockSize));
-    const upcoming = refsOf(set, rows.slice(start + blockSize, start + 2 * blockSize));
+    const upcoming = advance(refs.length * framingsOf(options.views).length);
     const sampleLabels = labels(refs);
     const truths = Array.from(
       { length: blockSize },
@@ -155,8 +174,7 @@ async function predictVideo(
 
 interface Block {
   readonly refs: readonly SampleRef[];
-  /** The samples of the next block. */
-  readonly upcoming: readonly SampleRef[];
+  readonly upcoming: Upcoming;
   /** A label for each row of the block, including padding rows. */
   readonly truths: LabelColumn;
 }
@@ -168,11 +186,10 @@ async function evaluateBlock(
 ): Promise<Evaluated & { readonly present: readonly boolean[] }> {
   const framings = framingsOf(views);
   const blocks = framings.map((framing) => refs.map((ref) => framedRef(ref, framing)));
-  const following = upcoming.map((ref) => framedRef(ref, framings[0]));
   const viewOutputs: Float32Array[] = [];
   let present = refs.map(() => true);
   for (const [view, block] of blocks.entries()) {
-    await prepareBatches(source, block, blocks[view + 1] ?? following);
+    await prepareBatches(source, block, listedFrom(blocks.slice(view + 1).flat(), 0, upcoming));
     const rows = batchOf(source, block, blockSize);
     if (!views) return { ...program.evaluate(rows.features, truths), present: rows.present };
     viewOutputs.push(program.outputs(rows.features));

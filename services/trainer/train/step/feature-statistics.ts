@@ -17,6 +17,7 @@ import { labelsOf } from '../../data/labels.ts';
 import { firstView, trainRefs } from '../stage/train-refs.ts';
 import { type FillWork, fillFeatures } from './epoch-data.ts';
 import { type EpochWork, ownedShards } from './epoch-work.ts';
+import { listedFrom } from './reading-order.ts';
 
 export interface MeasureWork extends FillWork, Pick<EpochWork, 'collective' | 'link'> {}
 
@@ -75,7 +76,7 @@ async function sumShard(work: MeasureWork, layer: Layer, shard: number): Promise
   const sums = new Float64Array(2 * width + 1);
   for (let start = 0; start < refs.length; start += blockSize) {
     const block = refs.slice(start, start + blockSize);
-    await runtime.features.prepare(block);
+    await runtime.features.prepare(block, listedFrom(refs, start + blockSize));
     link.check(revision);
     link.board.tick();
     const labels = labelsOf(context, block);

@@ -4,14 +4,12 @@
 import { learningRateAt } from '@thaw/common/schedule/learning-rate.ts';
 import { localStepsOf, type Round, roundsPerEpoch } from '@thaw/common/schedule/rounds.ts';
 import type { StepContribution, StepResult } from '../../collective/collective.ts';
-import type { EpochBatches } from './epoch-batches.ts';
-import { type EpochWork, ownedShards } from './epoch-work.ts';
+import { type EpochData, type EpochWork, ownedShards } from './epoch-work.ts';
 import { type StepClock, stepClock } from './step-clock.ts';
 
-export interface RunningEpoch extends EpochWork {
+export interface RunningEpoch extends EpochWork, Omit<EpochData, 'fill'> {
   /** The shards that this member computes. */
   readonly shards: readonly number[];
-  batchesOf(shards: readonly number[]): EpochBatches;
   readonly clock: StepClock;
   /** Starts a part of a step, on the clock and on the progress board. */
   enter(part: 'features' | 'compute' | 'exchange' | 'apply'): void;
@@ -29,7 +27,6 @@ export async function startEpoch(work: EpochWork): Promise<RunningEpoch> {
   await data.fill();
   clock.lap();
   const shards = ownedShards(work);
-  const batches = new Map<string, EpochBatches>();
   const enter: RunningEpoch['enter'] = (part) => {
     clock.enter(part);
     // The board's `features` is the pass over the dataset, and not the reading of a step's features.
@@ -39,12 +36,7 @@ export async function startEpoch(work: EpochWork): Promise<RunningEpoch> {
   return {
     ...work,
     shards,
-    batchesOf(some) {
-      // Batches shuffle their shards when they are created, so they are kept for the epoch.
-      const found = batches.get(some.join()) ?? data.batchesOf(some);
-      batches.set(some.join(), found);
-      return found;
-    },
+    ...data,
     clock,
     enter,
     learningRateAt: (step) => learningRateAt({ ...runtime, stepInStage: step - directive.stageFirstStep }),

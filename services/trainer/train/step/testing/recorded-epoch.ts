@@ -210,8 +210,8 @@ function recorded(source: FeatureSource, asked: string[]): FeatureSource {
       asked.push('fill');
       return source.fill(refs, later);
     },
-    prepare(refs, upcoming = []) {
-      asked.push(`${refs.length} then ${upcoming.length}`);
+    prepare(refs, upcoming = () => []) {
+      asked.push(`${refs.length} then ${upcoming(100).length}`);
       return source.prepare(refs, upcoming);
     },
   };

@@ -1,0 +1,45 @@
+// Estimates what it takes to feed a stage's epochs. A row is on the trainer's disk, comes from the shared store, or is a
+// cache miss that is downloaded, decoded and computed again. Only that computation does not overlap with training. Pure.
+
+import { podCacheBytesMax } from '@thaw/common/schedule/cost-constants.ts';
+import { decodingCores, featureStoreOf, type StageFeatures, storeBytesOf, transferSeconds } from './gpu-pass-time.ts';
+import { type GpuLayout, type Hardware, largestShare } from './gpu-step-time.ts';
+import type { PreparedJob } from './prepared-job.ts';
+
+export interface EpochInput {
+  /** The share of the rows that are cache misses in every epoch. */
+  readonly missShare: number;
+  /** The bytes that all trainers read from the shared store in an epoch. */
+  readonly fetchedBytes: number;
+  /** The seconds that each part of an epoch would take alone. */
+  readonly seconds: Readonly<Record<'download' | 'decoding' | 'recomputation' | 'cache', number>>;
+  /** The time to fill the trainers' disks, once for all stages that read these rows. */
+  readonly fillSeconds: number;
+}
+
+export function epochInput(prepared: PreparedJob, features: StageFeatures, group: Hardware & GpuLayout): EpochInput {
+  const { bytes, epochBytes, precedingBytes, isReused, uncached } = features;
+  const ownShare = largestShare(prepared, group.gpus);
+  const shareIn = (roomBytes: number): number => (bytes > 0 ? Math.min(1, Math.max(0, roomBytes) / bytes) : 0);
+  const storedShare = shareIn(storeBytesOf(prepared, group) - precedingBytes);
+  // On one machine, the default store is the trainers' disk.
+  const hasOwnDisk = group.placement === 'nodes' || prepared.sharedFolder !== undefined;
+  const diskShare = hasOwnDisk ? shareIn((prepared.job.trainers.cache?.diskBytes ?? podCacheBytesMax) / ownShare) : 0;
+  // A disk first takes the rows that the store has no room for.
+  const onlyOnDisk = Math.min(diskShare, 1 - storedShare);
+  const missShare = 1 - storedShare - onlyOnDisk;
+  const secondsFor = (misses: number, fetched: number): EpochInput['seconds'] => ({
+    download: transferSeconds(misses * uncached.fileBytes, prepared.remote ? 'bucket' : 'coordinator', group),
+    decoding: (misses * ownShare * uncached.decodeSeconds) / decodingCores(group),
+    recomputation: misses * ownShare * uncached.frozenSeconds,
+    cache: transferSeconds(fetched, featureStoreOf(prepared), group),
+  });
+  const fetchedBytes = Math.min(storedShare, 1 - diskShare) * epochBytes;
+  const filling = secondsFor((onlyOnDisk * bytes) / epochBytes, (diskShare - onlyOnDisk) * bytes);
+  return {
+    missShare,
+    fetchedBytes,
+    seconds: secondsFor(missShare, fetchedBytes),
+    fillSeconds: isReused ? 0 : Math.max(...Object.values(filling)),
+  };
+}
