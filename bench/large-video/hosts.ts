@@ -10,6 +10,8 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { callCoordinator } from '@thaw/cli/job-control/running-job.ts';
+import { workspaceShare } from '@thaw/common/features/folder-budget.ts';
+import { featureFolder } from '@thaw/common/features/pack-store.ts';
 import { loaderEnvironment } from '@thaw/common/modalities/loader-layout.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
@@ -27,6 +29,8 @@ export interface HostedJobOptions {
   readonly folder: string;
   /** The coordinator's cache folder, which outlives the job. */
   readonly workspace: string;
+  /** The room for features in the workspace. They are then in a tmpfs, which does not outlive the coordinator. */
+  readonly storeBytes?: number | undefined;
   /** The job file's content. */
   readonly job: { readonly trainers: { readonly replicas: number } };
   /** The bucket's endpoint and credentials, which only the coordinator gets. */
@@ -68,7 +72,7 @@ export class HostedJob {
       writeFile(path.join(folder, 'job.yaml'), JSON.stringify(options.job)),
       compiledProgram('trainer'),
     ]);
-    await countDecodes({ THAW_CACHE: options.workspace }, path.join(folder, 'decodes'));
+    await countDecodes({ THAW_CACHE: options.workspace }, path.join(folder, 'coordinator.decodes'));
     const job = new HostedJob(options, folder, await freePorts());
     try {
       await job.restartCoordinator();
@@ -130,26 +134,30 @@ export class HostedJob {
   /** Kills the coordinator, if there is one, and starts another one. */
   async restartCoordinator(): Promise<void> {
     await this.#remove('coordinator');
-    await this.#start('coordinator', [process.execPath, await compiledProgram('coordinator')], {
-      ...this.#options.bucketEnv,
-      THAW_JOB_FILE: path.join(this.#folder, 'job.yaml'),
-      THAW_JOB_UID: path.basename(this.#folder),
-      THAW_OUT: path.join(this.#folder, 'out'),
-      THAW_CACHE: this.#options.workspace,
-      THAW_LISTEN: this.#address,
-      THAW_METRICS_LISTEN: this.#metricsListen(0),
-      THAW_PAGE_LISTEN: '127.0.0.1:0',
-      THAW_NATS_URL: (await this.#broker).url,
-    });
+    await this.#start(
+      'coordinator',
+      [...limitedStore(this.#options), process.execPath, await compiledProgram('coordinator')],
+      {
+        ...this.#options.bucketEnv,
+        THAW_JOB_FILE: path.join(this.#folder, 'job.yaml'),
+        THAW_JOB_UID: path.basename(this.#folder),
+        THAW_OUT: path.join(this.#folder, 'out'),
+        THAW_CACHE: this.#options.workspace,
+        THAW_LISTEN: this.#address,
+        THAW_METRICS_LISTEN: this.#metricsListen(0),
+        THAW_PAGE_LISTEN: '127.0.0.1:0',
+        THAW_NATS_URL: (await this.#broker).url,
+      },
+    );
   }
 
   events(): JobEvent[] {
     return jsonLines(readFileSync(path.join(this.#folder, 'out', 'events.jsonl'), 'utf8')) as JobEvent[];
   }
 
-  /** The number of videos that all processes, including killed ones, have decoded. */
-  async decodes(): Promise<number> {
-    return (await readFile(path.join(this.#folder, 'decodes')).catch(() => '')).length;
+  /** The number of videos that the processes of a role, including killed ones, have decoded. */
+  async decodes(role: 'coordinator' | 'trainer'): Promise<number> {
+    return (await readFile(path.join(this.#folder, `${role}.decodes`)).catch(() => '')).length;
   }
 
   #metricsListen(offset: number): string {
@@ -168,7 +176,7 @@ export class HostedJob {
     const env = gpu
       ? { ...(await nullGpu(disk, { ...gpu, NODE_OPTIONS: '' })).env, ...loaderEnvironment }
       : { THAW_CACHE: await ownCache(path.join(disk, 'cache')) };
-    await countDecodes(env, path.join(this.#folder, 'decodes'), this.#options.decodeSeconds);
+    await countDecodes(env, path.join(this.#folder, 'trainer.decodes'), this.#options.decodeSeconds);
     const isolated = [
       'unshare',
       '--uts',
@@ -217,6 +225,15 @@ export class HostedJob {
         this.peakBytes[role] = Math.max(this.peakBytes[role], peakBytesOf(pid));
     }
   }
+}
+
+/** A command prefix that mounts a small volume for the features. */
+function limitedStore({ workspace, storeBytes }: HostedJobOptions): string[] {
+  if (storeBytes === undefined) return [];
+  const size = Math.max(1, Math.ceil(storeBytes / workspaceShare));
+  const mount = `mkdir -p "$0" && mount -t tmpfs -o size=${size} tmpfs "$0" && exec "$@"`;
+  const asRoot = process.getuid?.() === 0 ? [] : ['--map-root-user'];
+  return ['unshare', '--mount', ...asRoot, 'sh', '-c', mount, path.join(workspace, featureFolder)];
 }
 
 function peakBytesOf(pid: number): number {

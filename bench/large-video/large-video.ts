@@ -1,6 +1,8 @@
 // Times a video job in a bucket with default settings, from the start of its processes to the exported model. The GPUs,
 // the hosts and the bucket are simulated, so this measures Thaw's scheduling and data path, and no GPU or network.
 
+import { mkdtemp } from 'node:fs/promises';
+import path from 'node:path';
 import { type BenchmarkOptions, inFolder, namedCases, type Print, reportFailure } from '../harness/benchmark.ts';
 import { saveResult } from '../harness/result-file.ts';
 import {
@@ -13,33 +15,48 @@ import {
   scaleAndKill,
   streamedFeatures,
 } from './scenarios.ts';
+import { a100Tflops, busyShare, simulatedGpu, slowed, type UnfrozenJob, unfrozenJob } from './unfrozen.ts';
 
 export type LargeVideoResult = Run['measured'] & {
   readonly name: string;
   /** Absent on CPUs. */
   readonly gpuSlowdown: number | undefined;
   readonly plannedSeconds: number | undefined;
+  /** The GPU's busy share in the last stage, and in its epochs after the first. Only one host is measured. */
+  readonly busy?: ReturnType<typeof busyShare>;
 };
 
 /** Runs a job, and records it under a name. */
 type Measure = (name: string, setup: Setup, options: RunOptions, planned?: number) => Promise<Run>;
 type Case = (measure: Measure, setup: Setup, options: BenchmarkOptions) => Promise<void>;
 
-const a100Tflops = 156;
-
-/** An A100 whose matmuls are `slowdown` times slower, so that a few CPU cores can keep several of them busy. */
-const simulatedGpu = (slowdown: number): NodeJS.ProcessEnv => ({
-  NULL_GPU_TIMING: '1',
-  NULL_GPU_TFLOPS: String(a100Tflops / slowdown),
-  NULL_GPU_MULTIPROCESSORS: '65535',
-  NULL_GPU_WORD: '1',
-});
+/** One host, which is slowed just enough for two cores to stand in for a GPU node's. */
+const busyCase =
+  (name: UnfrozenJob, slowdown: number): Case =>
+  async (measure, setup, { images: clips = 1000 }) => {
+    const job = unfrozenJob(name, slowed({ ...setup, clips }, slowdown));
+    const busyLog = path.join(await mkdtemp(path.join(setup.folder, 'gpu-')), 'busy.log');
+    await measure(name, { ...job.setup, gpu: { ...job.setup.gpu, NULL_GPU_BUSY_LOG: busyLog } }, job.options);
+  };
 
 const cases: Readonly<Record<string, Case>> = {
+  lora: busyCase('default job', 4),
+  'blocks-bucket': busyCase('last-blocks, feature bucket', 24),
+  'blocks-store': busyCase('last-blocks, default store', 24),
+  async 'lora-speedup'(measure, setup, { images: clips = 1280, members = [1, 4] }) {
+    // All hosts compile their model on the same two cores, which takes a quarter of the time with six blocks.
+    const model = { ...setup.model, cut: 'block_5_add2' };
+    const jobOn = (hosts: number) => unfrozenJob('default job', slowed({ ...setup, model, clips }, 96, hosts));
+    const planned = await plannedSeconds(jobOn(1).setup, jobOn(1).options);
+    for (const replicas of members) {
+      const job = jobOn(replicas);
+      await measure('default job, speedup', job.setup, { ...job.options, replicas }, planned.get(replicas));
+    }
+  },
   async speedup(measure, setup, { members = [1, 4, 8] }) {
-    const slowed = { ...setup, gpu: simulatedGpu(750) };
-    const planned = await plannedSeconds(slowed);
-    for (const replicas of members) await measure('speedup', slowed, { replicas }, planned.get(replicas));
+    const slow = { ...setup, gpu: simulatedGpu(750) };
+    const planned = await plannedSeconds(slow);
+    for (const replicas of members) await measure('speedup', slow, { replicas }, planned.get(replicas));
   },
   async 'full-speed'(measure, setup, { images: clips = 10_000, members = [1, 4] }) {
     for (const replicas of members) await measure('full speed', { ...setup, clips }, { replicas });
@@ -77,7 +94,9 @@ export function benchLargeVideo(options: BenchmarkOptions, print: Print): Promis
   const measure: Measure = async (name, setup, given, planned) => {
     const run = await runJob(setup, given);
     const gpuSlowdown = setup.gpu && Math.round(a100Tflops / Number(setup.gpu.NULL_GPU_TFLOPS));
-    const result: LargeVideoResult = { name, gpuSlowdown, ...run.measured, plannedSeconds: planned };
+    const busyLog = setup.gpu?.NULL_GPU_BUSY_LOG;
+    const busy = busyLog ? { busy: busyShare(busyLog, run.events) } : {};
+    const result: LargeVideoResult = { name, gpuSlowdown, ...run.measured, ...busy, plannedSeconds: planned };
     print(JSON.stringify(result));
     await saveResult('large-video', result, ['name', 'clips', 'hosts']);
     return run;

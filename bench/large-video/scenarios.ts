@@ -32,6 +32,8 @@ export interface RunOptions {
   readonly replicas: number;
   /** The workspace of an earlier run; by default an empty one. */
   readonly workspace?: string;
+  /** Limits the features in the workspace. */
+  readonly storeBytes?: number;
   /** Further fields of the job, and of its `trainers`. */
   readonly fields?: object;
   readonly trainers?: object;
@@ -48,7 +50,7 @@ export type Run = Awaited<ReturnType<typeof runJob>>;
 function jobOf({ model, gpu }: Setup, { replicas, fields, trainers }: RunOptions) {
   return {
     task: 'videoClassification',
-    // These cases measure the extraction pass and the head, which are the whole job with these defaults.
+    // With these defaults, the whole job is the extraction pass and the head.
     defaults: 4,
     model,
     data: 's3://data/clips',
@@ -75,7 +77,14 @@ async function withBucket<T>(setup: Setup, work: (bucket: SimulatedBucket) => Pr
 export async function runJob(setup: Setup, options: RunOptions) {
   const { folder, gpu, clips, decodeSeconds } = setup;
   const workspace = options.workspace ?? (await emptyWorkspace(folder));
-  const hosts = { folder, workspace, gpu, decodeSeconds, metricsPort: options.metricsPort };
+  const hosts = {
+    folder,
+    workspace,
+    gpu,
+    decodeSeconds,
+    metricsPort: options.metricsPort,
+    storeBytes: options.storeBytes,
+  };
   return withBucket(setup, (bucket) =>
     HostedJob.run({ ...hosts, job: jobOf(setup, options), bucketEnv: bucket.env }, async (job) => {
       await options.disturb?.(job, bucket);
@@ -100,7 +109,11 @@ export async function runJob(setup: Setup, options: RunOptions) {
           /** From the end of the pass to the end of the first stage. */
           headSeconds,
           downloadsPerClip: bucket.counts.downloads / clips,
-          decodesPerClip: (await job.decodes()) / clips,
+          decodesPerClip: ((await job.decodes('trainer')) + (await job.decodes('coordinator'))) / clips,
+          /** Without the coordinator's checks of the dataset, which read a limited number of clips. */
+          trainerDecodesPerClip: (await job.decodes('trainer')) / clips,
+          storedBytesPerClip: bucket.counts.uploadedBytes / clips,
+          fetchedBytesPerClip: bucket.counts.featureBytes / clips,
           refusedRequests: bucket.counts.refused,
           stalledRequests: bucket.counts.stalled,
           trainerPeakBytes: peakBytes.trainer,
@@ -114,10 +127,10 @@ export async function runJob(setup: Setup, options: RunOptions) {
 }
 
 /** The estimates of `thaw plan --measure` for the whole job, by number of hosts. */
-export function plannedSeconds(setup: Setup): Promise<Map<number, number>> {
+export function plannedSeconds(setup: Setup, options: Partial<RunOptions> = {}): Promise<Map<number, number>> {
   const { folder: cwd, gpu } = setup;
   return withBucket(setup, async (bucket) => {
-    await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(jobOf(setup, { replicas: 1 })));
+    await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(jobOf(setup, { ...options, replicas: 1 })));
     const env = { ...(await nullGpu(cwd, { ...gpu, NODE_OPTIONS: '' })).env, ...bucket.env };
     const plan = JSON.parse(await thawOutput(['plan', 'job.yaml', '--measure', '--json'], { cwd, env }));
     const onNodes = (plan.gpuScaling as GpuScaling).estimates.filter(({ placement }) => placement === 'nodes');

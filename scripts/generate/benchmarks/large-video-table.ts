@@ -7,6 +7,39 @@ import { grouped, seconds, twoDecimals } from './cells.ts';
 const names = ['speedup', 'full speed', 'size', 'scaled', 'second job', 'CPUs', 'CPUs with faults'];
 
 export function largeVideoTable(results: readonly LargeVideoResult[]): string {
+  const isHeadOnly = ({ name }: LargeVideoResult): boolean => names.includes(name);
+  return `${unfrozenTable(results.filter((one) => !isHeadOnly(one)))}\n\n${headTable(results.filter(isHeadOnly))}`;
+}
+
+function unfrozenTable(results: readonly LargeVideoResult[]): string {
+  const sorted = results.toSorted((a, b) => a.name.localeCompare(b.name) || a.hosts - b.hosts);
+  const rows = sorted.map((run) => {
+    const alone = run.plannedSeconds && sorted.find(({ name }) => name === run.name);
+    return [
+      run.name,
+      grouped(run.clips),
+      run.hosts,
+      run.gpuSlowdown ?? '',
+      seconds(run.seconds),
+      ...[run.busy?.stage, run.busy?.steady].map((share) => (share ? `${Math.round(100 * share)}%` : '')),
+      alone ? twoDecimals(alone.seconds / run.seconds) : '',
+      run.plannedSeconds ? twoDecimals(run.plannedSeconds / run.seconds) : '',
+      run.busy ? twoDecimals(run.trainerDecodesPerClip) : '',
+    ];
+  });
+  const header = [
+    'unfrozen run',
+    'clips',
+    'hosts',
+    'slowdown',
+    'whole job',
+    'GPU busy, last stage',
+    'after its first epoch',
+  ];
+  return tableOf([...header, 'speedup', 'planned / measured', "trainers' decodes per clip"], rows);
+}
+
+function headTable(results: readonly LargeVideoResult[]): string {
   const sorted = results.toSorted(
     (a, b) => names.indexOf(a.name) - names.indexOf(b.name) || a.clips - b.clips || a.hosts - b.hosts,
   );
@@ -28,6 +61,15 @@ export function largeVideoTable(results: readonly LargeVideoResult[]): string {
       `${twoDecimals(run.trainerPeakBytes / 1e9)} GB`,
     ];
   });
-  const header = ['run', 'clips', 'hosts', 'GPU slowdown', 'whole job', 'speedup', 'planned / measured', 'head stage'];
+  const header = [
+    'head-only run',
+    'clips',
+    'hosts',
+    'GPU slowdown',
+    'whole job',
+    'speedup',
+    'planned / measured',
+    'head stage',
+  ];
   return tableOf([...header, 'downloads per clip', 'decodes per clip', "trainer's peak memory"], rows);
 }

@@ -18,6 +18,8 @@ export interface BucketOptions {
   /** Each clip is padded to this size. */
   readonly clipBytes: number;
   readonly latencyMilliseconds: number;
+  /** The bandwidth that all transfers share. Default: unlimited. */
+  readonly bytesPerSecond?: number;
 }
 
 /** The fractions of requests that get 503 SlowDown, and that stop sending in the middle of their response. */
@@ -29,8 +31,8 @@ export interface BucketFaults {
 export interface SimulatedBucket {
   /** The variables with which Thaw finds the bucket. */
   readonly env: NodeJS.ProcessEnv;
-  /** `downloads` counts whole clips; a range counts as its fraction. */
-  readonly counts: Record<'downloads' | 'refused' | 'stalled' | 'uploads', number>;
+  /** `downloads` counts whole clips; a range counts as its fraction. `featureBytes` were read from uploads. */
+  readonly counts: Record<'downloads' | 'refused' | 'stalled' | 'uploads' | 'uploadedBytes' | 'featureBytes', number>;
   faults: BucketFaults;
   latencyMilliseconds: number;
   close(): void;
@@ -40,9 +42,15 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
   const { clips, classes, clipBytes, keyOf = (i) => `clips/class${i % classes}/${i}.mp4` } = options;
   /** A clip's number, or the bytes of an uploaded object. */
   const objects = new Map<string, number | Buffer>(Array.from({ length: clips }, (_, i) => [keyOf(i), i]));
-  const counts = { downloads: 0, refused: 0, stalled: 0, uploads: 0 };
+  const counts = { downloads: 0, refused: 0, stalled: 0, uploads: 0, uploadedBytes: 0, featureBytes: 0 };
   let [keys, requests] = [[...objects.keys()].sort(), 0];
   const sizeOf = (key: string): number => (objects.get(key) as Partial<Buffer>).length ?? clipBytes;
+  let linkFreeAt = 0;
+  const transmit = async ({ length }: Buffer): Promise<void> => {
+    if (!options.bytesPerSecond) return;
+    linkFreeAt = Math.max(linkFreeAt, performance.now()) + (1000 * length) / options.bytesPerSecond;
+    await delay(Math.max(0, linkFreeAt - performance.now()));
+  };
 
   async function serve(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://bucket');
@@ -57,7 +65,9 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
     const key = decodeURIComponent(pathname.split('/').slice(2).join('/'));
     if (key === '') return response.end(listing(keys, searchParams, sizeOf));
     if (request.method === 'PUT') {
+      await transmit(body);
       counts.uploads += 1;
+      counts.uploadedBytes += body.length;
       keys = [...objects.set(key, body).keys()].sort();
       return response.writeHead(200, { etag: etagOf(key) }).end();
     }
@@ -66,6 +76,8 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
     const part = writeHead(response, key, typeof object === 'number' ? clipOf(object, options) : object);
     const sent = draw >= 1 - stalled ? part.subarray(0, part.length >> 1) : part;
     if (typeof object === 'number') counts.downloads += sent.length / clipBytes;
+    else counts.featureBytes += sent.length;
+    await transmit(sent);
     counts.stalled += Number(sent !== part);
     return sent === part ? response.end(part) : response.write(sent);
   }
