@@ -43,7 +43,11 @@ export function unfrozenJob(name: UnfrozenJob, setup: Setup): { setup: Setup; op
   const fields = {
     defaults: 5,
     data: { source: 's3://data/clips', shards: 32 },
-    train: { microBatch: isDefault ? 2 : 4, localSteps: 64, schedule: { preset: isDefault ? 'lp-lora' : 'last-blocks', epochs: 2 } },
+    train: {
+      microBatch: isDefault ? 2 : 4,
+      localSteps: 64,
+      schedule: { preset: isDefault ? 'lp-lora' : 'last-blocks', epochs: 2 },
+    },
   };
   const disk = `${Math.ceil((setup.clips * featureBytes) / 10 / 2 ** 20)}Mi`;
   // The head search stores five depths of up to 2,000 clips, which is negligible only in a large dataset.
