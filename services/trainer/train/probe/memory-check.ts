@@ -11,6 +11,7 @@ import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import type { StepResult } from '../../collective/collective.ts';
 import type { ShardWork } from '../../engine/engine.ts';
+import { withTrainingRemedies } from '../../engine/gpu-memory-error.ts';
 import { programOptions } from '../stage/job-context.ts';
 import { microBatchOf } from '../stage/micro-batch.ts';
 import { type JobModel, stageModel } from '../stage/stage-model.ts';
@@ -74,7 +75,8 @@ function runStage(
     count: refs.length,
   }));
   // A cache miss runs the frozen prefix while the step's memory is in use.
-  const recompute = (): void => void program.features(new Uint8Array(blockSizeOf(graph) * rowBytes));
+  const recompute = (): void =>
+    void withTrainingRemedies(microBatch, () => program.features(new Uint8Array(blockSizeOf(graph) * rowBytes)));
   try {
     if (localStepsOf(stage) > 1) runRound(step, shards.slice(0, 2), recompute);
     else runStep(step, shards, tensors.length);
