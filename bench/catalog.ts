@@ -289,7 +289,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     'large-video': {
       summary: 'A whole video job from a bucket, on simulated hosts and GPUs',
       options: {
-        cases: 'lora,blocks-bucket,blocks-store,lora-speedup,speedup,full-speed,elastic,faults,size',
+        cases: 'all, such as lora,blocks-bucket,blocks-store,lora-speedup,faults',
         images: 'the clips of each case',
         members: '1,4,8 (hosts)',
         seconds: '300 (of each outage)',
