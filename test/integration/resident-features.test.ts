@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { FeatureSource } from '@thaw/trainer/cache/feature-source.ts';
+import { toFloat16 } from '@thaw/common/tensors/half-precision.ts';
+import type { FeatureSource, RowFeatureSource } from '@thaw/trainer/cache/feature-source.ts';
 import { Device, liveDeviceTensors } from '@thaw/trainer/engine/device/device.ts';
 import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';
 import { residentFeatures } from '@thaw/trainer/train/device/resident-features.ts';
@@ -13,7 +15,7 @@ const unreadable = 0;
 const refsOf = (...indices: number[]) => indices.map((index) => ({ set: 'train' as const, index, view: 0 }));
 
 /** A sample's one feature is its index. The device has room for four rows. */
-function aCache() {
+function aCache({ isHalf = false } = {}) {
   const memory = { freeBytes: 2 ** 18, totalBytes: 2 ** 18 };
   const device = new Device(tensorflowBackend().library, 'CPU', () => memory);
   const read = new Set<number>();
@@ -30,7 +32,12 @@ function aCache() {
     void prepared.push([...refs, ...upcoming(8)].map(({ index }) => index));
   const hits: number[] = [];
   const options = { device, shape: [1, 1], countHits: (samples: number) => void hits.push(samples) } as const;
-  const cache = residentFeatures({ rows, isPresent, prepare } as FeatureSource, options);
+  const copyHalves: RowFeatureSource['copyRows'] = (refs, into) =>
+    into.set(viewBytes(toFloat16(rows(refs, into.length / 2).features)));
+  const cache = residentFeatures({ rows, isPresent, prepare } as FeatureSource, {
+    ...options,
+    ...(isHalf && { copyHalves }),
+  });
   /** Checks the batch, and returns the samples that came from the host. */
   const fromHost = (...indices: number[]): number[] => {
     read.clear();
@@ -108,4 +115,16 @@ it('features cached on the GPU are not loaded from host memory again', {
   );
   assert.deepEqual([device.caches.evict(), device.caches.evict()], [true, false]);
   assert.deepEqual(fromHost(1, 2, 3), [3]);
+});
+
+it('the device converts float16 features to the same floats, whether they are kept or streamed', { skip }, () => {
+  const { fromHost } = aCache({ isHalf: true });
+  assert.deepEqual(
+    [fromHost(1, 2, 3, 4), fromHost(5, 1, 6), fromHost(6, 5)],
+    [
+      [1, 2, 3, 4],
+      [5, 6],
+      [6, 5],
+    ],
+  );
 });

@@ -203,10 +203,7 @@ test("training is bitwise identical to a single trainer's when a second trainer 
   const rest = { ...epoch(0, { firstStep: 2, priorSums: halted.sums, transfer }), generation: pair };
   const reports = await Promise.all([first.ask(rest), joining.ask(rest)]);
   assert.deepEqual(reports.map(resultOf), [straight, straight]);
-  assert.ok(
-    Number(reports[1].features?.computed) <= 12 + prepared.plan.samples.validation,
-    'no sample is computed twice',
-  );
+  assert.equal(reports[1].features?.computed, 12, 'each sample of its shard is computed once');
   const stateReceived = [first, joining].map(({ sent }) => sent.filter(({ report }) => report?.stateReceived).length);
   assert.deepEqual(stateReceived, [0, 1]);
   for (const { ask } of [first, joining]) await ask({ finish: { outcome: 'Succeeded', reason: '' } });
