@@ -1,0 +1,54 @@
+// Distinguishes the fault of one object from an error of the whole bucket. Both can be a 403 or a 404, so the error's
+// code does not decide: a few other objects of the dataset are read instead.
+
+import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
+import type { DataManifest } from '@thaw/common/data/manifest.ts';
+import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { remoteSample } from './local-samples.ts';
+
+/** Whether a sample's read error concerns only its object, which is archived, deleted, replaced or denied. */
+export type IsObjectFault = (thrown: unknown) => Promise<boolean>;
+
+/** With 5 % of the objects faulty, most of this many are so in one dataset of 170,000. */
+const witnessesMax = 11;
+
+/** The returned function throws BucketUnavailable if the other objects cannot be requested. */
+export function objectFaultCheck(
+  remote: Pick<RemoteFiles, 'read'>,
+  manifest: Pick<DataManifest, 'sets'>,
+): IsObjectFault {
+  const isReadable = (index: number): Promise<boolean> => {
+    const sample = remoteSample(manifest, { set: 'train', index });
+    // A web server, whose files have no listed size, may not support range requests.
+    const isRanged = Boolean(sample.bytes) && !isFrameFolder(sample.path);
+    return remote.read(isRanged ? { ...sample, offset: sample.offset ?? 0, bytes: 1 } : sample).then(
+      () => true,
+      (thrown: unknown) => (isRefusal(thrown) ? false : Promise.reject(thrown)),
+    );
+  };
+  const areMostReadable = async (): Promise<boolean> => {
+    const samples = manifest.sets.train.ids.length;
+    const count = Math.min(witnessesMax, samples);
+    const witnesses = Array.from({ length: count }, (_, i) => isReadable(Math.floor(((i + 0.5) * samples) / count)));
+    return (await Promise.all(witnesses)).filter(Boolean).length > count / 2;
+  };
+
+  // Errors share a check that has yet to start. An earlier one could predate the loss of a permission.
+  let running: Promise<unknown> = Promise.resolve();
+  let next: Promise<boolean> | null = null;
+  return async (thrown) => {
+    if (!isRefusal(thrown)) return false;
+    next ??= running.then(() => {
+      next = null;
+      const check = areMostReadable();
+      running = check.catch(() => undefined);
+      return check;
+    });
+    return next;
+  };
+}
+
+function isRefusal(thrown: unknown): boolean {
+  return thrown instanceof ThawError && (thrown.code === 'SourceNotFound' || thrown.code === 'DataInvalid');
+}
