@@ -17,6 +17,7 @@ import type { ScaleAdvice as _thaw_v1_ScaleAdvice, ScaleAdvice__Output as _thaw_
 import type { ScaleJobRequest as _thaw_v1_ScaleJobRequest, ScaleJobRequest__Output as _thaw_v1_ScaleJobRequest__Output } from './thaw/v1/ScaleJobRequest.ts';
 import type { SlowExchange as _thaw_v1_SlowExchange, SlowExchange__Output as _thaw_v1_SlowExchange__Output } from './thaw/v1/SlowExchange.ts';
 import type { SuspendJobRequest as _thaw_v1_SuspendJobRequest, SuspendJobRequest__Output as _thaw_v1_SuspendJobRequest__Output } from './thaw/v1/SuspendJobRequest.ts';
+import type { TrainerFault as _thaw_v1_TrainerFault, TrainerFault__Output as _thaw_v1_TrainerFault__Output } from './thaw/v1/TrainerFault.ts';
 import type { TrainerNeeds as _thaw_v1_TrainerNeeds, TrainerNeeds__Output as _thaw_v1_TrainerNeeds__Output } from './thaw/v1/TrainerNeeds.ts';
 import type { TrialStanding as _thaw_v1_TrialStanding, TrialStanding__Output as _thaw_v1_TrialStanding__Output } from './thaw/v1/TrialStanding.ts';
 import type { WatchJobRequest as _thaw_v1_WatchJobRequest, WatchJobRequest__Output as _thaw_v1_WatchJobRequest__Output } from './thaw/v1/WatchJobRequest.ts';
@@ -44,6 +45,7 @@ export interface ProtoGrpcType {
       ScaleJobRequest: MessageTypeDefinition<_thaw_v1_ScaleJobRequest, _thaw_v1_ScaleJobRequest__Output>
       SlowExchange: MessageTypeDefinition<_thaw_v1_SlowExchange, _thaw_v1_SlowExchange__Output>
       SuspendJobRequest: MessageTypeDefinition<_thaw_v1_SuspendJobRequest, _thaw_v1_SuspendJobRequest__Output>
+      TrainerFault: MessageTypeDefinition<_thaw_v1_TrainerFault, _thaw_v1_TrainerFault__Output>
       TrainerNeeds: MessageTypeDefinition<_thaw_v1_TrainerNeeds, _thaw_v1_TrainerNeeds__Output>
       TrialStanding: MessageTypeDefinition<_thaw_v1_TrialStanding, _thaw_v1_TrialStanding__Output>
       WatchJobRequest: MessageTypeDefinition<_thaw_v1_WatchJobRequest, _thaw_v1_WatchJobRequest__Output>

@@ -5,6 +5,7 @@ import type { BadSamples as _thaw_v1_BadSamples, BadSamples__Output as _thaw_v1_
 import type { BestEpoch as _thaw_v1_BestEpoch, BestEpoch__Output as _thaw_v1_BestEpoch__Output } from './thaw/v1/BestEpoch.ts';
 import type { BestStored as _thaw_v1_BestStored, BestStored__Output as _thaw_v1_BestStored__Output } from './thaw/v1/BestStored.ts';
 import type { BlockNorms as _thaw_v1_BlockNorms, BlockNorms__Output as _thaw_v1_BlockNorms__Output } from './thaw/v1/BlockNorms.ts';
+import type { CacheProblem as _thaw_v1_CacheProblem, CacheProblem__Output as _thaw_v1_CacheProblem__Output } from './thaw/v1/CacheProblem.ts';
 import type { CheckpointTaken as _thaw_v1_CheckpointTaken, CheckpointTaken__Output as _thaw_v1_CheckpointTaken__Output } from './thaw/v1/CheckpointTaken.ts';
 import type { ChunkAssignment as _thaw_v1_ChunkAssignment, ChunkAssignment__Output as _thaw_v1_ChunkAssignment__Output } from './thaw/v1/ChunkAssignment.ts';
 import type { Completion as _thaw_v1_Completion, Completion__Output as _thaw_v1_Completion__Output } from './thaw/v1/Completion.ts';
@@ -45,6 +46,7 @@ import type { Ready as _thaw_v1_Ready, Ready__Output as _thaw_v1_Ready__Output }
 import type { Refusal as _thaw_v1_Refusal, Refusal__Output as _thaw_v1_Refusal__Output } from './thaw/v1/Refusal.ts';
 import type { Report as _thaw_v1_Report, Report__Output as _thaw_v1_Report__Output } from './thaw/v1/Report.ts';
 import type { SessionClient as _thaw_v1_SessionClient, SessionDefinition as _thaw_v1_SessionDefinition } from './thaw/v1/Session.ts';
+import type { SkippedSamples as _thaw_v1_SkippedSamples, SkippedSamples__Output as _thaw_v1_SkippedSamples__Output } from './thaw/v1/SkippedSamples.ts';
 import type { SparseCounts as _thaw_v1_SparseCounts, SparseCounts__Output as _thaw_v1_SparseCounts__Output } from './thaw/v1/SparseCounts.ts';
 import type { StateReceived as _thaw_v1_StateReceived, StateReceived__Output as _thaw_v1_StateReceived__Output } from './thaw/v1/StateReceived.ts';
 import type { StateTransfer as _thaw_v1_StateTransfer, StateTransfer__Output as _thaw_v1_StateTransfer__Output } from './thaw/v1/StateTransfer.ts';
@@ -72,6 +74,7 @@ export interface ProtoGrpcType {
       BestEpoch: MessageTypeDefinition<_thaw_v1_BestEpoch, _thaw_v1_BestEpoch__Output>
       BestStored: MessageTypeDefinition<_thaw_v1_BestStored, _thaw_v1_BestStored__Output>
       BlockNorms: MessageTypeDefinition<_thaw_v1_BlockNorms, _thaw_v1_BlockNorms__Output>
+      CacheProblem: MessageTypeDefinition<_thaw_v1_CacheProblem, _thaw_v1_CacheProblem__Output>
       CheckpointTaken: MessageTypeDefinition<_thaw_v1_CheckpointTaken, _thaw_v1_CheckpointTaken__Output>
       ChunkAssignment: MessageTypeDefinition<_thaw_v1_ChunkAssignment, _thaw_v1_ChunkAssignment__Output>
       Completion: MessageTypeDefinition<_thaw_v1_Completion, _thaw_v1_Completion__Output>
@@ -112,6 +115,7 @@ export interface ProtoGrpcType {
       Refusal: MessageTypeDefinition<_thaw_v1_Refusal, _thaw_v1_Refusal__Output>
       Report: MessageTypeDefinition<_thaw_v1_Report, _thaw_v1_Report__Output>
       Session: SubtypeConstructor<typeof grpc.Client, _thaw_v1_SessionClient> & { service: _thaw_v1_SessionDefinition }
+      SkippedSamples: MessageTypeDefinition<_thaw_v1_SkippedSamples, _thaw_v1_SkippedSamples__Output>
       SparseCounts: MessageTypeDefinition<_thaw_v1_SparseCounts, _thaw_v1_SparseCounts__Output>
       StateReceived: MessageTypeDefinition<_thaw_v1_StateReceived, _thaw_v1_StateReceived__Output>
       StateTransfer: MessageTypeDefinition<_thaw_v1_StateTransfer, _thaw_v1_StateTransfer__Output>

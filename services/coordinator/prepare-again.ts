@@ -50,7 +50,7 @@ export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promi
     const earlier = await prepareJob({ ...options, stored, dataRules }).catch(() => null);
     if (earlier?.jobDigest === jobDigest) {
       for (const warning of stored?.data.warnings ?? []) options.warn?.(warning);
-      return earlier;
+      return { ...earlier, unavailable: stored?.unavailable };
     }
     if (earlier?.manifest.digest === dataDigest) withSameData ??= earlier;
   }

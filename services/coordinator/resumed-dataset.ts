@@ -1,14 +1,17 @@
-// Opens the dataset of a resumed run from its stored manifest, and verifies that its samples have not changed.
+// Opens the dataset of a resumed run from its stored manifest, and verifies that its samples have not changed. Objects
+// in a bucket that have changed become bad samples, within the job's limit.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { DataManifest } from '@thaw/common/data/manifest.ts';
+import { type BadSampleLimit, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
+import { groupBy } from '@thaw/common/data/group-by.ts';
+import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type ChangedSample, firstChangedSample } from '@thaw/datasets/changed-sample.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 import { folderOf, locate } from '@thaw/datasets/locate-source.ts';
-import { firstChangedObject } from '@thaw/datasets/remote/changed-object.ts';
+import { changedObjects } from '@thaw/datasets/remote/changed-object.ts';
 import { filesOf } from '@thaw/datasets/remote/remote-files.ts';
 import { bucketRoot, webRoot } from '@thaw/fetching/remote-root.ts';
 import type { PrepareOptions } from '@thaw/plan/prepare-job.ts';
@@ -42,17 +45,19 @@ export async function openStoredDataset(
   options: ResumeOptions,
   saved: SavedJob,
   current: PreparedJob | null,
-): Promise<StoredDataset | ChangedSample | null> {
+): Promise<(StoredDataset & Pick<PreparedJob, 'unavailable'>) | ChangedSample | null> {
   const source = sourceChange(options, saved);
   const manifest = source.hasSameSettings ? await findManifest(options.out, saved.dataDigest) : null;
   if (!manifest) return null;
   // A run of an earlier release has only a manifest. The current summary would describe another reading.
   const fallback = { missing: [], ...(current && datasetOf(current)), reading: { unused: [] } };
   const facts: SavedDataset = (await readSavedDataset(options.out)) ?? fallback;
-  const stored = { manifest, facts, source };
+  const stored = { manifest, facts, source, limit: saved.resolved.data };
   const samples = facts.remote ? await remoteSamples(stored, current, options) : await localSamples(stored, options);
   if (!samples || 'change' in samples) return samples;
-  return storedDataset(saved, facts, samples, [changedWarning(manifest)]);
+  const { unavailable = [], ...readable } = samples;
+  const warning = unavailable.length > 0 ? unavailableWarning(unavailable) : changedWarning(manifest);
+  return { ...storedDataset(saved, facts, readable, [warning]), unavailable };
 }
 
 /**
@@ -70,7 +75,7 @@ export async function openUnlistedDataset(options: ResumeOptions, saved: SavedJo
   );
 }
 
-type Samples = Pick<IndexedDataset, 'manifest' | 'root' | 'remote'>;
+type Samples = Pick<IndexedDataset, 'manifest' | 'root' | 'remote'> & Pick<PreparedJob, 'unavailable'>;
 
 function storedDataset(
   { resolved: { task, data, model } }: SavedJob,
@@ -120,6 +125,7 @@ interface StoredRun {
   readonly manifest: DataManifest;
   readonly facts: SavedDataset;
   readonly source: SourceChange;
+  readonly limit: BadSampleLimit;
 }
 
 /** Returns null if the dataset's folder does not exist. */
@@ -139,7 +145,7 @@ async function localSamples(
 
 /** Returns null if the dataset has moved to a location where its samples cannot be verified. */
 async function remoteSamples(
-  { manifest, facts, source }: StoredRun,
+  { manifest, facts, source, limit }: StoredRun,
   current: PreparedJob | null,
   options: ResumeOptions,
 ): Promise<Samples | ChangedSample | null> {
@@ -147,13 +153,23 @@ async function remoteSamples(
   if (!location) return null;
   const root = openRoot(location.root, options);
   const samples = { manifest, root: location.root, remote: filesOf(root, location.hasEtags) };
-  if ('bucket' in root) return (await firstChangedObject(root, manifest, current?.manifest)) ?? samples;
   // A web server has no listing.
-  return source.hasMoved ? null : samples;
+  if (!('bucket' in root)) return source.hasMoved ? null : samples;
+  const unavailable = await changedObjects(root, manifest, current?.manifest);
+  const [, overLimit] =
+    [...groupBy(unavailable, ({ split }) => split)].find(
+      ([split, { length }]) => length > badSamplesAllowed(limit, columnsOf(manifest, split).ids.length),
+    ) ?? [];
+  return overLimit?.[0] ?? { ...samples, unavailable };
 }
 
 function openRoot(root: string, { s3 = {} }: ResumeOptions) {
   return root.startsWith('s3:') ? bucketRoot(root, field, s3) : webRoot(`${root}/`, field);
+}
+
+function unavailableWarning(samples: NonNullable<PreparedJob['unavailable']>): string {
+  const found = `the bucket has deleted or replaced ${plural(samples.length, 'sample')}, such as ${samples[0]?.id}`;
+  return `${found}; this run continues with the rest of the dataset that it started with`;
 }
 
 function changedWarning({ sets }: DataManifest): string {

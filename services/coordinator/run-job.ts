@@ -37,9 +37,11 @@ import { createSessionService, type SessionService } from './adapters/session-se
 import { createStageCache } from './adapters/stage-cache/stage-cache.ts';
 import { isLostWithProcess } from './core/checkpoints/take-over.ts';
 import { withPause } from './core/pauses/pause-point.ts';
+import { badSamplesOf, firstSkippedStep } from './core/stages/bad-samples.ts';
 import { continueLog } from './core/state/event-log.ts';
 import { initialState } from './core/state/initial-state.ts';
 import type { JobState } from './core/state/state.ts';
+import { isTerminal, type SeenBadSamples } from './core/state/state.ts';
 import { serveLivePage } from './live/serve-live-page.ts';
 import type { MetricsEndpoint } from './metrics/metrics-endpoint.ts';
 import { blobMetrics, callMetrics, sampleMetrics } from './metrics/traffic-metrics.ts';
@@ -99,6 +101,8 @@ export interface RunOptions {
   readonly mlflow?: MlflowEnvironment | null;
   /** Set if the job's features do not fit in its shared store. */
   readonly cacheWarning?: string | undefined;
+  /** Whether the job may only read its feature bucket. */
+  readonly isBucketReadOnly?: boolean;
   /** Shows a warning to the user. */
   readonly warn?: (message: string) => void;
   /** Tracks this process's failing requests to a bucket. */
@@ -182,7 +186,13 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
     if (stored.eventSequence === 0 && stream.written > 0) throw stateLost(options.out, stream.written);
     const logged = continueLog(stored, stream.written);
     const taken = options.takeOver ? withPause(logged, plan.pause) : logged;
-    const begun = await startState(taken, { options, plan, blobs, lines: stream.lines });
+    const begun = await startState(taken, {
+      options,
+      plan,
+      blobs,
+      lines: stream.lines,
+      unavailable: prepared.unavailable ?? [],
+    });
     return await coordinate({ prepared, options, blobs, broker, store, stream, ...begun });
   } finally {
     await Promise.race([broker.close(), delay(closingMilliseconds, undefined, { ref: false })]);
@@ -203,9 +213,14 @@ interface StartContext {
   readonly blobs: BlobStore;
   /** The last lines of the event log. */
   readonly lines: readonly string[];
+  /** The samples whose objects have changed since the run started. */
+  readonly unavailable: SeenBadSamples;
 }
 
-async function startState(stored: JobState, { options, plan, blobs, lines }: StartContext): Promise<StartState> {
+async function startState(
+  stored: JobState,
+  { options, plan, blobs, lines, unavailable }: StartContext,
+): Promise<StartState> {
   // A takeover keeps the stored plan, but the permission belongs to this process.
   const { allowsEngineChange: _, ...storedPlan } = stored.plan;
   const permission = plan.allowsEngineChange && { allowsEngineChange: plan.allowsEngineChange };
@@ -217,11 +232,11 @@ async function startState(stored: JobState, { options, plan, blobs, lines }: Sta
     return { taken: { ...taken, plan, runToken }, firstEvent, before: { badSamples: [], lines: [] } };
   }
   if (!takeOver) {
-    const firstEvent = await resumed(taken, { plan, runToken, blobs });
+    const firstEvent = await resumed(taken, { plan, runToken, blobs, unavailable });
     return { taken, firstEvent, before: { badSamples: firstEvent.badSamples, lines: [] } };
   }
   if (isLostWithProcess(taken)) {
-    const asIs = { plan: { ...taken.plan, replicas: taken.wanted }, runToken: taken.runToken, blobs };
+    const asIs = { plan: { ...taken.plan, replicas: taken.wanted }, runToken: taken.runToken, blobs, unavailable };
     const firstEvent = await resumed(taken, asIs);
     return { taken, firstEvent, before: { badSamples: firstEvent.badSamples, lines } };
   }
@@ -230,8 +245,12 @@ async function startState(stored: JobState, { options, plan, blobs, lines }: Sta
     blobs,
     taken.phase === 'Succeeded' ? [] : taken.restorePoints,
   );
-  const badSamples = [...knownBadSamples, ...taken.badSamples.listed];
-  return { taken, firstEvent: { kind: 'tookOver' }, before: { badSamples, lines } };
+  const seen = createSeenSamples([...knownBadSamples, ...taken.badSamples.listed]);
+  seen.firstSeen(unavailable, firstSkippedStep(taken));
+  const badSamples = seen.all();
+  // Trainers report the other samples again, which must not be counted twice.
+  const recounted = isTerminal(taken) ? taken : { ...taken, badSamples: badSamplesOf(badSamples) };
+  return { taken: recounted, firstEvent: { kind: 'tookOver' }, before: { badSamples, lines } };
 }
 
 function stateLost(out: string, written: number): ThawError {
@@ -242,12 +261,14 @@ function stateLost(out: string, written: number): ThawError {
 
 async function resumed(
   taken: JobState,
-  { plan, runToken, blobs }: { readonly plan: JobPlan; readonly runToken: string; readonly blobs: BlobStore },
+  { plan, runToken, blobs, unavailable }: Omit<StartContext, 'options' | 'lines'> & { readonly runToken: string },
 ): Promise<Extract<FirstEvent, { readonly kind: 'restored' }>> {
   const found = await loadCheckpoint({ plan, restorePoints: taken.restorePoints }, blobs);
   // Some of these samples were encountered after the checkpoint and will be encountered again.
   const knownBadSamples = found.checkpoint ? [...found.badSamples, ...taken.badSamples.listed] : [];
-  const badSamples = createSeenSamples(knownBadSamples).all();
+  const seen = createSeenSamples(knownBadSamples);
+  seen.firstSeen(unavailable, (found.checkpoint?.step ?? 0) + 1);
+  const badSamples = seen.all();
   return { kind: 'restored', plan, runToken, isSameProcess: false, ...found, badSamples };
 }
 
@@ -409,8 +430,11 @@ async function serve(coordinator: Coordinator, services: Services): Promise<JobS
   }
 }
 
-function featureStore(prepared: PreparedJob, { cacheDirectory, replaced }: RunOptions): PackFolder | PackBucket {
-  if (prepared.sharedBucket) return packBucket(prepared.sharedBucket);
+function featureStore(
+  prepared: PreparedJob,
+  { cacheDirectory, replaced, isBucketReadOnly }: RunOptions,
+): PackFolder | PackBucket {
+  if (prepared.sharedBucket) return packBucket(prepared.sharedBucket, isBucketReadOnly);
   const { root, budget } = sharedFeatureFolder(prepared, { cacheDirectory, isWorkspace: replaced !== undefined });
   return packFolder(root, budget);
 }

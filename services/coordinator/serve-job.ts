@@ -16,6 +16,7 @@ import { stageSecondsByTrainers } from '@thaw/plan/gpu-step-time.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { unfreezingCost, unfreezingText } from '@thaw/plan/unfreezing-cost.ts';
+import { checkPackBucket } from './adapters/pack-bucket.ts';
 import type { JobState } from './core/state/state.ts';
 import { jobFolder, withMovedHint } from './output/job-folder.ts';
 import { openToken } from './output/job-token.ts';
@@ -71,10 +72,13 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const prepared = await Promise.race([withServedModel, early.requested]).catch((thrown: unknown) => {
     throw savedJob && !options.given ? withMovedHint(thrown, out) : thrown;
   });
+  // A job that is running must not fail for a permission that it has lost since. Its trainers report that.
+  const checking = prepared.sharedBucket && !takeOver ? checkPackBucket(prepared.sharedBucket) : undefined;
+  const readOnly = await Promise.race([checking, early.requested]);
   endPreparation();
   if (savedJob) requireSameJob(savedJob, prepared);
-  const tooSmall = cacheWarning(prepared, { ...options, isWorkspace: options.dismissed !== undefined });
-  const plan = planWithOptions(prepared, { ...options, cacheWarning: tooSmall });
+  const warning = readOnly ?? cacheWarning(prepared, { ...options, isWorkspace: options.dismissed !== undefined });
+  const plan = planWithOptions(prepared, { ...options, cacheWarning: warning });
   const { uid, ...claimed } = await claim(options, prepared);
   if (!savedJob || hasNewDataAccess(savedJob, prepared)) await writeSavedJob(out, text, prepared);
   await saveDataset(out, prepared);
@@ -118,7 +122,10 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   try {
     const natsUrls = await Promise.race([options.openNats(), early.requested]);
     const final = await Promise.race([
-      runJob({ ...prepared, plan }, { ...options, ...runOptions, natsUrls, cacheWarning: tooSmall }),
+      runJob(
+        { ...prepared, plan },
+        { ...options, ...runOptions, natsUrls, cacheWarning: warning, isBucketReadOnly: readOnly !== undefined },
+      ),
       early.requested,
     ]);
     state = final.phase;

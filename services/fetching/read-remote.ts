@@ -88,13 +88,13 @@ export function streamRemote(
     if (!(response instanceof Response)) throw notRead(file, what, response.reason);
     if (!response.ok) {
       const refusal = await file.server.refusal(response);
-      throw refusal.isRetryable ? new ServerBusy(refusal) : notRead(file, what, refusal.reason);
+      throw refusal.isRetryable ? new ServerBusy(refusal) : notRead(file, what, refusal.reason, response.status);
     }
     inspect(response);
     return response;
   }, range);
 }
 
-function notRead({ shown }: RemoteFile, what: string, reason: string): ThawError {
-  return new ThawError('SourceNotFound', `${what}: ${shown} cannot be read: ${reason}`);
+function notRead({ shown }: RemoteFile, what: string, reason: string, status?: number): ThawError {
+  return new ThawError('SourceNotFound', `${what}: ${shown} cannot be read: ${reason}`, { data: { status } });
 }

@@ -13,6 +13,7 @@ import type { StageStatistics } from '@thaw/common/model/stages/batch-statistics
 import type { PretrainedFiles } from '@thaw/common/results/report.ts';
 import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { UnavailableSample } from '@thaw/datasets/remote/changed-object.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import type { OriginModule } from '@thaw/models/peft/peft-modules.ts';
 
@@ -59,6 +60,8 @@ export interface PreparedJob {
   readonly sharedFolder?: string;
   /** The folder where trainers share features, if it is in a bucket. */
   readonly sharedBucket?: BucketRoot;
+  /** In a resumed run, the samples whose objects were deleted or replaced since it started. */
+  readonly unavailable?: UnavailableSample[] | undefined;
   /** Reads samples in a bucket or on a web server; absent if they are on this machine. */
   readonly remote?: RemoteFiles;
   readonly stages: readonly PreparedStage[];

@@ -83,7 +83,9 @@ export function localRun(world: World, run: FoundRun): RunHandle {
 /** `page` is the URL of the live page, or null to omit it. */
 function runningStatus({ out, shown }: FoundRun, status: JobStatus__Output, page: string | null): RunStatus {
   const slow = status.cacheWarning ?? (status.slowExchange && slowExchangeText(status.slowExchange));
-  const warning = status.reason === bucketWaitReason ? status.message : slow;
+  const fault = status.faults.at(-1);
+  const removed = fault && `${fault.trainer} on ${fault.node} was removed: [${fault.code}] ${fault.message}`;
+  const warning = status.reason === bucketWaitReason ? status.message : (removed ?? slow);
   const idle = status.idle && { idleMessage: idleText(status.idle) };
   const facts = { out, running: true, ...status, ...(warning && { warning }), ...idle, ...(page !== null && { page }) };
   const words = { doing: describePhase(status), advice: adviceText(status), output: shown };

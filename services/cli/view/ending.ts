@@ -260,12 +260,10 @@ function badSampleFacts({ badSamples }: Report, out: string): Line[] {
   if (counts.length === 0) return [];
   const total = counts.reduce((sum, [, count]) => sum + count, 0);
   const bySplit = counts.map(([split, count]) => `${split} ${count}`).join(', ');
-  const { report } = resultFiles(out);
+  const files = resultFiles(out);
+  const listing = badSamples.listed.length < total ? files.badSamples : `${files.report} under badSamples`;
   return [
-    labeledLine(
-      'bad samples',
-      `${plural(total, 'unreadable sample')} skipped (${bySplit}), listed in ${report} under badSamples`,
-    ),
+    labeledLine('bad samples', `${plural(total, 'unreadable sample')} skipped (${bySplit}), listed in ${listing}`),
   ];
 }
 

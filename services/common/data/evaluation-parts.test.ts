@@ -15,10 +15,11 @@ test('dividing an evaluation set into chunks of whole batches covers every sampl
 });
 
 test('each trainer is assigned a contiguous range of the evaluation set', () => {
-  assert.deepEqual(assignParts(5, 2), [0, 0, 0, 1, 1]);
-  assert.deepEqual(assignParts(1, 3), [0]);
+  assert.deepEqual(assignParts(5, [0, 1, 1]), [0, 0, 0, 1, 1]);
+  assert.deepEqual(assignParts(1, [0, 1, 2]), [0]);
+  assert.deepEqual(assignParts(8, [1, 0, 1, 1]), [0, 0, 1, 1, 1, 1, 1, 1]);
   const parts = [[0, 1], [2, 3], [4]];
-  const owned = [0, 1].map((member) => [...partsOwnedBy(member, assignParts(3, 2), parts)]);
+  const owned = [0, 1].map((member) => [...partsOwnedBy(member, assignParts(3, [0, 1]), parts)]);
   assert.deepEqual(owned, [
     [
       [0, [0, 1]],

@@ -33,11 +33,15 @@ export function evaluationParts(
 }
 
 /**
- * Assigns parts to members: each gets a contiguous run, and their numbers differ by at most one. Results do not depend
- * on the owner.
+ * Assigns parts to the owners of the shards, in contiguous runs. Members of equal speed, whose numbers of shards differ by
+ * at most one, get equal shares. Otherwise, the parts follow the shards. Results do not depend on the owner.
  */
-export function assignParts(parts: number, members: number): number[] {
-  return Array.from({ length: parts }, (_, part) => Math.floor((part * members) / parts));
+export function assignParts(parts: number, shardOwners: readonly number[]): number[] {
+  const owners = shardOwners.toSorted((a, b) => a - b);
+  const members = [...new Set(owners)];
+  const loads = members.map((member) => owners.lastIndexOf(member) - owners.indexOf(member));
+  const shares = Math.max(...loads) - Math.min(...loads) > 1 ? owners : members;
+  return Array.from({ length: parts }, (_, part) => shares[Math.floor((part * shares.length) / parts)] ?? 0);
 }
 
 /** Maps each part that a member owns to its sample indices. `owners` is the result of assignParts(). */

@@ -23,6 +23,11 @@ export const errorCatalogue = {
     remedy:
       'Check the server and the network, then resume with `thaw run --resume OUT`. On Kubernetes, delete the job and apply it again; it reuses the features and finished stages.',
   },
+  SampleUnavailable: {
+    retryable: false,
+    summary: "A sample's object is archived, deleted, replaced or denied. Training skips it as a bad sample.",
+    remedy: 'Restore the object, and start a new run to train on it.',
+  },
   NotUploaded: {
     retryable: true,
     summary: "Some of the job's files have not been uploaded to the cluster's workspace yet.",
@@ -197,6 +202,21 @@ export type ErrorCode = keyof typeof errorCatalogue;
 
 /** Codes that mean a trainer was disconnected or acted on a stale directive. These errors are transient. */
 export const disconnectedCodes: readonly ErrorCode[] = ['CoordinatorLost', 'TermSuperseded', 'BlobNotFound'];
+
+/** Codes of errors that a trainer's node can cause. GPU drivers and decoders report theirs as Internal. */
+export const nodeFaultCodes: readonly ErrorCode[] = [
+  'StorageFailed',
+  'BlobCorrupt',
+  'SourceNotFound',
+  'BucketUnavailable',
+  'BrokerLost',
+  'EngineUnavailable',
+  'GpuOutOfMemory',
+  'OutOfMemory',
+  'SetupMissing',
+  'SettingInvalid',
+  'Internal',
+];
 
 /** Parses an error code sent by another process. An unknown code becomes Internal. */
 export function errorCodeOf(text: string): ErrorCode {

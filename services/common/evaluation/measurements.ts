@@ -105,7 +105,16 @@ export interface Calibration {
 export interface BadSamples {
   readonly counts: PerSplit<number>;
   /** The first bad samples. A long list is truncated. */
-  readonly listed: readonly { readonly split: SetName; readonly id: string; readonly reason: string }[];
+  readonly listed: readonly ListedBadSample[];
+}
+
+interface ListedBadSample {
+  readonly split: SetName;
+  readonly id: string;
+  readonly reason: string;
+  /** Both are set if the sample's object is unavailable: its index in the split, and the step from which no trainer used it. */
+  readonly index?: number;
+  readonly skippedFromStep?: number;
 }
 
 /** The cross-validated result of a linear probe on one candidate's features. */

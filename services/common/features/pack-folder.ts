@@ -49,7 +49,7 @@ export function packFolder(root: string, budget: FolderBudget, now = (): Date =>
       await writePack(path.join(root, level.key, name), pieces, requireRoom);
       return null;
     } catch (thrown) {
-      throwIfTransient(thrown);
+      throwIfAmong(transientErrors, thrown);
       return (thrown as Error).message;
     }
   };
@@ -119,13 +119,14 @@ async function readRanges(directory: string, ranges: readonly PackRange[]): Prom
     });
   const found = await Promise.allSettled(ranges.map(readRange));
   for (const descriptor of descriptors.values()) closeSync(descriptor);
-  for (const result of found) if (result.status === 'rejected') throwIfTransient(result.reason);
+  for (const result of found)
+    if (result.status === 'rejected') throwIfAmong([...transientErrors, 'EACCES', 'EPERM'], result.reason);
   return found.map((result) => (result.status === 'fulfilled' ? result.value : null));
 }
 
-function throwIfTransient(thrown: unknown): void {
+function throwIfAmong(codes: readonly string[], thrown: unknown): void {
   const { code = '', message } = thrown as NodeJS.ErrnoException;
-  if (transientErrors.includes(code)) throw new ThawError('StorageFailed', message);
+  if (codes.includes(code)) throw new ThawError('StorageFailed', message);
 }
 
 /** Removes packs of a level until `bytes` are free, and returns the bytes removed. */

@@ -53,6 +53,8 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
       return membershipText(event);
     case 'engineChanged':
       return prose(`the run is not reproducible from step ${event.step}: ${event.reason}`, 'warning');
+    case 'cacheProblem':
+      return prose(`${event.trainer}: ${event.message}`, 'warning');
     case 'sourceTested':
       return oneLine(`before training: ${metricsText(event.test)}`);
     case 'servedTested':

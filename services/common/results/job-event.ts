@@ -104,6 +104,8 @@ export type LogEntry =
     }
   /** The run continues from this step on an engine with different results, because the user allowed it. */
   | { readonly kind: 'engineChanged'; readonly step: number; readonly reason: string }
+  /** The feature cache could not write or read rows. Only the first problem of a stage is logged. */
+  | { readonly kind: 'cacheProblem'; readonly trainer: string; readonly message: string }
   /** A trainer disappeared or failed. */
   | { readonly kind: 'trainerLost'; readonly trainer: string; readonly pid: number; readonly reason: string }
   /** A trainer has left, because it was asked to leave or is no longer needed. */

@@ -10,6 +10,7 @@ import { reasonOf } from '@thaw/common/network/fetch-failure.ts';
 import { isPermanent } from '@thaw/common/network/retry-request.ts';
 import { errorStatus } from '@thaw/common/wire/server/error-status.ts';
 import { drained } from '@thaw/common/wire/server/send-chunks.ts';
+import { type IsObjectFault, objectFaultCheck } from '@thaw/datasets/remote/object-faults.ts';
 import type { SamplePart } from '@thaw/proto/gen/thaw/v1/SamplePart.ts';
 import type { SamplesHandlers } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import type { SamplesRequest__Output } from '@thaw/proto/gen/thaw/v1/SamplesRequest.ts';
@@ -35,10 +36,11 @@ const requestRowsMax = 4096;
 const concurrentFolders = 4;
 
 export function createSampleService(data: ServedData, traffic: SampleTraffic): SamplesHandlers {
+  const remote = data.remote && { ...data.remote, isObjectFault: objectFaultCheck(data.remote, data.manifest) };
   return {
     async Fetch(call) {
       try {
-        for await (const { parts, samples } of messagesOf(data, call.request)) {
+        for await (const { parts, samples } of messagesOf(data, remote, call.request)) {
           if (call.cancelled) return;
           const more = call.write({ parts });
           traffic.samplesServed(
@@ -57,6 +59,10 @@ export function createSampleService(data: ServedData, traffic: SampleTraffic): S
 
 type Part = SamplePart & { readonly data: Buffer };
 
+interface Remote extends RemoteFiles {
+  readonly isObjectFault: IsObjectFault;
+}
+
 interface Message {
   readonly parts: Part[];
   /** Number of samples whose last byte is in the message. */
@@ -71,12 +77,15 @@ interface RequestedFile extends SampleFile {
   readonly stamp: string | undefined;
 }
 
-async function* messagesOf(data: ServedData, request: SamplesRequest__Output): AsyncGenerator<Message> {
+async function* messagesOf(
+  data: ServedData,
+  remote: Remote | undefined,
+  request: SamplesRequest__Output,
+): AsyncGenerator<Message> {
   const files = filesOf(data, request);
   let { offset } = request;
   // Samples of the previous task are always on this machine.
-  if (data.remote && request.set !== 'retention') {
-    const { remote } = data;
+  if (remote && request.set !== 'retention') {
     // A folder of frames has no URL, so this process assembles its video.
     if (files.some(({ path }) => isFrameFolder(path))) yield* assembledParts(files, remote, offset);
     else if (!request.wantsBytes)
@@ -128,12 +137,12 @@ async function addressPart(file: RequestedFile, remote: RemoteFiles): Promise<Pa
 
 async function* assembledParts(
   files: readonly RequestedFile[],
-  remote: RemoteFiles,
+  remote: Remote,
   offset: number,
 ): AsyncGenerator<Message> {
   const read = async (file: RequestedFile) => ({
     file,
-    video: await remote.read(file).catch((thrown: unknown) => unreadablePart(file, thrown)),
+    video: await remote.read(file).catch((thrown: unknown) => refusedPart(file, remote, thrown)),
   });
   for await (const { file, video } of pMapIterable(files, read, { concurrency: concurrentFolders })) {
     if (!Buffer.isBuffer(video)) {
@@ -148,7 +157,7 @@ async function* assembledParts(
 }
 
 /** Relays a sample as it arrives. The last part is never empty, so a broken call never resumes at the file's end. */
-async function* remoteParts(file: RequestedFile, remote: RemoteFiles, offset: number): AsyncGenerator<Message> {
+async function* remoteParts(file: RequestedFile, remote: Remote, offset: number): AsyncGenerator<Message> {
   const { row } = file;
   let totalBytes = offset;
   let data: Buffer = Buffer.alloc(0);
@@ -163,8 +172,18 @@ async function* remoteParts(file: RequestedFile, remote: RemoteFiles, offset: nu
     yield { parts: [{ row, totalBytes, data }], samples: 1 };
   } catch (thrown) {
     const transient = { row, data: Buffer.alloc(0), unreadable: { message: reasonOf(thrown), isTransient: true } };
-    yield { parts: [isPermanent(thrown) ? unreadablePart(file, thrown) : transient], samples: 0 };
+    yield { parts: [isPermanent(thrown) ? await refusedPart(file, remote, thrown) : transient], samples: 0 };
   }
+}
+
+/** Only this process can tell that an object is at fault, and not the trainer's node or the whole bucket. */
+async function refusedPart(file: RequestedFile, { isObjectFault }: Remote, thrown: unknown): Promise<Part> {
+  // The list of bad samples names the file already.
+  const reason = toThawError(thrown).message.replace(/^.*? cannot be read: /, '');
+  return isObjectFault(thrown).then(
+    (isFault) => unreadablePart(file, isFault ? new ThawError('SampleUnavailable', reason) : thrown),
+    (outage: unknown) => unreadablePart(file, outage),
+  );
 }
 
 /** Small files from `at` on that fit into one message; none if the first one is large. */

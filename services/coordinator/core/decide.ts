@@ -2,15 +2,26 @@
 // clock, socket or promise. `now` is wall time in milliseconds, which is recorded but never compared. The runtime
 // persists the state before it runs the effects.
 
-import { assertNever } from '@thaw/common/errors/thaw-error.ts';
+import { assertNever, boundedText } from '@thaw/common/errors/thaw-error.ts';
 import { onBestStored } from './checkpoints/best-stored.ts';
 import { onCheckpointStored, onCheckpointTaken, requestCheckpoint } from './checkpoints/checkpoints.ts';
 import { isAllStored, onStop } from './checkpoints/stopping.ts';
 import { onTookOver } from './checkpoints/take-over.ts';
 import { onExtracted } from './extraction/pass.ts';
 import { cancel, failWith } from './membership/failing.ts';
-import { onExited, onFailure, onGoodbye, onHello, onLeaving, onLost, onReady, onScale } from './membership/members.ts';
+import {
+  memberOf,
+  onExited,
+  onFailure,
+  onGoodbye,
+  onHello,
+  onLeaving,
+  onLost,
+  onReady,
+  onScale,
+} from './membership/members.ts';
 import { onSlowExchange } from './membership/slow-exchange.ts';
+import { withSlowdowns } from './membership/speeds.ts';
 import { reconcileMembers } from './pauses/regroup.ts';
 import { onRestored } from './pauses/resume.ts';
 import { onSuspend, onTrainingStopped, onUnsuspend } from './pauses/suspending.ts';
@@ -50,6 +61,10 @@ function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
       return onExtracted(state, now, event.from, event.extracted);
     case 'groupMeasured':
       return noEffects({ ...state, groupSize: event.size });
+    case 'speedsMeasured':
+      return noEffects(withSlowdowns(state, event.slowdowns));
+    case 'cacheProblem':
+      return onCacheProblem(state, now, event.from, event.message);
     case 'badSamples':
       return countBadSamples(state, now, event.samples);
     case 'stagesFound':
@@ -67,7 +82,7 @@ function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
     case 'slowExchange':
       return onSlowExchange(state, now, event.found);
     case 'failure':
-      return onFailure(state, now, event.from, event.failure);
+      return onFailure(state, now, event);
     case 'leaving':
       return onLeaving(state, now, event.from, event.reason);
     case 'goodbye':
@@ -122,6 +137,15 @@ function onStarted(state: JobState, now: number): Decision {
       ...(warnings && { warnings }),
     }),
   );
+}
+
+/** Warns once per stage, because every trainer may have the same problem with every pack. */
+function onCacheProblem(state: JobState, now: number, from: string, message: string): Decision {
+  const { stage } = state.cursor;
+  const member = memberOf(state, from);
+  if (!member || isTerminal(state) || state.cacheProblemStage === stage) return noEffects(state);
+  const entry = { kind: 'cacheProblem', trainer: member.name, message: boundedText(message) } as const;
+  return noEffects(record({ ...state, cacheProblemStage: stage }, now, entry));
 }
 
 function onExported(state: JobState, now: number, weightsDigest: string): Decision {

@@ -45,6 +45,7 @@ import { unstoredBestEpoch, withStoredBest } from './state/best-epoch.ts';
 import { cacheStage } from './state/cached-stage.ts';
 import { record } from './state/event-log.ts';
 import { type Decision, followedBy } from './state/events.ts';
+import type { Generation } from './state/member.ts';
 import { allResults, withResult } from './state/pending.ts';
 import { normsProblem, rankBlocks } from './state/ranking.ts';
 import type { Result } from './state/state.ts';
@@ -52,7 +53,6 @@ import {
   type Completions,
   currentStage,
   type EvaluatedSplit,
-  type Generation,
   isTerminal,
   type JobState,
   type StageRecord,

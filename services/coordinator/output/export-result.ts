@@ -25,6 +25,7 @@ import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file
 import { withSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import { slotPrefix } from '@thaw/common/tensors/state-names.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { csvText } from '@thaw/common/text/csv-text.ts';
 import type { Search } from '@thaw/datasets/near-duplicates/background-search.ts';
 import type { ExportableModel } from '@thaw/models/exportable-model.ts';
 import { writeForPeft } from '@thaw/models/peft/peft-files.ts';
@@ -38,7 +39,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from '../adapters/blob-store.ts';
 import { badSamplesListedMax } from '../core/stages/bad-samples.ts';
 import { chosenWeights } from '../core/state/accepted-stages.ts';
-import type { JobState } from '../core/state/state.ts';
+import type { JobState, SeenBadSamples } from '../core/state/state.ts';
 import { saveTrainedTensors } from '../repeat/served-model.ts';
 import type { ResultExporter } from '../runtime/ports.ts';
 import { buildReport, testedFold } from './build-report.ts';
@@ -59,6 +60,13 @@ function missingSamples({ missing }: PreparedJob): Pick<Report, 'missingSamples'
   return { missingSamples: { count: missing.length, listed: missing.slice(0, badSamplesListedMax) } };
 }
 
+/** The report lists only the first bad samples. */
+async function writeBadSamples(file: string, samples: SeenBadSamples): Promise<void> {
+  if (samples.length === 0) return;
+  const rows = samples.map(({ split, id, reason, skippedFromStep = '' }) => [split, id, reason, skippedFromStep]);
+  await writeFileAtomic(file, csvText(['split', 'id', 'reason', 'skippedFromStep'], rows), 'writing the bad samples');
+}
+
 async function writeQuestions(file: string, { questions = [] }: PreparedJob): Promise<void> {
   if (questions.length === 0) return;
   await writeJsonAtomic(file, { version: storedQuestionsVersion, questions }, 'writing the held-out questions');
@@ -74,7 +82,8 @@ async function writeThresholds(file: string, state: JobState, classes: readonly 
 export function resultExporter(options: ExportOptions): ResultExporter {
   const { blobs } = options;
   return {
-    async export(state) {
+    async export(state, badSamples = []) {
+      await writeBadSamples(resultFiles(options.out).badSamples, badSamples);
       const prepared = asTrained(options.prepared, state);
       const { digest } = chosenWeights(state).stored;
       const what = `state ${digest}`;

@@ -113,7 +113,7 @@ async function removeEarlier(out: string): Promise<void> {
 /** Removes the exported files. The report goes first, because its presence marks the export as complete. */
 export async function removeExport(out: string): Promise<void> {
   const { report, page, card, labels, preprocessing, calibration, thresholds, questions, ...more } = resultFiles(out);
-  const sidecars = [page, card, labels, preprocessing, calibration, thresholds, questions];
+  const sidecars = [page, card, labels, preprocessing, calibration, thresholds, questions, more.badSamples];
   for (const leftover of [report, ...sidecars, more.modelFolder, more.testedFold, more.trained]) {
     await rm(leftover, { recursive: true, force: true });
   }

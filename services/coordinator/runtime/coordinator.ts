@@ -12,6 +12,7 @@ import { scaleProblem } from '../core/membership/members.ts';
 import { welcomeMessage } from '../core/membership/welcome.ts';
 import { resumeProblem, suspendProblem } from '../core/pauses/suspending.ts';
 import type { MetricsBySplit } from '../core/progress/status.ts';
+import { firstSkippedStep } from '../core/stages/bad-samples.ts';
 import { nextEpochsKey } from '../core/stages/longer-stage.ts';
 import { nextKey } from '../core/stages/stage-reuse.ts';
 import { outboxEventsMax } from '../core/state/event-log.ts';
@@ -94,7 +95,7 @@ export class Coordinator {
     this.#checkpointAt = this.#storedAt;
     this.#savedAt = this.#storedAt;
     this.#monitor = jobMonitor(taken, ports);
-    this.#directives = createDirectives(ports.sessions);
+    this.#directives = createDirectives(ports.sessions, this.#seenSamples.skipped);
     const handlers: PublisherHandlers = {
       published: ({ sequence, entry }) => {
         ports.log.info(entry, entry.kind);
@@ -141,7 +142,8 @@ export class Coordinator {
     this.#liveness.observe(from, this.#ports.clock.monotonic(), message.heartbeat);
     this.#monitor.observe(this.#state, from, message);
     if (message.ack) this.#directives.acknowledged(from, message.ack.revision);
-    const event = coreEvent(from, message, this.#seenSamples.firstSeen);
+    const firstSeen = (samples: SeenBadSamples) => this.#seenSamples.firstSeen(samples, firstSkippedStep(this.#state));
+    const event = coreEvent(from, message, firstSeen, this.#ports.isReplaced);
     if (event) this.post(event);
   }
 
@@ -373,6 +375,8 @@ export class Coordinator {
   }
 
   #cacheStage(result: StageResult): void {
+    // The stage's key names the whole dataset, which another job may be able to read.
+    if (this.#seenSamples.skipped()) return;
     const badSamples = this.#seenSamples.all();
     this.#housekeeping = this.#housekeeping.then(() => this.#ports.stages.keep(result, badSamples));
   }
@@ -400,7 +404,7 @@ export class Coordinator {
 
   async #export(): Promise<void> {
     try {
-      this.post({ kind: 'exported', ...(await this.#ports.exporter.export(this.#state)) });
+      this.post({ kind: 'exported', ...(await this.#ports.exporter.export(this.#state, this.#seenSamples.all())) });
     } catch (thrown) {
       const error = toThawError(thrown);
       this.#ports.log.error({ code: error.code, err: error }, error.message);

@@ -6,6 +6,7 @@ import { syncPointMessage } from '../core/checkpoints/checkpoints.ts';
 import { chunksFor, directedMembers, directiveFor, revisionsToSend } from '../core/membership/directive.ts';
 import type { JobState } from '../core/state/state.ts';
 import type { Sessions } from './ports.ts';
+import type { SeenSamples } from './seen-samples.ts';
 
 export interface Directives {
   send(state: JobState, to: string): void;
@@ -25,14 +26,15 @@ export interface Released {
   readonly reason: string;
 }
 
-export function createDirectives(sessions: Sessions): Directives {
+export function createDirectives(sessions: Sessions, skippedSamples?: SeenSamples['skipped']): Directives {
   const revisions = new Map<string, number>();
   let resent = 0;
   const send = (state: JobState, to: string): void => {
     // The trainer may have ceased to be a member since this message was decided.
     const directive = directiveFor(state, to);
     if (!directive) return;
-    sessions.send(to, { directive });
+    const skipped = skippedSamples?.();
+    sessions.send(to, { directive: skipped ? { ...directive, skipped } : directive });
     sendSyncPoint(state, to);
   };
   const sendSyncPoint = (state: JobState, to: string): void => {

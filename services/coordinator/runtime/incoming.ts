@@ -7,14 +7,20 @@ import type { CoreEvent } from '../core/state/events.ts';
 
 export type SampleFilter = (samples: BadSamples__Output['samples']) => BadSamples__Output['samples'];
 
-export function coreEvent(from: string, message: TrainerMessage__Output, firstSeen: SampleFilter): CoreEvent | null {
+export function coreEvent(
+  from: string,
+  message: TrainerMessage__Output,
+  firstSeen: SampleFilter,
+  isReplaced = false,
+): CoreEvent | null {
   if (message.hello) return { kind: 'hello', hello: message.hello };
   if (message.ready) return { kind: 'ready', from, ready: message.ready };
   if (message.extracted) return { kind: 'extracted', from, extracted: message.extracted };
   if (message.report) return { kind: 'report', from, report: message.report };
   if (message.checkpointTaken) return { kind: 'checkpointTaken', from, taken: message.checkpointTaken };
   if (message.bestStored) return { kind: 'bestStored', stored: message.bestStored };
-  if (message.failure) return { kind: 'failure', from, failure: message.failure };
+  if (message.failure) return { kind: 'failure', from, failure: message.failure, isReplaced };
+  if (message.cacheProblem) return { kind: 'cacheProblem', from, message: message.cacheProblem.message };
   if (message.leaving) return { kind: 'leaving', from, reason: message.leaving.reason };
   if (message.goodbye) return { kind: 'goodbye', from, reason: message.goodbye.reason };
   if (message.badSamples) {

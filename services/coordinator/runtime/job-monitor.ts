@@ -16,6 +16,7 @@ import { createHeartbeats } from './heartbeats.ts';
 import { paceMeter } from './pace-meter.ts';
 import type { CoordinatorPorts } from './ports.ts';
 import { scaleAdvisor, scalingLimits } from './scale-advisor.ts';
+import { speedMeter } from './speed-meter.ts';
 
 export interface JobMonitor {
   observe(state: JobState, from: string, message: TrainerMessage__Output): void;
@@ -35,6 +36,7 @@ export interface JobMonitor {
 export function jobMonitor(taken: JobState, ports: CoordinatorPorts): JobMonitor {
   const clock: Pick<Clock, 'wall' | 'monotonic'> = ports.clock;
   const [heartbeats, meter, advisor] = [createHeartbeats(), paceMeter(), scaleAdvisor(ports.trainerSlots)];
+  const speeds = speedMeter();
   const bucketWait = createBucketWait(heartbeats, ports);
   const activities = activityLedger(taken, ports.startedAt ?? clock.monotonic());
   const forecastOf = (state: JobState): Forecast =>
@@ -43,6 +45,7 @@ export function jobMonitor(taken: JobState, ports: CoordinatorPorts): JobMonitor
     observe(state, from, { heartbeat, report }) {
       if (heartbeat) {
         heartbeats.observe(from, heartbeat);
+        speeds.observe(state, from, heartbeat);
         meter.observe(state, from, heartbeat, clock.monotonic());
       }
       const { activitySeconds } = heartbeat ?? report ?? {};
@@ -53,7 +56,9 @@ export function jobMonitor(taken: JobState, ports: CoordinatorPorts): JobMonitor
       const extraction = { secondsLeft: forecastOf(state).featureSecondsLeft, limit: meter.read(state).limit };
       const size = advisor.observe(state, heartbeats.training(state), clock.wall(), extraction);
       const found = state.hasSlowExchangeLogged ? null : advisor.slowExchange;
+      const slowdowns = speeds.tick(state);
       return [
+        ...(slowdowns ? [{ kind: 'speedsMeasured', slowdowns } as const] : []),
         ...(size ? [{ kind: 'groupMeasured', size } as const] : []),
         ...(found ? [{ kind: 'slowExchange', found } as const] : []),
       ];

@@ -43,7 +43,7 @@ export interface Sessions {
 
 export interface ResultExporter {
   /** Writes OUT/model, the labels, the report and the model card. Returns the digest of the final weights. */
-  export(state: JobState): Promise<{ readonly weightsDigest: string }>;
+  export(state: JobState, badSamples?: SeenBadSamples): Promise<{ readonly weightsDigest: string }>;
 }
 
 /** The stage cache, shared by all jobs. Failures are logged, never thrown. */

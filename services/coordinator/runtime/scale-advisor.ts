@@ -8,7 +8,7 @@ import { exchangesPerStep } from '@thaw/common/schedule/scale-estimate.ts';
 import { expectedSteps } from '@thaw/common/schedule/steps.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
-import { isGeneration, wantedMembers, wantedNow } from '../core/membership/choose-members.ts';
+import { isGeneration, usefulMembers, wantedMembers, wantedNow } from '../core/membership/choose-members.ts';
 import { fasterGroup } from '../core/membership/fastest-group.ts';
 import { hasUnsharedFeatures, limitedGroup, mayIdle, usableTrainers } from '../core/membership/group-size.ts';
 import {
@@ -72,7 +72,7 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
     if (beats.some(({ phaseSeconds }) => phaseSeconds < settledSeconds) || beats.every(({ done }) => done === 0))
       return null;
     advice = adviseOnPass(extraction, beats.length, scalingLimits(state, slots));
-    return state.idle && extraction.secondsLeft > fillSecondsMax
+    return spareTrainers(state) > 0 && extraction.secondsLeft > fillSecondsMax
       ? { stage: train.stage, trainers: state.plan.shards, reason: 'features are missing' }
       : null;
   };
@@ -89,9 +89,9 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
     slow = nextSlowPeriod(slow, { beats, now }, findSlowExchange(beats, limits, stage));
     const seconds = (now - trial.since) / 1000;
     const isJudged = mayIdle(state) && seconds >= trialSeconds && trial.steps.length >= trialSamples.min;
-    const max = beats.length + (state.idle?.members.length ?? 0);
+    const max = beats.length + spareTrainers(state);
     const faster = isJudged && fasterGroup(median, { ...limits, max }, { ...stage, left: stage.expectedLeft });
-    if (state.idle)
+    if (max > beats.length)
       advice = isJudged && !faster ? { trainers: beats.length, savedSeconds: 0, limit: 'exchange' } : null;
     else advice = adviseOnReplicas(observed, limits, stage);
     if (!faster) return null;
@@ -125,7 +125,7 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
         extraction,
       });
       // Replicas that are still starting are not counted, so the advice waits for them.
-      if (!state.idle && beats.length < wantedNow(state)) advice = before;
+      if (spareTrainers(state) === 0 && beats.length < wantedNow(state)) advice = before;
       return size;
     },
     get advice() {
@@ -146,6 +146,12 @@ interface Observed {
   readonly beats: readonly Heartbeat__Output[];
   readonly now: number;
   readonly extraction: Extraction;
+}
+
+/** The idle trainers that a larger group would use. */
+function spareTrainers(state: JobState): number {
+  const idle = new Set(state.idle?.members);
+  return idle.size === 0 ? 0 : usefulMembers(state).filter(({ incarnation }) => idle.has(incarnation)).length;
 }
 
 /** Trainers that would slow a stage down stay idle, so more of them never lengthen a step. */

@@ -1,6 +1,7 @@
 // Options for computing a stage's features, including the routes from cached levels to the stage's cache boundary.
 
 import type { ProgressBoard } from '../comms/progress-board.ts';
+import type { IsSkipped } from '../data/skipped-samples.ts';
 import type { BlockLayout } from './block-positions.ts';
 import type { FeatureChoice, FeatureCounts } from './feature-counts.ts';
 import type { FeatureStore } from './feature-store.ts';
@@ -36,6 +37,7 @@ export interface FeatureSourceOptions extends BlockLayout {
   /** Set if each view of a training sample is used once. Computing one is then no cache miss. */
   readonly hasFreshViews?: boolean;
   readonly loadBlock: LoadBlock;
+  readonly isSkipped?: IsSkipped;
   /** Set if a device takes the decoded samples as they are, which are then the source's rows. */
   readonly sampleRows?: { readonly rowBytes: number; readonly load: CachedInput['loadRows'] } | undefined;
   /** Number of blocks that load concurrently while a GPU computes; absent on a CPU. */

@@ -3,6 +3,7 @@
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { fromFloat16 } from '@thaw/common/tensors/half-precision.ts';
+import { noneSkipped } from '../data/skipped-samples.ts';
 import { type CacheFiller, cacheFiller, noFiller } from './cache-filler.ts';
 import type { FeatureSourceOptions } from './feature-options.ts';
 import { type Row, refKey, type SampleRef } from './level.ts';
@@ -33,12 +34,14 @@ export interface RowFeatureSource extends FeatureSource {
 }
 
 export function featureSource(options: FeatureSourceOptions): RowFeatureSource {
-  const { level, inputLevel, sampleRows, boundaryFloats: floats } = options;
+  const { level, inputLevel, sampleRows, boundaryFloats: floats, isSkipped = noneSkipped } = options;
   const queue = new ReadAhead(options);
   const target = level ?? inputLevel;
   let prepared = new Map<string, Row>();
+  const isRead = (ref: SampleRef): boolean => !isSkipped(ref);
 
   const preparedRow = (ref: SampleRef): Row => {
+    if (isSkipped(ref)) return 'bad';
     const row = prepared.get(refKey(ref)) ?? (level && options.store.memory.get(level, ref));
     invariant(!!row, `the features of ${refKey(ref)} were not prepared`);
     return row;
@@ -48,7 +51,7 @@ export function featureSource(options: FeatureSourceOptions): RowFeatureSource {
     ...(target ? cacheFiller(target, queue, options) : noFiller),
     async prepare(refs, upcoming = nothingUpcoming) {
       prepared.clear();
-      prepared = await queue.take(refs, upcoming);
+      prepared = await queue.take(refs.filter(isRead), (count) => upcoming(count).filter(isRead));
     },
     copyRows(refs, into) {
       const rowBytes = (level ?? sampleRows)?.rowBytes ?? floats * Float32Array.BYTES_PER_ELEMENT;

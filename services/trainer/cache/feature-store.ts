@@ -150,6 +150,15 @@ export class FeatureStore {
     return this.#demanded.later.every(fits) ? 'job' : 'stage';
   }
 
+  /** Whether the shared store has refused a write. It then takes no rows until resumeSharing() or reserve(). */
+  get isSharingRefused(): boolean {
+    return this.#parts.shared?.isRefusing ?? false;
+  }
+
+  resumeSharing(): void {
+    if (this.#parts.shared) this.#parts.shared.isRefusing = false;
+  }
+
   /** The `refs` that no tier has, and that some tier has room for. */
   storable(level: Level, refs: readonly SampleRef[]): SampleRef[] {
     const memoryRows = this.memory.roomFor(level);

@@ -34,6 +34,7 @@ export interface StoreOptions {
   readonly origin?: PackOrigin;
   readonly counts: FeatureCounts;
   readonly log: Pick<Logger, 'warn'>;
+  readonly onProblem?: (message: string) => void;
   /** The job's store, as the coordinator serves it. Absent if that store is this process's cache folder. */
   readonly served?: PackStore | undefined;
 }
@@ -59,8 +60,8 @@ export function originOf(digests: readonly string[], checks: Pick<DigestCache, '
 }
 
 function persistentTiers(options: StoreOptions): Pick<StoreTiers, 'local' | 'shared' | 'isSharedLocal'> {
-  const { context, cacheDirectory, otherBytes = 0, origin = uniqueOrigin(), counts, log, served } = options;
-  const tierOf = <Store extends PackStore>(store: Store) => new PackTier({ store, origin, counts, log });
+  const { context, cacheDirectory, otherBytes = 0, origin = uniqueOrigin(), counts, log, onProblem, served } = options;
+  const tierOf = <Store extends PackStore>(store: Store) => new PackTier({ store, origin, counts, log, onProblem });
   const tierIn = (folder: string, budget: FolderBudget) => tierOf(packFolder(path.join(folder, featureFolder), budget));
   const diskBytes = context.job.trainers.cache?.diskBytes ?? options.diskBytes;
   const ownBudget = machineBudget(diskBytes && Math.max(0, diskBytes - otherBytes));

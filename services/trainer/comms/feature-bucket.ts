@@ -3,7 +3,7 @@
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PackLevel, PackRange } from '@thaw/common/features/pack.ts';
-import type { PackStore } from '@thaw/common/features/pack-store.ts';
+import { nullIfPackIsGone, type PackStore } from '@thaw/common/features/pack-store.ts';
 import type { ServedPacks } from '@thaw/common/wire/client/feature-client.ts';
 import type { BucketClient } from './bucket-client.ts';
 
@@ -25,15 +25,8 @@ export function featureBucket(coordinator: ServedPacks, bucket: BucketClient): P
     urls.set(name, { url, until: performance.now() + urlReuseMilliseconds });
     return url;
   };
-  const readRange = async ({ key }: PackLevel, { name, offset, bytes }: PackRange): Promise<Uint8Array | null> => {
-    try {
-      return await bucket.read((isRetry) => readUrl(key, name, isRetry), { from: offset, to: offset + bytes });
-    } catch (thrown) {
-      // The pack has expired, is too short, or was replaced during the download.
-      if (['SourceNotFound', 'BlobCorrupt', 'DataInvalid'].includes(toThawError(thrown).code)) return null;
-      throw thrown;
-    }
-  };
+  const readRange = ({ key }: PackLevel, { name, offset, bytes }: PackRange): Promise<Uint8Array | null> =>
+    bucket.read((isRetry) => readUrl(key, name, isRetry), { from: offset, to: offset + bytes }).catch(nullIfPackIsGone);
   return {
     list: coordinator.list,
     reserve: coordinator.reserve,
@@ -46,7 +39,6 @@ export function featureBucket(coordinator: ServedPacks, bucket: BucketClient): P
         await bucket.write(() => coordinator.locate({ level: key, name, isWritten: true }), bytes);
         return null;
       } catch (thrown) {
-        // A job may have read-only access to the features of other jobs.
         const { code, message } = toThawError(thrown);
         if (code === 'StorageFailed') return message;
         throw thrown;

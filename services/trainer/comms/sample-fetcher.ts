@@ -6,7 +6,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { reasonOf } from '@thaw/common/network/fetch-failure.ts';
-import { isPermanent } from '@thaw/common/network/retry-request.ts';
+import { isPermanent, ServerBusy } from '@thaw/common/network/retry-request.ts';
 import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
 import { fetchSamples, type SampleEnd } from '@thaw/common/wire/client/sample-client.ts';
 import type { SampleAddress__Output } from '@thaw/proto/gen/thaw/v1/SampleAddress.ts';
@@ -40,6 +40,8 @@ const callsMax = 4;
 const callRowsMax = 64;
 const relaysMax = 4;
 const relayMilliseconds = 60_000;
+/** A server that has not answered for this long may be unreachable only from this node. */
+const routeLostMilliseconds = 20_000;
 
 export function sampleFetcher(options: FetcherOptions): FetchSample {
   const [request, routeOf] = [batchedRequests(options), routes(options)];
@@ -56,7 +58,7 @@ export function sampleFetcher(options: FetcherOptions): FetchSample {
       bytes: offset === 0 && bytes === 0 ? undefined : bytes,
       stamp: stamp || undefined,
       write: sample.write,
-      route: routeOf(sample),
+      route: routeOf(sample, stamp !== ''),
     });
   };
 
@@ -109,6 +111,7 @@ function routes({ client, retryWindow, onUnreachable }: FetcherOptions) {
   const withRelay = semaphore(relaysMax);
   /** Once the server has been reached, its failures are outages, which must not move the traffic to the coordinator. */
   let hasRoute = false;
+  let unansweredSince: number | null = null;
   let relayedUntil = 0;
   const isRelayed = (): boolean => !hasRoute && performance.now() < relayedUntil;
 
@@ -120,14 +123,18 @@ function routes({ client, retryWindow, onUnreachable }: FetcherOptions) {
       }).then(addressOf),
     );
 
-  return (sample: WantedSample) =>
+  return (sample: WantedSample, hasStamp: boolean) =>
     async (attempt: DownloadTry): Promise<unknown> => {
       if (isRelayed()) return relay(sample, attempt);
       const before = attempt.received();
       const failure = await attempt.direct().catch((thrown: Error) => thrown);
-      hasRoute ||= attempt.received() > before;
+      const hasReceived = attempt.received() > before;
+      const isAnswered = !failure || hasReceived || failure instanceof ServerBusy || isPermanent(failure);
+      unansweredSince = isAnswered ? null : (unansweredSince ?? performance.now());
+      const isRouteLost = unansweredSince !== null && performance.now() - unansweredSince > routeLostMilliseconds;
+      hasRoute = hasReceived || (hasRoute && !isRouteLost);
       if (!failure) return;
-      if (isRefusal(failure)) return relay(sample, attempt);
+      if (isRefusal(failure, hasStamp)) return relay(sample, attempt);
       if (hasRoute || isPermanent(failure)) throw failure;
       await relay(sample, attempt);
       if (hasRoute || isRelayed()) return;
@@ -136,8 +143,10 @@ function routes({ client, retryWindow, onUnreachable }: FetcherOptions) {
     };
 }
 
-function isRefusal(error: Error): boolean {
-  return error instanceof CredentialsExpired || (error instanceof ThawError && error.code === 'SourceNotFound');
+/** Without a stamp, the coordinator could not confirm that a file has changed, and would send the rest of the new one. */
+function isRefusal(error: Error, hasStamp: boolean): boolean {
+  if (!(error instanceof ThawError)) return error instanceof CredentialsExpired;
+  return error.code === 'SourceNotFound' || (hasStamp && error.code === 'DataInvalid');
 }
 
 /** Throws if the coordinator could not read the sample. */

@@ -54,8 +54,10 @@ export interface Session {
   unready(): string | null;
 }
 
-/** How many of the latest bad-sample messages are retained; a job with more than that fails. */
-const badSamplesMessagesMax = 1000;
+/** How many of the latest bad-sample messages are retained. A message often has a single sample. */
+const badSamplesMessagesMax = 20_000;
+/** They are resent in few messages, each of which becomes an entry in the job's event log. */
+const resentSamplesMax = 500;
 
 export function createSession(identity: SessionIdentity, handlers: SessionHandlers): Session {
   let stream: SessionStream | null = null;
@@ -105,7 +107,8 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
       if (ready) stream.send(ready);
       if (checkpoint) stream.send(checkpoint);
       if (leaving) stream.send(leaving);
-      for (const message of badSamples) stream.send(message);
+      const samples = badSamples.flatMap((message) => message.badSamples?.samples ?? []);
+      while (samples.length > 0) stream.send({ badSamples: { samples: samples.splice(0, resentSamplesMax) } });
       if (extracted) stream.send(extracted);
       if (failure) stream.send(failure);
     },

@@ -1,7 +1,7 @@
 // Decodes blocks of samples into rows of bytes, augmenting training samples. Several samples are read concurrently,
-// overlapping with compute. A sample with undecodable content is marked bad and reported once. Other failures, such as
-// a file that cannot be opened, are retried and then fail this trainer. A file that changed since the dataset was
-// indexed is an error.
+// overlapping with compute. A sample with undecodable content or an unavailable object is marked bad and reported once.
+// Other failures, such as a file that cannot be opened, are retried and then fail this trainer. A local file that
+// changed since the dataset was indexed is an error.
 
 import type { MessagePort } from 'node:worker_threads';
 import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
@@ -10,6 +10,7 @@ import { groupBy } from '@thaw/common/data/group-by.ts';
 import { columnsOf, type DataManifest, fileIdentityOf, type SetName, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, requireOpenable, sampleFile, sampleStamp } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { withRetries } from '@thaw/common/errors/with-retries.ts';
 import type { Content, RowReader } from '@thaw/common/modalities/modality.ts';
 import { readConcurrency } from '@thaw/common/modalities/read-concurrency.ts';
@@ -25,6 +26,8 @@ export interface UnreadableSample {
   readonly set: SetName;
   readonly id: string;
   readonly reason: string;
+  /** Set only if the sample's object is unavailable, so that cached copies of it must be skipped too. */
+  readonly index?: number;
 }
 
 export interface RowSourceOptions {
@@ -76,13 +79,13 @@ export function createRowSource(
   const decode = async (request: RowRequest, leases: readonly SampleLease[]): Promise<InputBlock> => {
     const { refs, siblings = [] } = request;
     const input = new Uint8Array(request.rows * rowBytes);
-    const reasons = new Map<number, string>();
+    const reasons = new Map<number, Error>();
     const sizes = refs.map((ref) => bytesListed(manifest, ref));
     const slotsPerSample = Math.ceil(slots / readConcurrency(reader, sizes));
     const reserved: ReservedView[] = [];
     let hasFailed = false;
     const store = (row: number, outcome: ViewOutcome | undefined): void => {
-      if (outcome instanceof BadSample) reasons.set(row, outcome.message);
+      if (outcome instanceof BadSample) reasons.set(row, outcome);
       else if (outcome) input.set(outcome, row * rowBytes);
     };
     /** Loads rows that are views of one sample. */
@@ -105,8 +108,11 @@ export function createRowSource(
         for (const [i, row] of unread.entries()) store(row, outcomes[i]);
         for (const [i, { settle }] of later.entries()) settle(outcomes[unread.length + i]);
       } catch (thrown) {
-        hasFailed = true;
-        throw thrown;
+        if (!isUnavailable(thrown)) {
+          hasFailed = true;
+          throw thrown;
+        }
+        for (const row of rows) reasons.set(row, thrown);
       } finally {
         for (const row of rows) leases[row]?.release();
       }
@@ -117,10 +123,11 @@ export function createRowSource(
     });
     const bad = new Map<string, UnreadableSample>();
     for (const [row, { set, index, window }] of refs.entries()) {
-      const [reason, { ids, videos }] = [reasons.get(row), columnsOf(manifest, set)];
+      const [error, { ids, videos }] = [reasons.get(row), columnsOf(manifest, set)];
       const id = ids.at(index) as string;
+      if (isUnavailable(error)) bad.set(`${set}/${id}`, { set, id, reason: error.message, index });
       // Only the determinism check reads a long video's chunk as one clip. Training reads its windows.
-      if (reason !== undefined && (window || !videos)) bad.set(`${set}/${id}`, { set, id, reason });
+      else if (error && (window || !videos)) bad.set(`${set}/${id}`, { set, id, reason: error.message });
     }
     reportOnce([...bad.values()]);
     return { input, present: refs.map((_, row) => !reasons.has(row)) };
@@ -204,6 +211,10 @@ async function loadViews(
   }
 }
 
+function isUnavailable(thrown: unknown): thrown is ThawError {
+  return thrown instanceof ThawError && thrown.code === 'SampleUnavailable';
+}
+
 /** Rethrows any other error. */
 function requireBadSample(thrown: unknown): BadSample {
   if (thrown instanceof BadSample) return thrown;
@@ -218,9 +229,10 @@ function bytesListed(manifest: DataManifest, { set, index }: SampleRef): number 
 /** Wraps `onBad` so that it receives each sample once, and no empty list. */
 export function reportingOnce(onBad: RowSourceOptions['onBad']): RowSourceOptions['onBad'] {
   const reported = new Set<string>();
+  const keyOf = ({ set, id, index }: UnreadableSample): string => `${set}/${index}/${id}`;
   return (samples) => {
-    const fresh = samples.filter(({ set, id }) => !reported.has(`${set}/${id}`));
-    for (const { set, id } of fresh) reported.add(`${set}/${id}`);
+    const fresh = samples.filter((sample) => !reported.has(keyOf(sample)));
+    for (const sample of fresh) reported.add(keyOf(sample));
     if (fresh.length > 0) onBad(fresh);
   };
 }

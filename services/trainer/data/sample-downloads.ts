@@ -16,6 +16,7 @@ import {
 import { readManifest } from '@thaw/common/data/manifest-file.ts';
 import { requireDigest, type SamplePosition, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { isRunning } from '@thaw/common/system/running-process.ts';
 import type { FetchSample } from '../comms/sample-fetcher.ts';
@@ -104,6 +105,8 @@ function scratchStore({
   fetch,
 }: StoreOptions): DownloadStore<SampleDownload> {
   const requireUnchanged = firstReads({ manifest, root });
+  /** The errors of unavailable files by key. Read-ahead would otherwise request them again with every block. */
+  const unavailable = new Map<string, ThawError>();
   let files = 0;
   let removals: Promise<void> = Promise.resolve();
 
@@ -122,6 +125,7 @@ function scratchStore({
     async download(position): Promise<DownloadedFile> {
       const file = path.join(folder, String(files++));
       const identity = fileIdentityOf(columnsOf(manifest, position.set), position.index) as string;
+      if (unavailable.has(position.key)) throw unavailable.get(position.key);
       await removals;
       try {
         const cached = await cache.restore(identity, file);
@@ -130,6 +134,7 @@ function scratchStore({
         if (!cached) await cache.keep(identity, found);
         return found;
       } catch (thrown) {
+        if (thrown instanceof ThawError && thrown.code === 'SampleUnavailable') unavailable.set(position.key, thrown);
         await remove(file);
         throw thrown;
       }

@@ -12,6 +12,8 @@ import { collectiveClient } from '../collective/client.ts';
 import type { Collective } from '../collective/collective.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import { openSamples } from '../data/open-samples.ts';
+import type { UnreadableSample } from '../data/row-source.ts';
+import { type IsSkipped, SkippedSamples, withoutSkipped } from '../data/skipped-samples.ts';
 import { jobWorkload } from './job-workload.ts';
 import { checkGpuMemory } from './probe/memory-check.ts';
 import { runProbe } from './probe/probe.ts';
@@ -47,16 +49,11 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   if (context.job.bucket) link.retryBucketFor(context.job.bucket.retrySeconds);
   const servedRoot = welcome.dataRoot;
   const { requestDownloads, cacheBytes } = await openSamples({ ...options, context, servedRoot, link });
+  const skipped = new SkippedSamples();
   const loaded = await loadJobModel(context, {
     requestDownloads,
     lengths: new DurationCache(options.cacheDirectory),
-    onBad(bad) {
-      for (const { set, id, reason } of bad) {
-        options.log.warn({ set, id, reason }, 'bad sample');
-        link.observe({ kind: 'badSample', set });
-      }
-      link.send({ badSamples: { samples: bad.map(({ set, id, reason }) => ({ split: set, id, reason })) } });
-    },
+    onBad: (bad) => reportBadSamples(bad, link, skipped, options.log),
   });
   const { engine, model, loadBlock } = loaded;
   const { engineClass } = engine;
@@ -65,7 +62,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   checkGpuMemory({ context, model }, loaded.reader.rowBytes);
   const cache = probeCache(options.cacheDirectory, engineClass, loaded.reader.key);
   const probeOptions = { model, context, loadBlock, hasFixedPositions: hasFixedPositions(engineClass), cache };
-  const probe = await runProbe({ ...probeOptions, tick: () => link.board.tick() });
+  const probe = await runProbe({ ...probeOptions, isSkipped: skipped.has, tick: () => link.board.tick() });
   const runtimeDigest = await checkRuntime(context, loadBlock);
   const [collective, stateCollective] = link.startCollectives(2, welcome).map((port) => collectiveClient(port)) as [
     Collective,
@@ -78,13 +75,21 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
     context,
     origin,
     otherBytes: cacheBytes,
+    isSkipped: skipped.has,
   });
   const stages = createStages({ context, model, link, features, log });
   const { digest: probeDigest, stageDigests: stageProbeDigests } = probe;
   log.info({ probeDigest, engineClass, ...link.metrics }, 'ready');
   const { metricsPort } = link.metrics;
   link.send({
-    ready: { engineClass, probeDigest, stageProbeDigests: [...stageProbeDigests], runtimeDigest, metricsPort },
+    ready: {
+      engineClass,
+      probeDigest,
+      stageProbeDigests: [...stageProbeDigests],
+      runtimeDigest,
+      uncheckedSamples: skipped.key,
+      metricsPort,
+    },
   });
   const { graphDigest, weightsDigests, manifestDigest } = welcome;
   const rules = jobSettingsDigest(context.job, loaded.reader.key);
@@ -94,8 +99,10 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
     incarnation: options.incarnation,
     link,
     stages,
+    skipped,
     workload: jobWorkload({
       ...loaded,
+      loadBlock: withoutSkipped(loadBlock, skipped.has, loaded.reader.rowBytes),
       runToken: welcome.runToken,
       link,
       context,
@@ -118,19 +125,35 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   };
 }
 
+function reportBadSamples(
+  bad: readonly UnreadableSample[],
+  link: CommsLink,
+  skipped: SkippedSamples,
+  log: Logger,
+): void {
+  for (const { set, id, reason, index } of bad) {
+    if (index !== undefined) skipped.add(set, [index]);
+    log.warn({ set, id, reason }, 'bad sample');
+    link.observe({ kind: 'badSample', set });
+  }
+  link.send({ badSamples: { samples: bad.map(({ set, ...sample }) => ({ split: set, ...sample })) } });
+}
+
 function openFeatures(
   link: CommsLink,
   loaded: LoadedModel,
-  options: TrainerOptions & Pick<StoreOptions, 'origin' | 'otherBytes'> & { readonly context: JobContext },
+  options: TrainerOptions &
+    Pick<StoreOptions, 'origin' | 'otherBytes'> & { readonly context: JobContext; readonly isSkipped: IsSkipped },
 ) {
-  const { context, featureBytes, hasCoordinatorCache, log } = options;
+  const { context, featureBytes, hasCoordinatorCache, isSkipped, log } = options;
   const served = hasCoordinatorCache && context.sharedFolder === undefined ? undefined : link.features;
   const counts = noFeatureCounts();
-  const store = openFeatureStore({ ...options, memoryBytes: featureBytes, counts, served });
+  const onProblem = (message: string): void => link.send({ cacheProblem: { message } });
+  const store = openFeatureStore({ ...options, memoryBytes: featureBytes, counts, served, onProblem });
   const [{ engineClass }, { board, interruptible: wait }] = [loaded.engine, link];
   return {
     store,
     counts,
-    features: stageFeatures({ ...loaded, context, engineClass, store, counts, board, wait, log }),
+    features: stageFeatures({ ...loaded, context, engineClass, store, counts, board, wait, isSkipped, log }),
   };
 }

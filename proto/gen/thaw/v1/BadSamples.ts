@@ -1,16 +1,25 @@
 // Original file: thaw/v1/session.proto
 
+import type { Long } from '@grpc/proto-loader';
 
 export interface _thaw_v1_BadSamples_Sample {
   'split'?: (string);
   'id'?: (string);
   'reason'?: (string);
+  'index'?: (number);
+  'skippedFromStep'?: (number | string | Long);
+  '_index'?: "index";
+  '_skippedFromStep'?: "skippedFromStep";
 }
 
 export interface _thaw_v1_BadSamples_Sample__Output {
   'split': (string);
   'id': (string);
   'reason': (string);
+  'index'?: (number);
+  'skippedFromStep'?: (number);
+  '_index'?: "index";
+  '_skippedFromStep'?: "skippedFromStep";
 }
 
 export interface BadSamples {

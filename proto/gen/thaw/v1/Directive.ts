@@ -12,6 +12,7 @@ import type { Prepare as _thaw_v1_Prepare, Prepare__Output as _thaw_v1_Prepare__
 import type { BestEpoch as _thaw_v1_BestEpoch, BestEpoch__Output as _thaw_v1_BestEpoch__Output } from '../../thaw/v1/BestEpoch.ts';
 import type { Extract as _thaw_v1_Extract, Extract__Output as _thaw_v1_Extract__Output } from '../../thaw/v1/Extract.ts';
 import type { HeadCandidate as _thaw_v1_HeadCandidate, HeadCandidate__Output as _thaw_v1_HeadCandidate__Output } from '../../thaw/v1/HeadCandidate.ts';
+import type { SkippedSamples as _thaw_v1_SkippedSamples, SkippedSamples__Output as _thaw_v1_SkippedSamples__Output } from '../../thaw/v1/SkippedSamples.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Directive {
@@ -30,8 +31,10 @@ export interface Directive {
   'best'?: (_thaw_v1_BestEpoch | null);
   'extract'?: (_thaw_v1_Extract | null);
   'head'?: (_thaw_v1_HeadCandidate | null);
+  'skipped'?: (_thaw_v1_SkippedSamples | null);
   'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rankBlocks"|"halt"|"prepare"|"extract";
   '_head'?: "head";
+  '_skipped'?: "skipped";
 }
 
 export interface Directive__Output {
@@ -50,6 +53,8 @@ export interface Directive__Output {
   'best': (_thaw_v1_BestEpoch__Output | null);
   'extract'?: (_thaw_v1_Extract__Output | null);
   'head'?: (_thaw_v1_HeadCandidate__Output | null);
+  'skipped'?: (_thaw_v1_SkippedSamples__Output | null);
   'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rankBlocks"|"halt"|"prepare"|"extract";
   '_head'?: "head";
+  '_skipped'?: "skipped";
 }

@@ -11,6 +11,8 @@ export interface Extracted {
   'room'?: (string);
   'features'?: (_thaw_v1_FeatureWork | null);
   'scores'?: (_thaw_v1_HeadScore)[];
+  'refusals'?: (number);
+  '_refusals'?: "refusals";
 }
 
 export interface Extracted__Output {
@@ -20,4 +22,6 @@ export interface Extracted__Output {
   'room': (string);
   'features': (_thaw_v1_FeatureWork__Output | null);
   'scores': (_thaw_v1_HeadScore__Output)[];
+  'refusals'?: (number);
+  '_refusals'?: "refusals";
 }

@@ -7,6 +7,7 @@ import type { TrialStanding as _thaw_v1_TrialStanding, TrialStanding__Output as 
 import type { RunServing as _thaw_v1_RunServing, RunServing__Output as _thaw_v1_RunServing__Output } from '../../thaw/v1/RunServing.ts';
 import type { SlowExchange as _thaw_v1_SlowExchange, SlowExchange__Output as _thaw_v1_SlowExchange__Output } from '../../thaw/v1/SlowExchange.ts';
 import type { IdleTrainers as _thaw_v1_IdleTrainers, IdleTrainers__Output as _thaw_v1_IdleTrainers__Output } from '../../thaw/v1/IdleTrainers.ts';
+import type { TrainerFault as _thaw_v1_TrainerFault, TrainerFault__Output as _thaw_v1_TrainerFault__Output } from '../../thaw/v1/TrainerFault.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface JobStatus {
@@ -31,6 +32,7 @@ export interface JobStatus {
   'slowExchange'?: (_thaw_v1_SlowExchange | null);
   'idle'?: (_thaw_v1_IdleTrainers | null);
   'cacheWarning'?: (string);
+  'faults'?: (_thaw_v1_TrainerFault)[];
   '_idle'?: "idle";
   '_cacheWarning'?: "cacheWarning";
 }
@@ -57,6 +59,7 @@ export interface JobStatus__Output {
   'slowExchange': (_thaw_v1_SlowExchange__Output | null);
   'idle'?: (_thaw_v1_IdleTrainers__Output | null);
   'cacheWarning'?: (string);
+  'faults': (_thaw_v1_TrainerFault__Output)[];
   '_idle'?: "idle";
   '_cacheWarning'?: "cacheWarning";
 }

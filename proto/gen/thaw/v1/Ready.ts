@@ -8,6 +8,8 @@ export interface Ready {
   'metricsPort'?: (number);
   'stageProbeDigests'?: (string)[];
   'runtimeDigest'?: (string);
+  'uncheckedSamples'?: (string);
+  '_uncheckedSamples'?: "uncheckedSamples";
 }
 
 export interface Ready__Output {
@@ -16,4 +18,6 @@ export interface Ready__Output {
   'metricsPort': (number);
   'stageProbeDigests': (string)[];
   'runtimeDigest': (string);
+  'uncheckedSamples'?: (string);
+  '_uncheckedSamples'?: "uncheckedSamples";
 }

@@ -12,6 +12,7 @@ import type { CheckpointTaken as _thaw_v1_CheckpointTaken, CheckpointTaken__Outp
 import type { Leaving as _thaw_v1_Leaving, Leaving__Output as _thaw_v1_Leaving__Output } from '../../thaw/v1/Leaving.ts';
 import type { BestStored as _thaw_v1_BestStored, BestStored__Output as _thaw_v1_BestStored__Output } from '../../thaw/v1/BestStored.ts';
 import type { Extracted as _thaw_v1_Extracted, Extracted__Output as _thaw_v1_Extracted__Output } from '../../thaw/v1/Extracted.ts';
+import type { CacheProblem as _thaw_v1_CacheProblem, CacheProblem__Output as _thaw_v1_CacheProblem__Output } from '../../thaw/v1/CacheProblem.ts';
 
 export interface TrainerMessage {
   'hello'?: (_thaw_v1_Hello | null);
@@ -26,7 +27,8 @@ export interface TrainerMessage {
   'leaving'?: (_thaw_v1_Leaving | null);
   'bestStored'?: (_thaw_v1_BestStored | null);
   'extracted'?: (_thaw_v1_Extracted | null);
-  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored"|"extracted";
+  'cacheProblem'?: (_thaw_v1_CacheProblem | null);
+  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored"|"extracted"|"cacheProblem";
 }
 
 export interface TrainerMessage__Output {
@@ -42,5 +44,6 @@ export interface TrainerMessage__Output {
   'leaving'?: (_thaw_v1_Leaving__Output | null);
   'bestStored'?: (_thaw_v1_BestStored__Output | null);
   'extracted'?: (_thaw_v1_Extracted__Output | null);
-  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored"|"extracted";
+  'cacheProblem'?: (_thaw_v1_CacheProblem__Output | null);
+  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored"|"extracted"|"cacheProblem";
 }

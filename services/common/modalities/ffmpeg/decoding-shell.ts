@@ -70,7 +70,9 @@ const systemErrors: readonly (readonly [pattern: RegExp, code: string])[] = [
   [/Read-only file system/, 'EROFS'],
   [/Too many open files/, 'EMFILE'],
 ];
-const isBusy = /Resource temporarily unavailable/;
+const lacksThreads = /Resource temporarily unavailable|pthread_create/;
+const lacksMemory = /Cannot allocate memory|[Oo]ut of memory|get_buffer\(\) failed/;
+const isCrash = (status: number): boolean => status === statuses.segmentation || status === statuses.abort;
 
 export class DecodingShell {
   readonly #folder: string;
@@ -138,11 +140,21 @@ export class DecodingShell {
     const files = this.#videos.map((video) => (typeof video === 'string' ? video : video.file));
     const redirections = files.map((file, i) => `${firstVideoFd + i}<${quoted(file)}`);
     const words = options.flatMap((option) => expandInput(option, this.#videos));
-    // Pass the command in a file, because shells read a pipe one character at a time.
-    await writeFile(
-      path.join(this.#folder, 'run'),
-      `exec ${redirections.join(' ')}\nexec "$1" ${words.map(quoted).join(' ')}\n`,
+    const status = await this.#execute(
+      `exec ${redirections.join(' ')}\nexec "$1" ${words.map(quoted).join(' ')}`,
+      seconds,
     );
+    const stderr = (await this.#read('said')).toString('utf8', 0, stderrBytes);
+    const output = await this.#read('output');
+    if (lacksMemory.test(stderr) || isCrash(status)) await this.#requireMemory();
+    this.#requireDecoder(status, stderr);
+    return { output, succeeded: status === 0, stderr };
+  }
+
+  /** Returns the script's exit status. */
+  async #execute(script: string, seconds: number): Promise<number> {
+    // Pass the command in a file, because shells read a pipe one character at a time.
+    await writeFile(path.join(this.#folder, 'run'), `${script}\n`);
     this.#hold(true);
     let hasTimedOut = false;
     const timer = setTimeout(() => {
@@ -155,17 +167,23 @@ export class DecodingShell {
         if (this.#hasEnded) resolve(null);
         else this.#pipes[0].write('\n');
       });
-      if (status === null) {
-        if (hasTimedOut) throw new BadSample(`the decoder timed out after ${seconds} s`);
-        throw shellExited();
-      }
-      const stderr = (await this.#read('said')).toString('utf8', 0, stderrBytes);
-      this.#requireDecoder(status, stderr);
-      return { output: await this.#read('output'), succeeded: status === 0, stderr };
+      if (status !== null) return status;
+      throw hasTimedOut ? new BadSample(`the decoder timed out after ${seconds} s`) : shellExited();
     } finally {
       clearTimeout(timer);
       this.#hold(false);
     }
+  }
+
+  /**
+   * A failed allocation is the video's fault only if this machine would have granted the memory. dd allocates its block
+   * without using it.
+   */
+  async #requireMemory(): Promise<void> {
+    const bytes = Math.floor(this.#limits.memoryBytes / 2);
+    if ((await this.#execute(`exec dd if=/dev/null bs=${bytes} count=1`, this.#limits.seconds)) !== 1) return;
+    const found = `ffmpeg ran out of memory, and this machine cannot allocate ${Math.round(bytes / 2 ** 20)} MiB for it`;
+    throw new ThawError('OutOfMemory', `${found}; check ulimit -v and vm.overcommit_memory`);
   }
 
   /** Kills the shell and its children, and deletes its folder in the background. */
@@ -202,14 +220,14 @@ export class DecodingShell {
       throw new ThawError('OutOfMemory', 'ffmpeg was killed by SIGKILL, most likely because it ran out of memory');
     }
     // Once a video's frames have used up the memory limit, ffmpeg cannot start threads either.
-    const isMachineBusy = isBusy.test(stderr) && !/^get_buffer/.test(firstErrorOf(stderr));
+    const isMachineBusy = lacksThreads.test(stderr) && !/get_buffer\(\) failed/.test(stderr);
     if (status === statuses.notFound || status === statuses.notRun || isMachineBusy) {
       throw new Error(`ffmpeg exited with status ${status}: ${firstErrorOf(stderr) || stderr.trim()}`);
     }
     if (status === statuses.interrupted) {
       throw new BadSample(`decoding takes more than ${this.#limits.cpuSeconds} s of CPU time`);
     }
-    if (status === statuses.segmentation || status === statuses.abort) throw new BadSample('the decoder crashed');
+    if (isCrash(status)) throw new BadSample('the decoder crashed');
   }
 
   #read(name: string): Promise<Buffer> {

@@ -14,7 +14,12 @@ interface AssignedChunks {
   readonly chunks: readonly number[];
   /** The number of chunks that the trainer wants to hold at once. */
   readonly capacity: number;
+  /** Set while the trainer pauses: the number of its consecutive writes that the store has refused. */
+  readonly refusals?: number;
 }
+
+/** The pauses between this many refusals add up to half a minute. */
+const refusalsMax = 5;
 
 export function allChunks(count: number): Chunks {
   return { unassigned: Array.from({ length: count }, (_, chunk) => chunk), assigned: {} };
@@ -31,12 +36,19 @@ export function countUnfinished({ unassigned, assigned }: Chunks): number {
 export function withFinished(
   { unassigned, assigned }: Chunks,
   from: string,
-  { finished, capacity }: { readonly finished: readonly number[]; readonly capacity: number },
+  { finished, capacity, refusals }: Omit<AssignedChunks, 'chunks'> & { readonly finished: readonly number[] },
 ): Chunks {
   const done = new Set(finished);
   const unfinished = (chunks: readonly number[] = []): number[] => chunks.filter((chunk) => !done.has(chunk));
-  const own = { chunks: unfinished(assigned[from]?.chunks), capacity: Math.max(1, capacity) };
-  return { unassigned: unfinished(unassigned), assigned: { ...assigned, [from]: own } };
+  const held = unfinished(assigned[from]?.chunks);
+  const own = refusals ? { chunks: [], capacity: 0, refusals } : { chunks: held, capacity: Math.max(1, capacity) };
+  return { unassigned: [...(refusals ? held : []), ...unfinished(unassigned)], assigned: { ...assigned, [from]: own } };
+}
+
+/** Whether the store keeps refusing the writes of all trainers, so that the pass cannot finish. */
+export function isStoreRefusing({ assigned }: Chunks): boolean {
+  const refusals = Object.values(assigned).map((one) => one.refusals ?? 0);
+  return Math.min(...refusals) > 0 && Math.max(...refusals) >= refusalsMax;
 }
 
 /**

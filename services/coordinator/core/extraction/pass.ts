@@ -13,7 +13,7 @@ import { addFeatureWork, noFeatureGain } from '../stages/feature-gain.ts';
 import { directTraining } from '../stages/progression.ts';
 import type { Decision } from '../state/events.ts';
 import type { JobState, TrainWork } from '../state/state.ts';
-import { allChunks, assignChunks, countUnfinished, withFinished } from './chunks.ts';
+import { allChunks, assignChunks, countUnfinished, isStoreRefusing, withFinished } from './chunks.ts';
 import { endSearchStep, searchStepOf, withScores } from './head-search.ts';
 
 export function onExtracted(given: JobState, now: number, from: string, report: Extracted__Output): Decision {
@@ -23,17 +23,19 @@ export function onExtracted(given: JobState, now: number, from: string, report: 
   const isCurrent = directive?.revision === report.revision && isTraining(state, { incarnation: from });
   if (!isCurrent || directive.work.kind !== 'pass' || !chunks) return { state, effects: [] };
   const left = withFinished(chunks, from, report);
+  const isOver = countUnfinished(left) === 0 || isStoreRefusing(left);
   if (searchStepOf(state)) {
     const searching = withScores({ ...state, chunks: left }, report.scores);
-    if (countUnfinished(left) > 0) return reassign(searching);
+    if (!isOver) return reassign(searching);
     return directTraining(endSearchStep(searching, now), directive.work.train);
   }
   const unshared = Math.min(
     state.firstUnsharedStage ?? Number.POSITIVE_INFINITY,
     state.cursor.stage + Number(report.room === 'stage'),
   );
-  const noted: JobState = { ...state, chunks: left, ...(report.room !== 'job' && { firstUnsharedStage: unshared }) };
-  return countUnfinished(left) > 0 ? reassign(noted) : endPass(noted, now, directive.work.train);
+  const lacksRoom = report.refusals ? countUnfinished(left) > 0 && isOver : report.room !== 'job';
+  const noted: JobState = { ...state, chunks: left, ...(lacksRoom && { firstUnsharedStage: unshared }) };
+  return isOver ? endPass(noted, now, directive.work.train) : reassign(noted);
 }
 
 /** Updates the generation. New members get the current directive, and the others notice only their new chunks. */

@@ -1,14 +1,20 @@
-// Assigns shards to members, as a pure function of the previous assignment and the sorted members. Loads differ by at
-// most one and as few shards as possible move: a member keeps its lowest shards, and orphaned shards fill the gaps.
+// Assigns shards to members, as a pure function of the previous assignment and the sorted members. Loads follow the
+// members' speeds, and as few shards as possible move: a member keeps its lowest shards, and orphaned shards fill the gaps.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 
 /** The incarnation that owns each shard: owners[shard]. */
 export type Owners = readonly string[];
 
-export function assignShards(previous: Owners | null, members: readonly string[], shards: number): Owners {
+/** `slowdowns` has each member's relative time per shard. By default, all are equally fast. */
+export function assignShards(
+  previous: Owners | null,
+  members: readonly string[],
+  shards: number,
+  slowdowns: readonly number[] = [],
+): Owners {
   invariant(members.length > 0 && members.length <= shards, `${members.length} members for ${shards} shards`);
-  const loads = targetLoads(previous, members, shards);
+  const loads = targetLoads(previous, members, shards, slowdowns);
   const owners = new Array<string | null>(shards).fill(null);
   for (const [shard, owner] of (previous ?? []).entries()) {
     const left = loads.get(owner) ?? 0;
@@ -20,14 +26,34 @@ export function assignShards(previous: Owners | null, members: readonly string[]
   return owners.map((owner) => owner ?? (open.shift() as string));
 }
 
-/**
- * Number of shards per member: floor(V/N) for V shards and N members. The remainder goes to the members that owned the
- * most shards before, with ties broken by member order.
- */
-function targetLoads(previous: Owners | null, members: readonly string[], shards: number): Map<string, number> {
-  const base = Math.floor(shards / members.length);
-  const extra = shards % members.length;
-  const owned = (member: string): number => (previous ?? []).filter((owner) => owner === member).length;
-  const byOwned = [...members].sort((a, b) => owned(b) - owned(a) || (a < b ? -1 : 1));
-  return new Map(byOwned.map((member, i) => [member, base + (i < extra ? 1 : 0)]));
+/** Ties go to the members that owned the most shards before, and then to the first ones. */
+function targetLoads(
+  previous: Owners | null,
+  members: readonly string[],
+  shards: number,
+  slowdowns: readonly number[],
+): Map<string, number> {
+  const byOwned = members
+    .map((member, i) => ({
+      member,
+      slowdown: slowdowns[i] ?? 1,
+      owned: (previous ?? []).filter((owner) => owner === member).length,
+    }))
+    .sort((a, b) => b.owned - a.owned || (a.member < b.member ? -1 : 1));
+  const loads = balancedLoads(
+    byOwned.map(({ slowdown }) => slowdown),
+    shards,
+  );
+  return new Map(byOwned.map(({ member }, i) => [member, loads[i] as number]));
+}
+
+/** Gives each member `least` shards, and every further shard to the member that would finish it first. */
+export function balancedLoads(shardSeconds: readonly number[], shards: number, least = 1): number[] {
+  const loads = shardSeconds.map(() => least);
+  for (let given = least * loads.length; given < shards; given++) {
+    const ends = shardSeconds.map((seconds, i) => seconds * ((loads[i] as number) + 1));
+    const first = ends.indexOf(Math.min(...ends));
+    loads[first] = (loads[first] as number) + 1;
+  }
+  return loads;
 }

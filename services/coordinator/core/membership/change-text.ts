@@ -2,7 +2,7 @@
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import type { JobState, Stopping } from '../state/state.ts';
-import { chosenMembers, isTraining } from './choose-members.ts';
+import { chosenMembers, isTraining, slowdownText } from './choose-members.ts';
 
 export function stopText({ next, reason }: Stopping): string {
   switch (next) {
@@ -22,9 +22,11 @@ export function changeText(state: JobState, before: Pick<JobState, 'wanted'>): s
   const joining = chosenMembers(state).filter((member) => !isTraining(state, member));
   const names = joining.map(({ name }) => name).join(', ');
   const scaled = state.wanted === before.wanted ? '' : ` (${state.wanted} requested)`;
+  const slow = slowdownText(chosenMembers(state));
   const parts = [
     ...(departingNames(state) ? [`without ${departingNames(state)}`] : []),
     ...(names ? [`with ${names}`] : []),
+    ...(state.isUnbalanced && slow ? [`with fewer shards where ${slow}`] : []),
   ];
   return `${parts.join(', ') || 'with the same trainers'}${scaled}`;
 }

@@ -3,7 +3,8 @@ import { it } from 'node:test';
 import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { training } from '../../testing/driver-actions.ts';
 import { decide } from '../decide.ts';
-import type { JobState, Member } from '../state/state.ts';
+import type { Member } from '../state/member.ts';
+import type { JobState } from '../state/state.ts';
 import { areAllLeaving, chosenMembers, isGeneration, surplusMembers, wantedMembers } from './choose-members.ts';
 
 const namesOf = (members: readonly Member[]): string[] => members.map(({ name }) => name);

@@ -4,8 +4,9 @@
 // This runs after every event, and each trainer causes events, so it must take linear time in the number of trainers.
 
 import { holdsBest, unstoredBestEpoch } from '../state/best-epoch.ts';
+import type { Generation, Member } from '../state/member.ts';
 import { isListed, memoized } from '../state/memoized.ts';
-import type { Generation, GroupSize, JobState, Member } from '../state/state.ts';
+import type { GroupSize, JobState } from '../state/state.ts';
 import { isPassDue, limitedGroup, type SizedState, usableTrainers } from './group-size.ts';
 import { isReceivingState } from './state-transfer.ts';
 
@@ -46,14 +47,33 @@ export function joiningMembers(state: MembershipState): readonly Member[] {
 
 /** The members that the job keeps although they neither train nor join, and the reason. */
 export function idleMembers(state: MembershipState): { readonly members: readonly Member[]; readonly reason: string } {
-  const retained = retainedMembers(state);
-  const { trainers = retained.length, reason = '' } = limitOf(state, retained) ?? {};
-  return { members: retained.slice(trainers).filter((member) => !isTraining(state, member)), reason };
+  const active = new Set(activeMembers(state));
+  const members = retainedMembers(state).filter((member) => !active.has(member) && !isTraining(state, member));
+  return { members, reason: limitOf(state, usefulMembers(state))?.reason ?? slowdownText(members) };
+}
+
+/** Describes those of the members that are slow; empty if none is. */
+export function slowdownText(members: readonly Member[]): string {
+  return members
+    .flatMap(({ name, node, slowdown = 1 }) =>
+      slowdown > 1 ? [`${name}${node ? ` on ${node}` : ''} is ${slowdown.toFixed(1)} times slower`] : [],
+    )
+    .join(', ');
 }
 
 function activeMembers(state: MembershipState): readonly Member[] {
+  const useful = usefulMembers(state);
+  return useful.slice(0, limitOf(state, useful)?.trainers);
+}
+
+/** The retained members, except those that take longer for one shard than the others would for a whole step. */
+export function usefulMembers(state: MembershipState): readonly Member[] {
+  const { plan, directive } = state;
   const retained = retainedMembers(state);
-  return retained.slice(0, limitOf(state, retained)?.trainers);
+  const fast = retained.filter((member) => (member.slowdown ?? 1) <= 1 && isTraining(state, member));
+  if (directive === null || isPassDue(state) || plan.usesAllTrainers || fast.length < plan.trainersMin) return retained;
+  if (!fast.some((member) => holdsAllStates(state, member))) return retained;
+  return retained.filter(({ slowdown = 1 }) => slowdown <= Math.ceil(plan.shards / fast.length));
 }
 
 function limitOf(state: MembershipState, retained: readonly Member[]): GroupSize | null {

@@ -4,7 +4,8 @@
 import { canonicalJson } from '@thaw/common/data/digest.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { record } from '../state/event-log.ts';
-import type { JobEngine, JobState, Member } from '../state/state.ts';
+import type { JobEngine, Member } from '../state/member.ts';
+import type { JobState } from '../state/state.ts';
 
 /** Describes how two engines differ, or returns null if their results are bitwise identical. */
 export function engineDifference(job: JobEngine, trainer: JobEngine): string | null {
@@ -15,6 +16,10 @@ export function engineDifference(job: JobEngine, trainer: JobEngine): string | n
 function causeOfDifference(job: JobEngine, trainer: JobEngine): string | null {
   const withoutVersion = ({ engineClass }: JobEngine): string => canonicalJson({ ...engineClass, version: '' });
   if (withoutVersion(job) !== withoutVersion(trainer)) return 'different engine class';
+  if (job.uncheckedSamples !== trainer.uncheckedSamples) {
+    const isSameVersion = job.engineClass.version === trainer.engineClass.version;
+    return isSameVersion ? null : 'different library versions, and a sample of the determinism check is unavailable';
+  }
   if (job.probeDigest !== trainer.probeDigest)
     return 'same engine class, but the determinism check gave a different digest';
   const isSameRuntime = !job.runtimeDigest || job.runtimeDigest === trainer.runtimeDigest;

@@ -1,16 +1,26 @@
 // A generation is a numbered trainer group: the members that train together and the shards that each one hosts.
 
 import { record } from '../state/event-log.ts';
-import type { Generation, JobState, Member } from '../state/state.ts';
+import type { Generation, Member } from '../state/member.ts';
+import type { JobState } from '../state/state.ts';
 import { assignShards } from './assignment.ts';
 
 /** Forms the next generation from these members, moving as few shards as possible. */
-export function formGeneration(state: JobState, members: readonly Member[], firstStep: number): JobState {
+export function formGeneration(
+  { isUnbalanced: _, ...state }: JobState,
+  members: readonly Member[],
+  firstStep: number,
+): JobState {
   const before = state.generation;
   const previousOwners = before?.shardOwners.map((owner) => before.members[owner]?.incarnation ?? '') ?? null;
   const incarnations = members.map(({ incarnation }) => incarnation);
   // In the extraction pass there may be more members than shards.
-  const owners = assignShards(previousOwners, incarnations.slice(0, state.plan.shards), state.plan.shards);
+  const owners = assignShards(
+    previousOwners,
+    incarnations.slice(0, state.plan.shards),
+    state.plan.shards,
+    members.map(({ slowdown = 1 }) => slowdown),
+  );
   const generation: Generation = {
     number: (before?.number ?? 0) + 1,
     members: members.map(({ incarnation, name, node }) => ({ incarnation, name, ...(node && { node }) })),

@@ -11,11 +11,13 @@ import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision, Effect } from '../state/events.ts';
-import { isDone, type JobEngine, type JobState, type Member } from '../state/state.ts';
+import type { JobEngine, Member } from '../state/member.ts';
+import { isDone, type JobState } from '../state/state.ts';
 import { isTraining } from './choose-members.ts';
 import { revisionsToSend } from './directive.ts';
 import { canChangeEngine, changeEngine, engineDifference } from './engine-match.ts';
 import { fail } from './failing.ts';
+import { isFatalFault, nodeFaultOf, withFault } from './node-faults.ts';
 
 export function onHello(state: JobState, now: number, hello: Hello__Output): Decision {
   const { incarnation, name, pid, isGuest, node } = hello;
@@ -62,8 +64,14 @@ function refusalOf(state: JobState, hello: Hello__Output): Refusal | null {
 export function onReady(state: JobState, now: number, from: string, ready: Ready__Output): Decision {
   const member = memberOf(state, from);
   if (!member || member.ready || isDone(state) || !ready.engineClass) return noEffects(state);
-  const { probeDigest, stageProbeDigests, runtimeDigest, engineClass, metricsPort } = ready;
-  const trainerEngine: JobEngine = { engineClass, probeDigest, stageProbeDigests, runtimeDigest };
+  const { probeDigest, stageProbeDigests, runtimeDigest, uncheckedSamples, engineClass, metricsPort } = ready;
+  const trainerEngine: JobEngine = {
+    engineClass,
+    probeDigest,
+    stageProbeDigests,
+    runtimeDigest,
+    ...(uncheckedSamples && { uncheckedSamples }),
+  };
   const difference = state.engine && engineDifference(state.engine, trainerEngine);
   if (difference && !(state.plan.allowsEngineChange && canChangeEngine(state, member))) {
     const message = `${member.name} would not compute bitwise identical results: ${difference}`;
@@ -72,7 +80,8 @@ export function onReady(state: JobState, now: number, from: string, ready: Ready
   }
   const matched = difference ? changeEngine(state, now, trainerEngine, difference) : state;
   // A job keeps its first engine's versions, which are part of its stage cache keys.
-  const engine = { ...(matched.engine ?? trainerEngine), runtimeDigest };
+  const first = matched.engine ?? trainerEngine;
+  const engine = first.uncheckedSamples === trainerEngine.uncheckedSamples ? { ...first, runtimeDigest } : first;
   const members = state.members.map((other) => (other === member ? { ...member, ready: true, metricsPort } : other));
   const facts = { trainer: member.name, engineClass, probeDigest };
   const joined = record({ ...matched, engine, members }, now, { kind: 'trainerReady', ...facts });
@@ -128,17 +137,25 @@ export function onGoodbye(state: JobState, now: number, from: string, reason: st
 }
 
 /**
- * Handles a trainer's own error. It fails the job if the trainer trains, or if nothing has been trained yet. Otherwise,
- * and when only a connection was lost, the trainer is removed.
+ * Handles a trainer's own error. The trainer is removed if it only lost a connection, if its node is at fault, or if the
+ * job trains without it. Any other error fails the job.
  */
-export function onFailure(state: JobState, now: number, from: string, failure: Failure__Output): Decision {
+export function onFailure(
+  state: JobState,
+  now: number,
+  { from, failure, isReplaced = false }: Extract<CoreEvent, { readonly kind: 'failure' }>,
+): Decision {
   const member = memberOf(state, from);
   if (!member || isDone(state)) return noEffects(state);
-  const isFirst = state.generation === null;
-  const isNeeded = isFirst || (state.directive !== null && isTraining(state, member));
-  if (isNeeded && !disconnectedCodes.some((code) => code === failure.code))
-    return fail(state, now, failureOf(member, failure));
-  return removeLostMember(state, now, member, `${failure.code}: ${failure.message}`);
+  const code = errorCodeOf(failure.code);
+  const fault = nodeFaultOf(state, member, code, failure.message);
+  const isAwaited = state.generation === null || (isReplaced && fault !== null && !member.isGuest);
+  const isNeeded = state.directive === null ? isAwaited : isTraining(state, member);
+  const isFatal = fault ? isFatalFault(state, fault, isReplaced) : !disconnectedCodes.includes(code);
+  if (isNeeded && isFatal) return fail(state, now, failureOf(member, failure));
+  const location = fault?.node && isReplaced ? ` on node ${fault.node}` : '';
+  const reason = `${failure.code}${location}: ${failure.message}`;
+  return removeLostMember(fault ? withFault(state, fault) : state, now, member, reason);
 }
 
 function removeLostMember(state: JobState, now: number, member: Member, reason: string): Decision {

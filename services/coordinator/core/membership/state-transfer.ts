@@ -3,8 +3,9 @@
 
 import type { StateTransfer as TransferMessage } from '@thaw/proto/gen/thaw/v1/StateTransfer.ts';
 import type { Decision } from '../state/events.ts';
+import type { Generation } from '../state/member.ts';
 import { isListed } from '../state/memoized.ts';
-import type { Generation, JobState, StateTransfer, TrainWork } from '../state/state.ts';
+import type { JobState, StateTransfer, TrainWork } from '../state/state.ts';
 
 /** Whether a member has yet to confirm that it has received the state. */
 export function isReceivingState({ transfer }: Pick<TrainWork, 'transfer'>, incarnation: string): boolean {

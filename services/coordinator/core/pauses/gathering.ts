@@ -6,7 +6,8 @@ import type { JobState } from '../state/state.ts';
 /** Whether the job can start, or continue from a checkpoint. */
 export function hasEnoughTrainers(state: JobState): boolean {
   const { trainersMin, startsEarly } = state.plan;
-  return readyReplicas(state) >= (startsEarly ? trainersMin : wantedNow(state));
+  // The replacement for a faulty node may never come.
+  return readyReplicas(state) >= (startsEarly || state.faults ? trainersMin : wantedNow(state));
 }
 
 /** Number of ready trainers, excluding guests, which the job does not wait for. */

@@ -18,7 +18,8 @@ import { directTraining } from '../stages/progression.ts';
 import { unstoredBestEpoch } from '../state/best-epoch.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
-import type { Generation, Interrupted, JobState, Member, Result, TrainWork, Work } from '../state/state.ts';
+import type { Generation, Member } from '../state/member.ts';
+import type { Interrupted, JobState, Result, TrainWork, Work } from '../state/state.ts';
 import { onTrainingStopped, rollBackToCheckpoint } from './suspending.ts';
 
 /** The training that is halted, or would be; null while no training is in progress. */

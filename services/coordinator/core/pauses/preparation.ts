@@ -5,8 +5,9 @@
 import { joiningMembers, wantedMembers } from '../membership/choose-members.ts';
 import { formGeneration } from '../membership/generation.ts';
 import type { Decision } from '../state/events.ts';
+import type { Generation, Member } from '../state/member.ts';
 import { isListed } from '../state/memoized.ts';
-import type { Generation, JobState, Member, TrainWork } from '../state/state.ts';
+import type { JobState, TrainWork } from '../state/state.ts';
 import { interruptedBy } from './halting.ts';
 
 /** Issues, replaces or clears `state.preparation`, the request that joining trainers fill their feature caches. */

@@ -19,7 +19,8 @@ import { reissueWork, startTraining } from '../stages/progression.ts';
 import { unstoredBestEpoch } from '../state/best-epoch.ts';
 import { record } from '../state/event-log.ts';
 import { type Decision, type Effect, followedBy } from '../state/events.ts';
-import { isDone, isWaiting, type JobState, type Member, type Work } from '../state/state.ts';
+import type { Member } from '../state/member.ts';
+import { isDone, isWaiting, type JobState, type Work } from '../state/state.ts';
 import { hasEnoughTrainers, stillGathering } from './gathering.ts';
 import { halt, interruptedBy } from './halting.ts';
 import { canEndStep, requestHalt } from './planned-halt.ts';
@@ -101,7 +102,8 @@ function regroup(state: JobState, before: JobState, now: number): Decision {
   if (!interrupted) return reassignWork(state, directive.work as Exclude<Work, { train: unknown }>, now);
   const chosen = chosenMembers(state);
   const shouldStop = state.stopping !== null && (before.stopping === null || !('from' in directive.work));
-  if (isGeneration(state, chosen) && !shouldStop) return { state, effects: [] };
+  const shouldBalance = state.isUnbalanced && directive.work.kind === 'train';
+  if (isGeneration(state, chosen) && !shouldStop && !shouldBalance) return { state, effects: [] };
   if (canEndStep(state)) return requestHalt(state, before);
   return halt(state, now, {
     interrupted,

@@ -2,16 +2,15 @@
 // counters (term, generation, directives, sync points, events) continue from the stored state. Trainers join again, possibly
 // in a different number. A running coordinator takes the same path when every trainer that held the state is lost.
 
-import type { SetName } from '@thaw/common/data/manifest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { assignChunks } from '../extraction/chunks.ts';
 import { wantedNow } from '../membership/choose-members.ts';
-import { badSamplesListedMax } from '../stages/bad-samples.ts';
+import { badSamplesOf } from '../stages/bad-samples.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision, Effect } from '../state/events.ts';
 import { initialState } from '../state/initial-state.ts';
 import { nothingPending } from '../state/pending.ts';
-import type { Checkpoint, SeenBadSamples } from '../state/state.ts';
+import type { Checkpoint } from '../state/state.ts';
 import { isTerminal, type JobState } from '../state/state.ts';
 import { stillGathering } from './gathering.ts';
 
@@ -40,6 +39,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
     ...(engineChange && { engineChange: { ...engineChange, step: Math.min(engineChange.step, firstStep) } }),
     ...(isSameProcess && passProgress(state)),
     ...(isSameProcess && state.hasSlowExchangeLogged && { hasSlowExchangeLogged: true }),
+    ...(runToken === state.runToken && state.faults && { faults: state.faults }),
     ...(isSameProcess && { wanted: state.wanted, members: state.members }),
     ...(isStillSuspended && { suspended: state.suspended, phase: 'Suspended' as const }),
     ...(isStillSuspended && state.paused && { paused: state.paused }),
@@ -88,18 +88,6 @@ function passProgress({ isPassOver, chunks, headScores, firstUnsharedStage }: Jo
 function positionOf({ schedule, step }: Checkpoint): Partial<JobState> {
   const { cursor, ...rest } = schedule;
   return { ...rest, cursor: { ...cursor, step }, reuseKnown: true };
-}
-
-/** The number of unreadable samples per split, and the first few of them. */
-function badSamplesOf(samples: SeenBadSamples): JobState['badSamples'] {
-  const counts: Partial<Record<SetName, number>> = {};
-  const listed: JobState['badSamples']['listed'][number][] = [];
-  for (const { split, id, reason } of samples) {
-    const set = split as SetName;
-    counts[set] = (counts[set] ?? 0) + 1;
-    if (listed.length < badSamplesListedMax) listed.push({ split: set, id, reason });
-  }
-  return { counts: { train: 0, validation: 0, test: 0, ...counts }, listed };
 }
 
 /** Summarizes the stages trained before the resume, for progress displays. */

@@ -3,7 +3,8 @@ import { describe, it } from 'node:test';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { aPlan, aStage } from '../../testing/builders.ts';
-import type { Generation, StageRecord } from '../state/state.ts';
+import type { Generation } from '../state/member.ts';
+import type { StageRecord } from '../state/state.ts';
 import { type Measurements, maxJobSeconds, partTimes, type TimedState } from './remaining-time.ts';
 
 /** An epoch of ten steps. */

@@ -46,6 +46,7 @@ export function jobStatus(
     trainersMax: usableTrainers(state),
     guests: members.filter(({ ready, isGuest }) => ready && isGuest).length,
     ...(idle && !isDone(state) && { idle: { trainers: idle.members.length, reason: idle.reason } }),
+    faults: (state.faults ?? []).map(({ trainer, node, code, message }) => ({ trainer, node, code, message })),
     progress: jobProgress(state, heartbeats, now, observed),
     weightsDigest: state.result?.weightsDigest ?? '',
     trainerNeeds: null,

@@ -6,7 +6,7 @@ import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import { fail } from '../membership/failing.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
-import { isTerminal, type JobState } from '../state/state.ts';
+import { isTerminal, type JobState, type SeenBadSamples } from '../state/state.ts';
 
 export const badSamplesListedMax = 200;
 /** Maximum total length of the listed ids and reasons. Ids are paths of up to 4096 characters. */
@@ -18,13 +18,9 @@ const reasonCharactersMax = 200;
 
 /** Counts unreadable samples, which the caller passes once each. */
 export function countBadSamples(state: JobState, now: number, samples: BadSamples__Output['samples']): Decision {
-  const known = samples.flatMap(({ split, id, reason }) =>
-    isSplit(split) ? [{ split, id, reason: reason.slice(0, reasonCharactersMax) }] : [],
-  );
+  const known = asListed(samples);
   if (known.length === 0 || isTerminal(state)) return { state, effects: [] };
-  const counts = { ...state.badSamples.counts };
-  for (const { split } of known) counts[split] = (counts[split] ?? 0) + 1;
-  const listed = firstOf([...state.badSamples.listed, ...known], listedCharactersMax);
+  const { counts, listed } = badSamplesOf(known, state.badSamples);
   const named = firstOf(known, eventCharactersMax);
   const more = known.length - named.length;
   const counted = record({ ...state, badSamples: { counts, listed } }, now, {
@@ -37,7 +33,31 @@ export function countBadSamples(state: JobState, now: number, samples: BadSample
   return fail(counted, now, { code: 'TooManyBadSamples', message: overLimit(counted, over) });
 }
 
+const none: JobState['badSamples'] = { counts: { train: 0, validation: 0, test: 0 }, listed: [] };
+
+/** The number of unreadable samples per split, and the first few of them. */
+export function badSamplesOf(samples: Readonly<SeenBadSamples>, before = none): JobState['badSamples'] {
+  const added = asListed(samples);
+  const counts = { ...before.counts };
+  for (const { split } of added) counts[split] = (counts[split] ?? 0) + 1;
+  return { counts, listed: firstOf([...before.listed, ...added], listedCharactersMax) };
+}
+
+/**
+ * The step from which no trainer uses a sample that is found to be unavailable now. The trainer that found it skips it
+ * at once, and the others learn of it with their next directive.
+ */
+export function firstSkippedStep({ directive, cursor }: JobState): number {
+  return 1 + (directive?.work.kind === 'train' ? directive.work.train.lastStep : cursor.step);
+}
+
 type Listed = JobState['badSamples']['listed'];
+
+function asListed(samples: Readonly<SeenBadSamples>): Listed {
+  return samples.flatMap(({ split, id, reason, ...unavailable }) =>
+    isSplit(split) ? [{ split, id, reason: reason.slice(0, reasonCharactersMax), ...unavailable }] : [],
+  );
+}
 
 function firstOf(samples: Listed, charactersMax: number): Listed {
   let characters = 0;

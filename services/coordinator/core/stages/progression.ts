@@ -269,7 +269,7 @@ function evaluate(state: JobState, { split, restoreDigest, temperatures = [], ..
 }
 
 function ownersOf({ plan, generation }: JobState, split: EvaluatedSplit): readonly number[] {
-  return assignParts(plan.parts[split] ?? 0, generation?.members.length ?? 0);
+  return assignParts(plan.parts[split] ?? 0, generation?.shardOwners ?? []);
 }
 
 /** Reissues the same work to a new generation and drops the partial results. */

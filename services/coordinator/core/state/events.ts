@@ -46,6 +46,8 @@ export type CoreEvent =
   | { readonly kind: 'extracted'; readonly from: string; readonly extracted: Extracted__Output }
   /** The heartbeats show that a stage is faster on another number of the ready trainers. */
   | { readonly kind: 'groupMeasured'; readonly size: GroupSize }
+  /** The heartbeats show that members differ in speed. See `Member.slowdown`; the keys are incarnations. */
+  | { readonly kind: 'speedsMeasured'; readonly slowdowns: Readonly<Record<string, number>> }
   /** Unreadable samples, each reported once: the runtime drops repetitions. */
   | { readonly kind: 'badSamples'; readonly from: string; readonly samples: BadSamples__Output['samples'] }
   /** Cached results of the job's first stages, in order, with their unreadable samples that are not counted yet. */
@@ -66,7 +68,14 @@ export type CoreEvent =
   | { readonly kind: 'slowExchange'; readonly found: SlowExchange__Output }
   /** Some trainer has applied this step. */
   | { readonly kind: 'reached'; readonly step: number }
-  | { readonly kind: 'failure'; readonly from: string; readonly failure: Failure__Output }
+  /** `isReplaced` is set on a cluster, which replaces a trainer that has failed. */
+  | {
+      readonly kind: 'failure';
+      readonly from: string;
+      readonly failure: Failure__Output;
+      readonly isReplaced?: boolean;
+    }
+  | { readonly kind: 'cacheProblem'; readonly from: string; readonly message: string }
   /** A trainer asks to leave; it follows directives until it is released. */
   | { readonly kind: 'leaving'; readonly from: string; readonly reason: string }
   | { readonly kind: 'goodbye'; readonly from: string; readonly reason: string }

@@ -1,7 +1,8 @@
 // The members' reports on the current directive, one per member. They are not stored: after a restart, the directive is
 // resent and every trainer repeats its report.
 
-import type { Generation, JobState, Pending, Result } from './state.ts';
+import type { Generation } from './member.ts';
+import type { JobState, Pending, Result } from './state.ts';
 
 export const nothingPending: Pending = {
   results: {},

@@ -22,11 +22,11 @@ import type { EngineChange, FeatureCacheReport } from '@thaw/common/results/repo
 import type { TrialProgress } from '@thaw/common/sweep/trial-progress.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
-import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { HeadScore__Output } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { Chunks } from '../extraction/chunks.ts';
+import type { Generation, JobEngine, Member, NodeFault } from './member.ts';
 
 /** Format version of the stored state. migrate.ts converts older ones. */
 export const jobStateVersion = 11;
@@ -57,6 +57,8 @@ export interface JobState {
   readonly wanted: number;
   /** Accepted trainers, sorted by incarnation. Those that train are in the generation; the others wait to join it. */
   readonly members: readonly Member[];
+  /** The latest fault of each node, newest last. Absent if there was none. */
+  readonly faults?: readonly NodeFault[];
   /** The engine that the first ready trainer reported. All other trainers must match it. */
   readonly engine: JobEngine | null;
   /** The first change to an engine with different results. Absent while the run is reproducible. */
@@ -64,6 +66,8 @@ export interface JobState {
   /** True once the stage cache lookup is done. Training waits for it. */
   readonly reuseKnown: boolean;
   readonly generation: Generation | null;
+  /** Set while the generation's shards do not match its members' speeds. */
+  readonly isUnbalanced?: true;
   readonly directive: DirectiveState | null;
   /** The work of joining trainers while the others train, or null if none is joining. */
   readonly preparation: Preparation | null;
@@ -128,6 +132,8 @@ export interface JobState {
   readonly featureGain?: FeatureCacheReport;
   /** Set once the event log has warned of a slow exchange. */
   readonly hasSlowExchangeLogged?: true;
+  /** The last stage in which the event log has warned of a problem of the feature cache. */
+  readonly cacheProblemStage?: number;
   /** Wall time by activity, over all runs of the job. The runtime sets it with each write. Absent in older states. */
   readonly activitySeconds?: ActivitySeconds;
   /** The runtime sets it with each write. Absent in older states. */
@@ -180,38 +186,6 @@ export interface ResumeRecord {
   readonly stepsRedone: number;
   /** Where the interrupted epoch continues: the stored state and the sums up to it; null once it is trained. */
   readonly at: { readonly state: Digest; readonly sums: EpochSums__Output; readonly stoppedAt: number } | null;
-}
-
-export interface JobEngine {
-  readonly engineClass: EngineClass__Output;
-  readonly probeDigest: string;
-  /** Digest of the determinism check for each stage. Empty if trainers do not report it. */
-  readonly stageProbeDigests: readonly string[];
-  /** Digest of the check of the math functions and sample decoders. Absent in states of 0.2.0. */
-  readonly runtimeDigest?: string;
-}
-
-export interface Member {
-  /** The random ID of the trainer's process. A restarted trainer has a new one. */
-  readonly incarnation: string;
-  readonly name: string;
-  readonly pid: number;
-  readonly ready: boolean;
-  readonly metricsPort: number;
-  /** True for an extra trainer that does not count toward the desired number. */
-  readonly isGuest: boolean;
-  /** The trainer's node; absent for trainers of older releases. */
-  readonly node?: string;
-  /** Why the trainer has asked to leave; absent while it stays. */
-  readonly leaving?: string;
-}
-
-export interface Generation {
-  readonly number: number;
-  readonly members: readonly Pick<Member, 'incarnation' | 'name' | 'node'>[];
-  /** The owner of each shard, as an index into `members`. */
-  readonly shardOwners: readonly number[];
-  readonly firstStep: number;
 }
 
 export interface DirectiveState {

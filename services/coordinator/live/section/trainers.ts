@@ -4,7 +4,8 @@ import { groupedText } from '@thaw/common/text/number-text.ts';
 import { note, type Section, tableMarkup } from '@thaw/pages/parts.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { compareNumbered } from '../../core/membership/choose-members.ts';
-import type { JobState, Member } from '../../core/state/state.ts';
+import type { Member } from '../../core/state/member.ts';
+import type { JobState } from '../../core/state/state.ts';
 import type { LiveData } from '../live-data.ts';
 
 interface Row {

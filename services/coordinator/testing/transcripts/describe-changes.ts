@@ -3,7 +3,8 @@
 
 import { isReceivingState } from '../../core/membership/state-transfer.ts';
 import { holdsBest } from '../../core/state/best-epoch.ts';
-import type { Generation, JobState, Member } from '../../core/state/state.ts';
+import type { Generation, Member } from '../../core/state/member.ts';
+import type { JobState } from '../../core/state/state.ts';
 import { sameStored } from '../../core/state/stored-form.ts';
 
 /** Lists the changes and whether the state is stored. If `before` is null, lists the whole state. */

@@ -25,6 +25,8 @@ export interface PackTierOptions<Store> {
   readonly origin: PackOrigin;
   readonly counts: Pick<FeatureCounts, 'corrupt' | 'costs'>;
   readonly log: Pick<Logger, 'warn'>;
+  /** Reports a refused write or a failed read to the user. */
+  readonly onProblem?: ((message: string) => void) | undefined;
 }
 
 export interface SampleDemand {
@@ -40,7 +42,7 @@ interface OpenLevel {
   readonly index: LevelIndex;
   /** The missing samples that have room in the store. */
   readonly admitted: Set<string>;
-  /** Whether the latest demand had room, and no write has been refused since. */
+  /** Whether the latest demand had room. */
   fits: boolean;
   /** The rows of the next pack, and those of the packs that are being written. */
   buffered: Map<string, Uint8Array>;
@@ -61,6 +63,10 @@ const indexesPerRead = 256;
 export class PackTier<Store extends PackStore = PackStore> {
   readonly store: Store;
   bytesWritten = 0;
+  /** Set when the store refuses a write. No row is admitted until the caller or the next reserve() clears it. */
+  isRefusing = false;
+  /** Set from a read that has failed for good until one succeeds. Reads in between are not retried. */
+  #isUnreadable = false;
   readonly #options: PackTierOptions<Store>;
   readonly #levels = new Map<string, OpenLevel>();
   /** The writes in flight and their sizes. One that has failed stays, so that flush() reports it. */
@@ -82,11 +88,11 @@ export class PackTier<Store extends PackStore = PackStore> {
 
   /** Whether add() would store the sample's row. */
   admits(level: Level, sample: string): boolean {
-    return this.#open(level).admitted.has(sample) && !this.has(level, sample);
+    return !this.isRefusing && this.#open(level).admitted.has(sample) && !this.has(level, sample);
   }
 
   fits(level: Level): boolean {
-    return this.#open(level).fits;
+    return !this.isRefusing && this.#open(level).fits;
   }
 
   /** Indexes the packs that other processes have added, and forgets those that were evicted. */
@@ -99,8 +105,8 @@ export class PackTier<Store extends PackStore = PackStore> {
     const unknown = [...listed].filter((name) => !index.packs.has(name)).map((name) => indexRange(level, name));
     while (unknown.length > 0) {
       const ranges = unknown.splice(0, indexesPerRead);
-      const found = await retryStorage(() => this.store.read(level, ranges));
-      if (typeof found === 'string') return this.#reportUnreadable(level, found);
+      const found = await this.#reading(level, () => this.store.read(level, ranges));
+      if (!found) return;
       for (const [i, { name }] of ranges.entries()) {
         const bytes = found[i];
         if (!bytes) continue;
@@ -119,9 +125,9 @@ export class PackTier<Store extends PackStore = PackStore> {
     const unwritten = samples.map((sample) => (check === undefined ? unwrittenRow(opened, sample) : undefined));
     const locations = samples.map((sample) => index.find(sample, check));
     const stored = locations.filter((location) => location !== undefined);
-    const found = await retryStorage(() => readRows(this.store, level, stored));
-    if (typeof found === 'string') {
-      this.#reportUnreadable(level, found);
+    if (stored.length === 0) return unwritten;
+    const found = await this.#reading(level, () => readRows(this.store, level, stored));
+    if (!found) {
       // The next scan finds these packs again.
       for (const { name } of stored) index.dropPack(name);
       return unwritten;
@@ -153,6 +159,7 @@ export class PackTier<Store extends PackStore = PackStore> {
     const wantedBytes = sumOf(missing.map(({ level, samples }) => samples.length * packBytes(level, 1)));
     const inUse = [...demands.map(({ level }) => level), ...spared].map(({ key }) => key);
     const roomBytes = wantedBytes > 0 ? await this.store.reserve(inUse, wantedBytes) : 0;
+    this.isRefusing = false;
     let leftBytes = roomBytes;
     for (const { level, samples, isAdditional } of missing) {
       const admitted = samples.slice(0, Math.floor(leftBytes / packBytes(level, 1)));
@@ -219,7 +226,7 @@ export class PackTier<Store extends PackStore = PackStore> {
   }
 
   async #write(opened: OpenLevel, rows: ReadonlyMap<string, Uint8Array>): Promise<void> {
-    const { origin, counts, log } = this.#options;
+    const { origin, counts } = this.#options;
     const { level } = opened;
     const writer = { origin, rowSeconds: rowSeconds(costsOf(counts.costs, level).fromInput) };
     let name = '';
@@ -236,14 +243,24 @@ export class PackTier<Store extends PackStore = PackStore> {
       this.bytesWritten += packBytes(level, rows.size);
       return;
     }
-    // The next reserve() tries again.
-    opened.admitted.clear();
-    opened.fits = false;
-    log.warn({ level: level.name }, `features could not be cached: ${refusal}; the job continues`);
+    for (const sample of rows.keys()) opened.admitted.add(sample);
+    this.isRefusing = true;
+    this.#reportProblem(level, `features could not be cached: ${refusal}`);
   }
 
-  #reportUnreadable({ name }: Level, reason: string): void {
-    this.#options.log.warn({ level: name }, `cached features could not be read: ${reason}; the job continues`);
+  /** Returns null if the read has failed. */
+  async #reading<T extends object>(level: Level, read: () => Promise<T>): Promise<T | null> {
+    const found = await retryStorage(read, this.#isUnreadable ? [] : undefined);
+    if (typeof found === 'string' && !this.#isUnreadable)
+      this.#reportProblem(level, `cached features could not be read: ${found}`);
+    this.#isUnreadable = typeof found === 'string';
+    return typeof found === 'string' ? null : found;
+  }
+
+  #reportProblem({ name }: Level, problem: string): void {
+    const message = `${problem}; the job continues`;
+    this.#options.log.warn({ level: name }, message);
+    this.#options.onProblem?.(message);
   }
 
   #reportCorrupt({ key }: Level, name: string, problem: string): void {

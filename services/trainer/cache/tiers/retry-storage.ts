@@ -4,10 +4,13 @@ import timers from 'node:timers/promises';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 
 /** Together, the pauses are shorter than the time after which a trainer counts as hung. */
-const pauseSeconds = [1, 2, 4, 8, 16];
+const usualPauseSeconds = [1, 2, 4, 8, 16];
 
 /** Repeats `attempt` while it throws StorageFailed, and returns the error's message if that does not end. */
-export async function retryStorage<T>(attempt: () => Promise<T>): Promise<T | string> {
+export async function retryStorage<T>(
+  attempt: () => Promise<T>,
+  pauseSeconds = usualPauseSeconds,
+): Promise<T | string> {
   for (let tries = 0; ; tries++) {
     try {
       return await attempt();

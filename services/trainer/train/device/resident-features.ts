@@ -5,6 +5,7 @@
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { FeatureSource, RowFeatureSource } from '../../cache/feature-source.ts';
 import { refKey, type SampleRef } from '../../cache/level.ts';
+import type { IsSkipped } from '../../data/skipped-samples.ts';
 import { type Device, type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
 import type { DeviceCache } from '../../engine/device/device-caches.ts';
 import { deviceKernel } from '../../engine/device/device-kernel.ts';
@@ -21,6 +22,7 @@ export interface ResidentOptions {
   readonly shape: readonly [number, number];
   /** Set for float16 features. They are uploaded and kept as they are, and the device converts each batch. */
   readonly copyHalves?: RowFeatureSource['copyRows'] | undefined;
+  readonly isSkipped?: IsSkipped;
   /** Called with the number of samples whose rows the source did not have to supply. */
   countHits(samples: number): void;
 }
@@ -74,7 +76,7 @@ export function residentFeatures(source: FeatureSource, options: ResidentOptions
   };
 }
 
-function residentRows(source: FeatureSource, { device, shape, copyHalves }: ResidentOptions) {
+function residentRows(source: FeatureSource, { device, shape, copyHalves, isSkipped }: ResidentOptions) {
   const rowBytes = Math.max(rowBytesMin, (copyHalves ? 2 : 4) * shape[0] * shape[1]);
   const rows = new Map<string, DeviceTensor>();
   let rowsMax = Math.floor((device.memory().totalBytes * memoryShare) / rowBytes);
@@ -98,7 +100,7 @@ function residentRows(source: FeatureSource, { device, shape, copyHalves }: Resi
   return {
     /** Uploads prepared rows as one tensor, zero-padded to `length` rows, and does not keep them. */
     upload,
-    has: (ref: SampleRef): boolean => rows.has(refKey(ref)),
+    has: (ref: SampleRef): boolean => rows.has(refKey(ref)) && !isSkipped?.(ref),
     /** Protects rows that the source has not prepared from eviction, in place of those protected before. */
     pin(refs: readonly SampleRef[]): void {
       pinned = refs;

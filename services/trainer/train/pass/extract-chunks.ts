@@ -16,8 +16,11 @@ export interface ChunkExtractor {
   room(): SharedRoom;
   /** Computes a chunk, and starts to load the `upcoming` ones. */
   extract(chunk: number, upcoming: readonly number[]): Promise<void>;
-  /** Resolves when the store has all chunks extracted so far. */
+  /** Resolves when the store has all chunks extracted so far, or has refused a write. */
   flush(): Promise<void>;
+  /** Whether the store has refused a write since the last resume(). Absent if the chunks store nothing. */
+  isRefused?(): boolean;
+  resume?(): void;
   /** The results of all chunks so far, if they are the depths of a head search. */
   scores?(): HeadScore[];
 }
@@ -32,30 +35,71 @@ export interface PassWork {
 
 /** Besides its lookahead, a trainer holds the chunk that it computes and the one that is being stored. */
 const activeChunks = 2;
+/** The pause after a refused write doubles up to this limit. */
+const pauseSecondsMax = 60;
 
 /** Throws Superseded when the pass is over. */
 export async function extractChunks({ link, revision, extractor, featureWork }: PassWork): Promise<never> {
   const { missingRows, lookaheadRows } = extractor;
   const { board } = link;
   const finished = [...missingRows.keys()].filter((chunk) => missingRows[chunk] === 0);
-  const started = new Set(finished);
   const chunkRows = Math.max(1, sumOf(missingRows)) / Math.max(1, missingRows.length - finished.length);
   const capacity = activeChunks + Math.ceil(lookaheadRows / chunkRows);
-  const report = (features: FeatureWork | null): void => {
-    const progress = { revision, finished: [...finished], capacity, room: extractor.room(), features };
-    link.send({ extracted: extractor.scores ? { ...progress, scores: extractor.scores() } : progress });
+  let started = new Set(finished);
+  let storing: Promise<unknown> = Promise.resolve();
+  let refusals = 0;
+
+  const report = (features: FeatureWork | null): void =>
+    link.send({
+      extracted: {
+        revision,
+        finished: [...finished],
+        capacity,
+        room: extractor.room(),
+        features,
+        ...(extractor.scores && { scores: extractor.scores() }),
+        ...(extractor.isRefused?.() && { refusals: refusals + 1 }),
+      },
+    });
+
+  /** The assignment is repeated every second, so a trainer that waits for it does not appear to hang. */
+  const nextAssignment = async (): Promise<void> => {
+    await board.waitFor('idle', link.interruptible(link.nextChunks()));
+    board.tick(0);
   };
+
+  /** Leaves the unfinished chunks to other trainers for a while. */
+  const handBack = async (): Promise<void> => {
+    await link.interruptible(storing);
+    report(null);
+    refusals += 1;
+    for (let second = 0; second < Math.min(pauseSecondsMax, 2 ** refusals); second++) await nextAssignment();
+    started = new Set(finished);
+    extractor.resume?.();
+    report(null);
+  };
+
+  const store = async (chunk: number): Promise<void> => {
+    const [features, reported] = [featureWork(), board.get('prepared')];
+    await extractor.flush();
+    if (!extractor.isRefused?.()) {
+      finished.push(chunk);
+      refusals = 0;
+    }
+    board.set({ reported });
+    report(features);
+  };
+
   board.enter('features');
   board.set({ chunkRows, reported: board.get('prepared') });
   report(featureWork());
   for (;;) {
+    if (extractor.isRefused?.()) await handBack();
     const assigned = link.chunks();
     const [chunk, ...upcoming] =
       assigned?.revision === revision ? assigned.chunks.filter((one) => !started.has(one)) : [];
     if (!assigned || chunk === undefined) {
-      await board.waitFor('idle', link.interruptible(link.nextChunks()));
-      // The assignment is repeated every second, so a trainer that waits for the others does not appear to hang.
-      board.tick(0);
+      await nextAssignment();
       // A lost trainer may have stored a chunk without reporting it.
       if (link.chunks()?.chunks.some((one) => missingRows[one] === 0)) report(null);
       continue;
@@ -63,13 +107,8 @@ export async function extractChunks({ link, revision, extractor, featureWork }: 
     started.add(chunk);
     board.set({ total: board.get('done') + Math.round(chunkRows * (1 + upcoming.length + assigned.laterChunks)) });
     await extractor.extract(chunk, upcoming);
-    const [features, reported] = [featureWork(), board.get('prepared')];
-    extractor.flush().then(
-      () => {
-        finished.push(chunk);
-        board.set({ reported });
-        report(features);
-      },
+    storing = Promise.all([storing, store(chunk)]).then(
+      () => undefined,
       (thrown: unknown) => link.fail(toThawError(thrown)),
     );
   }

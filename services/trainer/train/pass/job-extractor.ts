@@ -65,6 +65,8 @@ export async function jobExtractor(
     room: () => store.sharedRoom,
     extract: (chunk, upcoming) => features.share(refsOf(chunk), upcoming.flatMap(refsOf)),
     flush: () => store.flush(),
+    isRefused: () => store.isSharingRefused,
+    resume: () => store.resumeSharing(),
   };
 }
 

@@ -24,6 +24,7 @@ import type { SampleRef } from '../../cache/level.ts';
 import { weightDigests } from '../../cache/prefix-key.ts';
 import { sampleKeys } from '../../cache/sample-key.ts';
 import { labelsOf } from '../../data/labels.ts';
+import type { IsSkipped } from '../../data/skipped-samples.ts';
 import { bucketModel, distinctLengths, lengthsIn } from '../../data/text-lengths.ts';
 import type { EngineModel, MicroBatch, StageProgram } from '../../engine/engine.ts';
 import { type JobContext, programOptions } from '../stage/job-context.ts';
@@ -40,6 +41,7 @@ export interface ProbeOptions {
   readonly hasFixedPositions?: boolean;
   /** This machine's cached results for the same sample reader. If absent, everything is checked. */
   readonly cache?: Pick<DigestCache, 'keyOf' | 'find' | 'keep'> | null;
+  readonly isSkipped?: IsSkipped;
   /** Called after each block, which may take a minute on a slow machine. */
   readonly tick: () => void;
 }
@@ -75,6 +77,9 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
     }),
   );
   const unchecked = stages.filter((_, i) => !digests.has((shapes[i] as StageShape).name));
+  if (unchecked.length > 0) await readInput();
+  // The cache's keys name samples that this block lacks.
+  if (cache && refs.some((ref) => options.isSkipped?.(ref))) return runProbe({ ...options, cache: null });
   const checkers = new Map<Graph, (shape: StageShape) => string>();
   for (const stage of unchecked) {
     const shape = shapes[stages.indexOf(stage)] as StageShape;

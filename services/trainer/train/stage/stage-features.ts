@@ -32,6 +32,7 @@ import { inputKey, prefixKey, weightDigests } from '../../cache/prefix-key.ts';
 import { windowsIn } from '../../cache/sample-windows.ts';
 import { featuresOfWindows } from '../../cache/window-features.ts';
 import type { ProgressBoard } from '../../comms/progress-board.ts';
+import { type IsSkipped, noneSkipped, withoutSkipped } from '../../data/skipped-samples.ts';
 import { lengthsIn } from '../../data/text-lengths.ts';
 import { disposeAll } from '../../engine/device/device.ts';
 import type { EngineClass, EngineModel, StageProgram } from '../../engine/engine.ts';
@@ -53,6 +54,7 @@ export interface FeatureOptions {
   readonly reader: Pick<RowReader, 'key' | 'rowBytes'>;
   /** Reads a block of samples in the model's input layout. */
   readonly loadBlock: LoadBlock;
+  readonly isSkipped?: IsSkipped;
   readonly board: ProgressBoard;
   readonly log: Pick<Logger, 'info'>;
   /** Absent in a process whose work is never superseded. */
@@ -99,7 +101,7 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
   const wait: FeatureSourceOptions['wait'] = (work, reason = 'cache') =>
     given.board.waitFor(reason, given.wait?.(work) ?? work);
   const options = { ...given, wait };
-  const { context, model, engineClass, store, reader } = options;
+  const { context, model, engineClass, store, reader, isSkipped = noneSkipped } = options;
   const { graph, job } = context;
   const modality = modalityOf(job.task);
   const { rules } = modality;
@@ -201,13 +203,13 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
       const shape = [windowsOfSample(graph), program.partition.boundaryFloats] as const;
       const countHits = (samples: number): void => addMemoryHits(options.counts, level as Level, samples * shape[0]);
       const copyHalves = level?.isHalf && onCpu === rows ? rows.copyRows : undefined;
-      const resident = device && level && residentFeatures(onCpu, { device, shape, countHits, copyHalves });
+      const resident = device && level && residentFeatures(onCpu, { device, shape, countHits, copyHalves, isSkipped });
       const sampleOptions = { program, blockSize, rowBytes: reader.rowBytes };
       return {
         source: takesSamples ? sampleBatches(rows, sampleOptions) : (resident ?? onCpu),
         takesSamples,
         previousTask: previousTask && previousTaskSource(previousTask),
-        loadBlock,
+        loadBlock: withoutSkipped(loadBlock, isSkipped, reader.rowBytes),
         dispose: () => disposeAll([opened, buckets, resident]),
       };
     },

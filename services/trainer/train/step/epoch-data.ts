@@ -109,7 +109,7 @@ export function viewRefs(work: FillWork, rows: Uint32Array): SampleRef[][] {
 function validationRefs({ context, generation, rank }: FillWork): SampleRef[] {
   const [samples, blockSize] = [context.manifest.sets.validation.ids.length, blockSizeOf(context.graph)];
   const parts = evaluationParts(samples, blockSize, evaluationPartCount(samples, blockSize, context.job));
-  const owned = partsOwnedBy(rank, assignParts(parts.length, generation.members.length), parts);
+  const owned = partsOwnedBy(rank, assignParts(parts.length, generation.shardOwners), parts);
   return [...owned.values()].flat().map((index) => ({ set: 'validation', index, view: 0 }));
 }
 

@@ -17,7 +17,11 @@ export function badSamplesSection({ report, job }: PageData): Section {
     ([set, count]) => `${groupedText(count)} of ${groupedText(samples[set] ?? 0)} in ${set}`,
   );
   const rows = [
-    ...badSamples.listed.map(({ id, split, reason }) => ({ id, set: split as string, reason })),
+    ...badSamples.listed.map(({ id, split, reason, skippedFromStep: step }) => ({
+      id,
+      set: split as string,
+      reason: step === undefined ? reason : `skipped from step ${groupedText(step)}: ${reason}`,
+    })),
     ...absent.map((id) => ({ id, set: '', reason: 'its file or a value in its row is missing' })),
   ];
   const { maxBadSamples, badSampleFloor } = job.data;
