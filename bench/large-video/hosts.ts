@@ -37,6 +37,8 @@ export interface HostedJobOptions {
   readonly bucketEnv: NodeJS.ProcessEnv;
   /** The null driver's settings; absent for CPU trainers. */
   readonly gpu?: NodeJS.ProcessEnv | undefined;
+  /** The settings in which the first trainer's GPU differs. */
+  readonly firstGpu?: NodeJS.ProcessEnv | undefined;
   /** The coordinator's metrics port. The trainers take the following ports, in the order in which they start. */
   readonly metricsPort?: number | undefined;
   /** A trainer's decoder sleeps this long for each video, which simulates slow decoding without using a core. */
@@ -151,6 +153,12 @@ export class HostedJob {
     );
   }
 
+  /** A trainer's folder, which is also its TMPDIR, and its processes. */
+  host(name: string): { readonly disk: string; readonly pids: number[] } {
+    const pids = markedProcesses(this.#pods.get(name)?.id ?? '').map(({ pid }) => pid);
+    return { disk: path.join(this.#folder, name), pids };
+  }
+
   events(): JobEvent[] {
     return jsonLines(readFileSync(path.join(this.#folder, 'out', 'events.jsonl'), 'utf8')) as JobEvent[];
   }
@@ -172,9 +180,10 @@ export class HostedJob {
   async #startTrainer(): Promise<void> {
     const name = `trainer-${this.#trainersStarted++}`;
     const [disk, { gpu }] = [path.join(this.#folder, name), this.#options];
+    const ownGpu = this.#trainersStarted === 1 && this.#options.firstGpu;
     await mkdir(disk);
     const env = gpu
-      ? { ...(await nullGpu(disk, { ...gpu, NODE_OPTIONS: '' })).env, ...loaderEnvironment }
+      ? { ...(await nullGpu(disk, { ...gpu, ...ownGpu, NODE_OPTIONS: '' })).env, ...loaderEnvironment }
       : { THAW_CACHE: await ownCache(path.join(disk, 'cache')) };
     await countDecodes(env, path.join(this.#folder, 'trainer.decodes'), this.#options.decodeSeconds);
     const isolated = [

@@ -15,7 +15,16 @@ import {
   scaleAndKill,
   streamedFeatures,
 } from './scenarios.ts';
-import { a100Tflops, busyShare, simulatedGpu, slowed, type UnfrozenJob, unfrozenJob } from './unfrozen.ts';
+import {
+  a100Tflops,
+  busyShare,
+  fourBlocks,
+  fourBlocksSlowdown,
+  simulatedGpu,
+  slowed,
+  type UnfrozenJob,
+  unfrozenJob,
+} from './unfrozen.ts';
 
 export type LargeVideoResult = Run['measured'] & {
   readonly name: string;
@@ -52,6 +61,11 @@ const cases: Readonly<Record<string, Case>> = {
       const job = jobOn(replicas);
       await measure('default job, speedup', job.setup, { ...job.options, replicas }, planned.get(replicas));
     }
+  },
+  async 'slow-node'(measure, setup, { images: clips = 320 }) {
+    const { job, options } = fourBlocks({ ...setup, clips });
+    await measure('four equal GPUs', job, options);
+    await measure('one slow GPU', { ...job, firstGpu: slowed(setup, 3 * fourBlocksSlowdown).gpu }, options);
   },
   async speedup(measure, setup, { members = [1, 4, 8] }) {
     const slow = { ...setup, gpu: simulatedGpu(750) };

@@ -22,6 +22,8 @@ export interface Setup extends Omit<BucketOptions, 'videos'> {
   readonly model: object;
   /** The null driver's settings; absent for CPU trainers. */
   readonly gpu?: NodeJS.ProcessEnv;
+  /** The settings in which the first trainer's GPU differs. */
+  readonly firstGpu?: NodeJS.ProcessEnv | undefined;
   /** The duration of each clip, which determines the default number of segments. By default 3, for one segment. */
   readonly clipSeconds?: number;
   /** Extra seconds that a trainer's decoder takes for each video. */
@@ -60,7 +62,7 @@ function jobOf({ model, gpu }: Setup, { replicas, fields, trainers }: RunOptions
 }
 
 /** The clips are tiny, so that two cores decode them about as fast as a GPU node decodes real ones. */
-async function withBucket<T>(setup: Setup, work: (bucket: SimulatedBucket) => Promise<T>): Promise<T> {
+export async function withBucket<T>(setup: Setup, work: (bucket: SimulatedBucket) => Promise<T>): Promise<T> {
   const videos: Buffer[] = [];
   // One video more than there are classes gives the clips of a class different contents.
   for (let i = 0; i <= setup.classes; i++) {
@@ -81,6 +83,7 @@ export async function runJob(setup: Setup, options: RunOptions) {
     folder,
     workspace,
     gpu,
+    firstGpu: setup.firstGpu,
     decodeSeconds,
     metricsPort: options.metricsPort,
     storeBytes: options.storeBytes,
@@ -94,6 +97,8 @@ export async function runJob(setup: Setup, options: RunOptions) {
       const [{ seconds, peakBytes }, events] = [job, job.events()];
       const secondsAgo = (kind: string): number =>
         (Date.now() - Date.parse(String(events.find((event) => event.kind === kind)?.at))) / 1000;
+      const lastTime = (kind: string): number =>
+        Date.parse(String(events.findLast((event) => event.kind === kind)?.at));
       const startSeconds = seconds - secondsAgo('stageStarted');
       const headSeconds = seconds - secondsAgo('stageEnded') - passEnd;
       await options.linger?.();
@@ -108,6 +113,7 @@ export async function runJob(setup: Setup, options: RunOptions) {
           passSeconds: passEnd - startSeconds,
           /** From the end of the pass to the end of the first stage. */
           headSeconds,
+          lastStageSeconds: (lastTime('stageEnded') - lastTime('stageStarted')) / 1000,
           downloadsPerClip: bucket.counts.downloads / clips,
           decodesPerClip: ((await job.decodes('trainer')) + (await job.decodes('coordinator'))) / clips,
           /** Without the coordinator's checks of the dataset, which read a limited number of clips. */

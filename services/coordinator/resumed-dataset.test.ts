@@ -139,13 +139,22 @@ const objects = (count: number, prefix = '') =>
     Array.from({ length: count }, (_, i) => [`${prefix}${i % 2 ? 'cat' : 'dog'}/${i}.png`, `image ${i}`]),
   );
 
-async function runOnBucket(context: TestContext) {
+async function runOnBucket(context: TestContext, data = {}) {
   const s3 = { endpoint: await smallBucket(context, objects(20)) };
-  return stoppedRun(await imageFolder(context), { data: { source: 's3://data' } }, { s3 });
+  return stoppedRun(await imageFolder(context), { data: { source: 's3://data', ...data } }, { s3 });
 }
 
-test('resuming fails and names a deleted or replaced S3 object, even if its size is unchanged', async (context) => {
-  const { resume } = await runOnBucket(context);
+test('a resumed run skips the S3 objects that were deleted or replaced', async (context) => {
+  const { begun, resume } = await runOnBucket(context, { maxBadSamples: 1 });
+  const again = await resume({
+    s3: { endpoint: await smallBucket(context, { ...objects(19), 'dog/4.png': 'IMAGE 4' }) },
+  });
+  const skipped = again.unavailable?.map(({ split, index }) => begun.manifest.sets[split]?.paths.at(index));
+  assert.deepEqual([bytesOf(again), skipped?.sort()], [bytesOf(begun), ['cat/19.png', 'dog/4.png']]);
+});
+
+test('beyond data.maxBadSamples, resuming fails and names a deleted or replaced S3 object', async (context) => {
+  const { resume } = await runOnBucket(context, { maxBadSamples: 0 });
   for (const [now, message] of [
     [objects(19), /s3:\/\/data\/cat\/19\.png is missing/],
     [{ ...objects(20), 'dog/4.png': 'IMAGE 4' }, /s3:\/\/data\/dog\/4\.png has been modified/],

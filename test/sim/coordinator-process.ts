@@ -291,7 +291,7 @@ export class CoordinatorProcess {
         this.#liveness.observe(from, this.clock.monotonic(), message.heartbeat);
         if (message.heartbeat) this.#heartbeatStep = Math.max(this.#heartbeatStep, message.heartbeat.step);
         if (message.ack) this.#directives.acknowledged(from, message.ack.revision);
-        const event = coreEvent(from, message, (samples) => samples);
+        const event = coreEvent(from, message, (samples) => samples, true);
         if (event) this.post(event);
       },
       closed: (from) => this.#liveness.closed(from, this.clock.monotonic()),

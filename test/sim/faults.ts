@@ -1,5 +1,7 @@
 // Fault injection. Random faults occur until the scenario's quiet time, when all remaining faults are healed.
 
+import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { scaleProblem } from '@thaw/coordinator/core/membership/members.ts';
 import { referenced } from '@thaw/coordinator/core/state/references.ts';
 import type { FaultKind } from './scenario.ts';
@@ -32,16 +34,17 @@ const cutWays = {
 } as const;
 
 type FaultOfCoordinator = (typeof faultsOfCoordinator)[number];
-type FaultOfTrainer = Exclude<FaultKind, FaultOfCoordinator | 'scale' | 'resizeGroup'>;
+type FaultOfTrainer = Exclude<FaultKind, FaultOfCoordinator | 'scale' | 'resizeGroup' | 'nodeError' | 'measureSpeed'>;
 
 export function startFaults(world: World): void {
   const { scenario, time } = world;
   if (scenario.faults.length === 0) return;
   time.after(scenario.quietAt, () => endFaults(world));
-  nextFault(world);
+  nextFault(world, ['StorageFailed', 'Internal', 'OutOfMemory']);
 }
 
-function nextFault(world: World): void {
+/** Each of `nodeErrors` occurs at most once, because an error that recurs fails the job. */
+function nextFault(world: World, nodeErrors: ErrorCode[]): void {
   const { scenario, time } = world;
   time.after(world.draw('faults', [1, 2 * scenario.faultEvery]), () => {
     if (time.now >= scenario.quietAt) return;
@@ -49,9 +52,11 @@ function nextFault(world: World): void {
     const victims = [...world.trainers.values()];
     if (kind === 'scale') scale(world);
     else if (kind === 'resizeGroup') resizeGroup(world);
+    else if (kind === 'nodeError') failTrainer(world, victims, nodeErrors);
+    else if (kind === 'measureSpeed') measureSpeeds(world, victims);
     else if (isOfCoordinator(kind)) injectCoordinatorFault(world, kind);
     else if (victims.length > 0) injectTrainerFault(world, kind, world.chance('faults').pick(victims));
-    nextFault(world);
+    nextFault(world, nodeErrors);
   });
 }
 
@@ -194,6 +199,21 @@ function resizeGroup(world: World): void {
     kind: 'groupMeasured',
     size: { stage: coordinator.state.cursor.stage, trainers, reason: 'measured' },
   });
+}
+
+function failTrainer(world: World, trainers: readonly TrainerProcess[], errors: ErrorCode[]): void {
+  const code = trainers.length > 0 && errors.pop();
+  if (!code) return;
+  const victim = world.chance('faults').pick(trainers);
+  world.journal.fault('nodeError', victim.name, `reports ${code}`);
+  victim.fail(new ThawError(code, 'the node is faulty'));
+}
+
+function measureSpeeds(world: World, trainers: readonly TrainerProcess[]): void {
+  const slowdowns = trainers.map(({ incarnation }) => [incarnation, world.chance('faults').pick([0.5, 1, 1, 3, 50])]);
+  if (!world.coordinator.isUp) return;
+  world.journal.fault('measureSpeed', 'coordinator', `measures the slowdowns ${slowdowns.join(' ')}`);
+  world.coordinator.post({ kind: 'speedsMeasured', slowdowns: Object.fromEntries(slowdowns) });
 }
 
 /** Stops the job gracefully, and resumes it after it has exited. */

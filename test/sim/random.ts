@@ -17,6 +17,7 @@ const purposes = {
   rounds: 11,
   uploads: 12,
   idling: 13,
+  nodes: 14,
 } as const;
 
 export type Purpose = keyof typeof purposes;

@@ -27,7 +27,11 @@ export const faultKinds = [
 ] as const;
 /** Faults of jobs whose trainers have nats-servers of their own. */
 const meshFaultKinds = ['killServer', 'cutRoute', 'loseNode'] as const;
-export type FaultKind = (typeof faultKinds | typeof meshFaultKinds)[number] | 'resizeGroup';
+export type FaultKind =
+  | (typeof faultKinds | typeof meshFaultKinds)[number]
+  | 'resizeGroup'
+  | 'nodeError'
+  | 'measureSpeed';
 
 /** A range of milliseconds, both ends included. */
 export type Range = readonly [least: number, most: number];
@@ -119,7 +123,7 @@ export function scenarioOf(seed: number): Scenario {
     fileless: chance.pick([0, 0, 0.3]),
     preparing: [0, chance.pick([10, 300, 3000])],
   };
-  return withIdling(withMesh(withSharing(chance.happens(0.2) ? withLongSteps(drawn) : drawn)));
+  return withBadNodes(withIdling(withMesh(withSharing(chance.happens(0.2) ? withLongSteps(drawn) : drawn))));
 }
 
 function localStepsOf(seed: number): number[] {
@@ -144,7 +148,9 @@ function withSharing(drawn: Scenario): Scenario {
   const replicas = chance.between(plan.trainersMin, trainersMax);
   const pass = { chunks: chance.between(1, 16), ...(chance.happens(0.5) && { startsEarly: true as const }) };
   const headSearch = { cuts: ['c', 'b', 'a'], poolings: clipPoolings, samples: 1, chunks: chance.between(1, 6) };
-  return { ...drawn, plan: { ...plan, ...pass, ...(chance.happens(0.5) && { headSearch }), trainersMax, replicas } };
+  // A job with retention keeps its architecture.
+  const search = chance.happens(0.5) && !plan.retention && { headSearch };
+  return { ...drawn, plan: { ...plan, ...pass, ...search, trainersMax, replicas } };
 }
 
 /** Makes stages fastest on random numbers of trainers: at first by the plan, and later by measurements. */
@@ -154,6 +160,12 @@ function withIdling(drawn: Scenario): Scenario {
   const { plan } = drawn;
   const stageSeconds = plan.stages.map(() => Array.from({ length: plan.shards }, () => chance.between(10, 100)));
   return { ...drawn, plan: { ...plan, stageSeconds }, faults: [...drawn.faults, 'resizeGroup', 'resizeGroup'] };
+}
+
+/** Adds trainers that report their node's error, and measured speeds that move shards or idle a trainer. */
+function withBadNodes(drawn: Scenario): Scenario {
+  if (!seededRandom(drawn.seed, 'nodes').happens(0.3)) return drawn;
+  return { ...drawn, faults: [...drawn.faults, 'nodeError', 'measureSpeed', 'measureSpeed'] };
 }
 
 /** Uses steps long enough to appear in heartbeats, and mostly membership changes that can wait for a step boundary. */

@@ -128,7 +128,8 @@ describe('serving samples from a bucket', () => {
   const bucket: RemoteFiles = {
     hasEtags: true,
     addressOf: async (path) => `bucket/${path}`,
-    read: () => assert.fail('a relayed sample is never held in memory'),
+    read: async ({ bytes = 0 }) =>
+      bytes <= 1 ? Buffer.alloc(bytes) : assert.fail('a relayed sample is never held in memory'),
     async *stream({ path }, skipped) {
       if (path === 'half') throw new ThawError('SourceNotFound', 'it is gone');
       yield (contents[names.indexOf(path)] as Buffer).subarray(skipped);
@@ -156,12 +157,24 @@ describe('serving samples from a bucket', () => {
   it('samples are relayed as bytes if the trainer requests bytes', async (context) => {
     const { fetch, counted } = await aService(context, {}, bucket);
     const call = await fetch({ rows: [2, 1, 3, 0], offset: 2, wantsBytes: true });
-    assert.deepEqual(call.told, ['2: 524288 of more', '2: 3 of 524293', '1: SourceNotFound', '3: 0 of 0', '0: 3 of 3']);
+    assert.deepEqual(call.told, [
+      '2: 524288 of more',
+      '2: 3 of 524293',
+      '1: SampleUnavailable',
+      '3: 0 of 0',
+      '0: 3 of 3',
+    ]);
     assert.ok(call.bytes.equals(Buffer.concat([large.subarray(2), files.small])));
     assert.deepEqual(
       counted.map(([samples]) => samples),
       [0, 1, 0, 1, 1],
     );
+  });
+
+  it("a refused sample keeps the server's error if the other objects are refused too", async (context) => {
+    const read = () => Promise.reject(new ThawError('SourceNotFound', 'denied'));
+    const { fetch } = await aService(context, {}, { ...bucket, read });
+    assert.deepEqual((await fetch({ rows: [1], wantsBytes: true })).told, ['1: SourceNotFound']);
   });
 
   it('a job that trains from a bucket still reads its dataset for measuring forgetting from local disk', async (context) => {

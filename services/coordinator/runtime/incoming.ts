@@ -19,7 +19,7 @@ export function coreEvent(
   if (message.report) return { kind: 'report', from, report: message.report };
   if (message.checkpointTaken) return { kind: 'checkpointTaken', from, taken: message.checkpointTaken };
   if (message.bestStored) return { kind: 'bestStored', stored: message.bestStored };
-  if (message.failure) return { kind: 'failure', from, failure: message.failure, isReplaced };
+  if (message.failure) return { kind: 'failure', from, failure: message.failure, ...(isReplaced && { isReplaced }) };
   if (message.cacheProblem) return { kind: 'cacheProblem', from, message: message.cacheProblem.message };
   if (message.leaving) return { kind: 'leaving', from, reason: message.leaving.reason };
   if (message.goodbye) return { kind: 'goodbye', from, reason: message.goodbye.reason };

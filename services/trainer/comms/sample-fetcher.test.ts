@@ -58,10 +58,10 @@ async function samplesAt(context: TestContext, places: readonly SampleAddress[])
   return { read: (...rows: number[]) => Promise.all(rows.map(readOne)), unreachable, asked };
 }
 
-test('a sample is downloaded from its URL, or through the coordinator if the URL is gone or expired', async (context) => {
+test('a sample is downloaded from its URL, or through the coordinator if the URL is gone, replaced or expired', async (context) => {
   const cases: readonly [place: SampleAddress, found: string][] = [
     [{}, 'abcdef'],
-    [{ stamp: 'b'.repeat(32) }, 'DataInvalid'],
+    [{ stamp: 'b'.repeat(32) }, 'coordinator 1'],
     [{ stamp: '' }, 'abcdef'],
     [{ offset: 2, bytes: 3 }, 'cde'],
     [{ url: '/without-ranges', offset: 2, bytes: 3 }, 'cde'],
@@ -93,4 +93,13 @@ test('a trainer does not switch to the coordinator for samples during an outage 
   const { read, asked } = await samplesAt(context, [{}, { url: '/cut' }]);
   assert.deepEqual([await read(0), await read(1), await read(0)], [['abcdef'], ['BucketUnavailable'], ['abcdef']]);
   assert.deepEqual(asked, ['addresses 0', 'addresses 1', 'addresses 0']);
+});
+
+test('a trainer that has had no answer from a previously working server for 20 s tries the coordinator', async (context) => {
+  const { read } = await samplesAt(context, [{}, { url: '/cut' }]);
+  let now = performance.now();
+  context.mock.method(performance, 'now', () => now);
+  assert.deepEqual([await read(0), await read(1)], [['abcdef'], ['BucketUnavailable']]);
+  now += 20_001;
+  assert.deepEqual(await read(1), ['coordinator 1']);
 });

@@ -165,12 +165,13 @@ it('a trainer resends its "ready" and "leaving" messages after a reconnect', () 
   assert.deepEqual(sent.flatMap(Object.keys), ['hello', 'ready', 'hello', 'ready', 'leaving']);
 });
 
-it('only the newest 1000 bad-sample messages are kept for resending', () => {
+it('the newest 20,000 bad-sample messages are resent in batches', () => {
   const { session, open, sent } = aSession();
-  for (let i = 0; i <= 1000; i++) session.send({ badSamples: { samples: [{ id: `${i}` }] } });
+  for (let i = 0; i <= 20_000; i++) session.send({ badSamples: { samples: [{ id: `${i}` }] } });
   open();
   const ids = sent.flatMap(({ badSamples }) => badSamples?.samples?.map(({ id }) => id) ?? []);
-  assert.deepEqual([ids.length, ids[0], ids.at(-1)], [1000, '1', '1000']);
+  assert.deepEqual([ids.length, ids[0], ids.at(-1)], [20_000, '1', '20000']);
+  assert.equal(sent.filter(({ badSamples }) => badSamples).length, 40);
 });
 
 const golden = goldenFile(import.meta.url);

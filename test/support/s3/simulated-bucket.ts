@@ -26,6 +26,12 @@ export interface BucketOptions {
 export interface BucketFaults {
   readonly refused?: number;
   readonly stalled?: number;
+  /** Requests for objects with this HTTP method get 403. */
+  readonly deniedMethod?: string;
+  /** The keys of objects in an archive tier that the listing does not show. */
+  readonly archived?: readonly string[];
+  /** Whether the connection from this port is reset. */
+  readonly isCutOff?: (port: number) => boolean;
 }
 
 export interface SimulatedBucket {
@@ -33,6 +39,9 @@ export interface SimulatedBucket {
   readonly env: NodeJS.ProcessEnv;
   /** `downloads` counts whole clips; a range counts as its fraction. `featureBytes` were read from uploads. */
   readonly counts: Record<'downloads' | 'refused' | 'stalled' | 'uploads' | 'uploadedBytes' | 'featureBytes', number>;
+  /** The keys that were requested with presigned URLs, as trainers do. */
+  readonly presigned: Set<string>;
+  delete(key: string): void;
   faults: BucketFaults;
   latencyMilliseconds: number;
   close(): void;
@@ -59,11 +68,15 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
     // Multiples of the golden ratio spread the faults and latencies evenly, without a random seed.
     const draw = (++requests * 0.618_033_988_75) % 1;
     const [body] = await Promise.all([buffer(request), delay(bucket.latencyMilliseconds * (0.5 + draw))]);
-    const { refused = 0, stalled = 0 } = bucket.faults;
+    const { refused = 0, stalled = 0, deniedMethod, archived, isCutOff } = bucket.faults;
+    if (isCutOff?.(request.socket.remotePort ?? 0)) return response.destroy();
     counts.refused += Number(draw < refused);
     if (draw < refused) return refuse(503, 'SlowDown');
     const key = decodeURIComponent(pathname.split('/').slice(2).join('/'));
     if (key === '') return response.end(listing(keys, searchParams, sizeOf));
+    if (request.method === deniedMethod) return refuse(403, 'AccessDenied');
+    if (archived?.includes(key)) return refuse(403, 'InvalidObjectState');
+    if (searchParams.has('X-Amz-Signature')) bucket.presigned.add(key);
     if (request.method === 'PUT') {
       await transmit(body);
       counts.uploads += 1;
@@ -92,6 +105,11 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
       AWS_EC2_METADATA_DISABLED: 'true',
     },
     counts,
+    presigned: new Set(),
+    delete(key) {
+      objects.delete(key);
+      keys = keys.filter((other) => other !== key);
+    },
     faults: {},
     latencyMilliseconds: options.latencyMilliseconds,
     close: () => server.close().closeAllConnections(),

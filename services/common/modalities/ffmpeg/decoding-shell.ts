@@ -145,6 +145,7 @@ export class DecodingShell {
       seconds,
     );
     const stderr = (await this.#read('said')).toString('utf8', 0, stderrBytes);
+    if (status !== 0) this.#requireStorage(status, stderr);
     const output = await this.#read('output');
     if (lacksMemory.test(stderr) || isCrash(status)) await this.#requireMemory();
     this.#requireDecoder(status, stderr);
@@ -154,7 +155,9 @@ export class DecodingShell {
   /** Returns the script's exit status. */
   async #execute(script: string, seconds: number): Promise<number> {
     // Pass the command in a file, because shells read a pipe one character at a time.
-    await writeFile(path.join(this.#folder, 'run'), `${script}\n`);
+    await writeFile(path.join(this.#folder, 'run'), `${script}\n`).catch((thrown: unknown) => {
+      throw this.#hasEnded ? shellExited() : storageFailed(thrown, this.#folder, 'decoding a video');
+    });
     this.#hold(true);
     let hasTimedOut = false;
     const timer = setTimeout(() => {
@@ -206,16 +209,21 @@ export class DecodingShell {
   }
 
   /**
+   * ffmpeg exits with the low byte of the error code, which for an exceeded quota equals the status of a crash. On a full
+   * disk, stderr cannot be written either.
+   */
+  #requireStorage(status: number, stderr: string): void {
+    const [, errorCode = stderr === '' && status !== statuses.killed ? 'ENOSPC' : null] =
+      systemErrors.find(([words]) => words.test(stderr)) ?? [];
+    if (errorCode !== null) throw storageFailed({ code: errorCode }, this.#folder, 'decoding a video');
+  }
+
+  /**
    * Throws BadSample if ffmpeg crashed or exceeded its CPU time, or another error if the machine was at fault. Ordinary
    * decoding errors are left to the caller.
    */
   #requireDecoder(status: number, stderr: string): void {
     if (status === 0) return;
-    // Check for system errors first. ffmpeg exits with the low byte of the error code, which for an exceeded quota
-    // equals the status of a crash. On a full disk, stderr cannot be written either.
-    const [, errorCode = stderr === '' && status !== statuses.killed ? 'ENOSPC' : null] =
-      systemErrors.find(([words]) => words.test(stderr)) ?? [];
-    if (errorCode !== null) throw storageFailed({ code: errorCode }, this.#folder, 'decoding a video');
     if (status === statuses.killed) {
       throw new ThawError('OutOfMemory', 'ffmpeg was killed by SIGKILL, most likely because it ran out of memory');
     }

@@ -3,9 +3,12 @@
 // halts training immediately.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { localStepsOf, roundsOf } from '@thaw/common/schedule/rounds.ts';
 import { changeText } from '../membership/change-text.ts';
 import { chosenMembers, isTraining } from '../membership/choose-members.ts';
+import { formGeneration } from '../membership/generation.ts';
 import type { Decision } from '../state/events.ts';
+import type { Member } from '../state/member.ts';
 import type { JobState } from '../state/state.ts';
 import { interruptedBy, onHaltedAsPlanned } from './halting.ts';
 
@@ -18,6 +21,32 @@ export function canEndStep({ directive, generation, members, stopping, reachedSt
   if (reachedStep < directive.work.train.firstStep) return false;
   const staying = new Set(members.filter(({ leaving }) => leaving === undefined).map(({ incarnation }) => incarnation));
   return generation?.members.every(({ incarnation }) => staying.has(incarnation)) ?? false;
+}
+
+/** A shorter round ends too soon for heartbeats to show its progress. */
+const restartedLocalStepsMin = 16;
+
+/** Whether the `chosen` members would repeat the current round of local steps before the generation finishes it. */
+export function isRestartFaster(state: JobState, chosen: readonly Member[]): boolean {
+  const { directive, plan, reachedStep, syncPoint } = state;
+  if (directive?.work.kind !== 'train' || syncPoint?.kind === 'halt' || chosen.length === 0) return false;
+  const { train } = directive.work;
+  const localSteps = localStepsOf(plan.stages[train.stage] ?? {});
+  if (localSteps < restartedLocalStepsMin) return false;
+  const round = [...roundsOf(train, localSteps)].find(({ last }) => last > reachedStep);
+  if (!round) return false;
+  const shareLeft = (round.last - reachedStep - 1) / (round.last - round.first + 1);
+  return slowestLoad(formGeneration(state, chosen, 0)) < shareLeft * slowestLoad(state);
+}
+
+/** The time of a step, in shards of a typical trainer. */
+function slowestLoad({ generation, members }: JobState): number {
+  const slowdowns = new Map(members.map(({ incarnation, slowdown }) => [incarnation, slowdown]));
+  const loads = generation?.members.map(
+    ({ incarnation }, member) =>
+      generation.shardOwners.filter((owner) => owner === member).length * (slowdowns.get(incarnation) ?? 1),
+  );
+  return Math.max(...(loads ?? []));
 }
 
 /** Plans a halt after a common step. `before`: the state before the decision that asks for it. */

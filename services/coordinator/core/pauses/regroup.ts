@@ -23,7 +23,7 @@ import type { Member } from '../state/member.ts';
 import { isDone, isWaiting, type JobState, type Work } from '../state/state.ts';
 import { hasEnoughTrainers, stillGathering } from './gathering.ts';
 import { halt, interruptedBy } from './halting.ts';
-import { canEndStep, requestHalt } from './planned-halt.ts';
+import { canEndStep, isRestartFaster, requestHalt } from './planned-halt.ts';
 import { reconcileCacheWarmup } from './preparation.ts';
 import { onMemberLostAtPause, rollBackToCheckpoint } from './suspending.ts';
 
@@ -104,7 +104,7 @@ function regroup(state: JobState, before: JobState, now: number): Decision {
   const shouldStop = state.stopping !== null && (before.stopping === null || !('from' in directive.work));
   const shouldBalance = state.isUnbalanced && directive.work.kind === 'train';
   if (isGeneration(state, chosen) && !shouldStop && !shouldBalance) return { state, effects: [] };
-  if (canEndStep(state)) return requestHalt(state, before);
+  if (canEndStep(state) && !isRestartFaster(state, chosen)) return requestHalt(state, before);
   return halt(state, now, {
     interrupted,
     chosen,

@@ -104,6 +104,7 @@ it('a status reports how many trainers are ready, and how the job has ended', ()
     ...{ uid: '01TEST', name: 'digits', jobDigest: aPlan().jobDigest, state: 'Training', reason, message: reason },
     ...{ generation: 1, trainersReady: 2, trainersWanted: 2, trainersAsked: 2, trainersMax: 8, guests: 0 },
     ...{ weightsDigest: '', trainerNeeds: null, standing: null, serving: null },
+    faults: [],
   });
   play.runToEnd().dispatch({ kind: 'exported', weightsDigest: 'sha256:w' });
   assert.equal(jobStatus(play.state, [], play.now).weightsDigest, 'sha256:w');

@@ -65,7 +65,7 @@ export class PackTier<Store extends PackStore = PackStore> {
   bytesWritten = 0;
   /** Set when the store refuses a write. No row is admitted until the caller or the next reserve() clears it. */
   isRefusing = false;
-  /** Set from a read that has failed for good until one succeeds. Reads in between are not retried. */
+  /** Set from a read that has failed for good until one succeeds, or the next scan. Reads in between are not retried. */
   #isUnreadable = false;
   readonly #options: PackTierOptions<Store>;
   readonly #levels = new Map<string, OpenLevel>();
@@ -99,6 +99,7 @@ export class PackTier<Store extends PackStore = PackStore> {
   async scan(level: Level): Promise<void> {
     const { index } = this.#open(level);
     const { fromInput } = costsOf(this.#options.counts.costs, level);
+    this.#isUnreadable = false;
     const before = [...index.packs];
     const listed = new Set(await this.store.list(level));
     for (const name of before) if (!listed.has(name)) index.dropPack(name);

@@ -9,11 +9,12 @@ import { extractChunks } from './extract-chunks.ts';
 function aPass() {
   const inbox = createInbox();
   const [reports, extracted, uploads] = [[] as unknown[], [] as number[][], [] as (() => void)[]];
+  const store = { isRefusing: false };
   const ended = extractChunks({
     link: {
       ...inbox,
       board: progressBoard(newBoardBuffer()),
-      send: (message) => reports.push(message.extracted?.finished),
+      send: (message) => reports.push(message.extracted?.refusals ?? message.extracted?.finished),
     },
     revision: 1,
     featureWork: () => ({}),
@@ -21,6 +22,8 @@ function aPass() {
       missingRows: [0, 8, 8],
       lookaheadRows: 8,
       room: () => 'job',
+      isRefused: () => store.isRefusing,
+      resume: () => void Object.assign(store, { isRefusing: false }),
       extract: async (chunk, upcoming) => void extracted.push([chunk, ...upcoming]),
       flush: () => new Promise((resolve) => uploads.push(resolve)),
     },
@@ -29,7 +32,7 @@ function aPass() {
     inbox.receive({ kind: 'chunks', chunks: { term: 1, revision, chunks, laterChunks: 0 } });
     return turn();
   };
-  return { inbox, reports, extracted, uploads, ended, assign };
+  return { store, inbox, reports, extracted, uploads, ended, assign };
 }
 
 test('feature extraction continues while earlier features are still uploading', async () => {
@@ -54,4 +57,15 @@ test('a trainer ignores an outdated assignment to extract features', async () =>
   inbox.receive({ kind: 'directive', directive: { revision: 8 } as never });
   await assert.rejects(ended, Superseded);
   assert.deepEqual(extracted, []);
+});
+
+test('a chunk whose write was refused is handed back, and is extracted again after a pause', async () => {
+  const { store, reports, extracted, uploads, assign } = aPass();
+  await assign([1]);
+  store.isRefusing = true;
+  uploads[0]?.();
+  await assign([]);
+  assert.equal(reports.at(-1), 1);
+  for (const chunks of [[], [], [1]]) await assign(chunks);
+  assert.deepEqual([extracted, reports.at(-1)], [[[1], [1]], [0]]);
 });

@@ -1,0 +1,111 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/builders.ts';
+import { membersOf } from '../../testing/driver-actions.ts';
+import { jobStatus } from '../progress/status.ts';
+
+/** A job with one trainer for each letter, which names its node. */
+function onNodes(nodes: string, isReplaced = true) {
+  const play = new JobDriver(aPlan({ replicas: nodes.length }));
+  const hello = (i: number, node: string) => play.dispatch({ kind: 'hello', hello: aHello(i, { node }) });
+  const report = (i: number, code: string) => {
+    const failure = { code, message: 'it broke', stage: 0, step: 0, tensor: '' };
+    play.dispatch({ kind: 'failure', from: incarnationOf(i), failure, isReplaced });
+  };
+  play.dispatch({ kind: 'started' });
+  for (const [i, node] of [...nodes].entries()) hello(i, node);
+  const ready = (...indices: number[]) => {
+    for (const i of indices) play.dispatch({ kind: 'ready', from: incarnationOf(i), ready: aReady() });
+  };
+  return { play, hello, report, ready, start: () => ready(...[...nodes].keys()) };
+}
+
+const disk = 'StorageFailed';
+
+for (const [what, nodes, isReplaced, codes, failure] of [
+  [
+    'different errors of different nodes remove their trainers',
+    'abcd',
+    true,
+    [disk, 'Internal', 'BucketUnavailable'],
+    undefined,
+  ],
+  ['the same error of all trainers of one node removes them', 'aaab', true, [disk, disk, disk], undefined],
+  ['two faulty GPUs of the only node remove their trainers', 'aaa', true, ['Internal', 'Internal'], undefined],
+  ['the same error of two nodes fails the job', 'abcd', true, [disk, disk], disk],
+  ['the same error of all trainers of the only node fails the job', 'aaa', true, [disk, disk, disk], disk],
+  ['an error that would recur on any node fails the job at once', 'abcd', true, ['NonFinite'], 'NonFinite'],
+  [
+    'a bucket outage that outlasts the only trainer fails the job',
+    'a',
+    true,
+    ['BucketUnavailable'],
+    'BucketUnavailable',
+  ],
+  ['a local run continues without one faulty trainer', 'aaa', false, ['Internal'], undefined],
+  ['a local run fails if two trainers report the same error', 'aaa', false, [disk, disk], disk],
+  ['a local run fails with the error of its only trainer', 'a', false, [disk], disk],
+] as const) {
+  test(what, () => {
+    const { play, report, start } = onNodes(nodes, isReplaced);
+    start();
+    for (const [i, code] of codes.entries()) report(i, code);
+    assert.equal(play.state.failure?.code, failure);
+    if (!failure) assert.deepEqual(membersOf(play), [...[...nodes].keys()].slice(codes.length));
+  });
+}
+
+test('the status names the node and its error', () => {
+  const { play, report, start } = onNodes('ab');
+  start();
+  report(1, disk);
+  assert.deepEqual(jobStatus(play.state, [], 0).faults, [
+    { trainer: 'trainer-1', node: 'b', code: disk, message: 'it broke' },
+  ]);
+});
+
+test('the same error of another node does not fail a job that has stored a checkpoint in between', () => {
+  const { play, report, start } = onNodes('abc');
+  start();
+  report(0, disk);
+  play.state = { ...play.state, restorePoints: [{ digest: 'sha256:0', stage: 0, epoch: 0, step: 5, states: [] }] };
+  report(1, disk);
+  assert.deepEqual([play.state.failure, membersOf(play)], [null, [2]]);
+});
+
+test("the only trainer of a cluster job is replaced once, and its replacement's error fails the job", () => {
+  const { play, report, hello, start } = onNodes('a');
+  start();
+  report(0, disk);
+  assert.equal(play.state.phase, 'Gathering');
+  hello(1, 'a');
+  report(1, disk);
+  assert.equal(play.state.failure?.code, disk);
+});
+
+test('a cluster job starts without a trainer that fails while it loads the model', () => {
+  const { play, report, ready } = onNodes('ab');
+  report(0, 'EngineUnavailable');
+  ready(1);
+  assert.deepEqual([play.kind(), membersOf(play)], ['train', [1]]);
+});
+
+test('a trainer whose determinism check lacked a deleted sample joins only with the same library versions', () => {
+  const { play, hello, start } = onNodes('a');
+  start();
+  const { engine } = play.state;
+  const ready = aReady({ probeDigest: 'other', runtimeDigest: 'other', uncheckedSamples: 'train/3' });
+  for (const [i, version] of [
+    [1, ready.engineClass?.version ?? ''],
+    [2, 'newer'],
+  ] as const) {
+    hello(i, 'b');
+    const engineClass = ready.engineClass && { ...ready.engineClass, version };
+    const effects = play.dispatch({ kind: 'ready', from: incarnationOf(i), ready: { ...ready, engineClass } });
+    assert.equal(
+      effects.some(({ kind }) => kind === 'refuse'),
+      version === 'newer',
+    );
+  }
+  assert.deepEqual(play.state.engine, engine);
+});
