@@ -1,8 +1,12 @@
 // Lists a folder of a bucket. A page has 1,000 keys and names the next one, so a large folder would take one round trip
 // per page. Instead, its keys are divided into ranges that are listed concurrently.
+// Stores sort keys differently: SeaweedFS lists `jump/` before `jump rope/`, and AWS after it. So no comparison ends a
+// range. Each starts after an existing key, and continues until it lists the key after which another range starts.
 
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { listPage, type ObjectPage, type PageRequest } from './list-objects.ts';
+import { PathSet } from './path-set.ts';
 import type { BucketRoot } from './remote-root.ts';
 
 export interface ListingOptions extends Pick<PageRequest, 'field' | 'isFlat'> {
@@ -10,10 +14,11 @@ export interface ListingOptions extends Pick<PageRequest, 'field' | 'isFlat'> {
   readonly objectsMax?: number;
 }
 
-/** The paths after `after`, up to and including `last`. Empty for no bound. */
 interface KeyRange {
-  readonly after: string;
-  readonly last: string;
+  /** The first path that the range has listed. */
+  first?: string | undefined;
+  /** The range that this one has reached, and the path that should be its first. Absent for the last range. */
+  next?: { readonly range: KeyRange; readonly first: string | undefined };
 }
 
 const concurrency = 16;
@@ -30,33 +35,44 @@ export async function listFolder(
   { objectsMax = Number.POSITIVE_INFINITY, ...request }: ListingOptions,
   onPage: (page: ObjectPage) => void,
 ): Promise<boolean> {
-  let [running, listed, newRangesMax, hasFailed] = [0, 0, concurrency, false];
-  const listRange = async ({ after, last }: KeyRange): Promise<void> => {
+  const listed = new PathSet();
+  /** Maps a path to the range that starts after it. */
+  const ranges = new Map<string, KeyRange>();
+  const guesses: string[] = [];
+  let [running, newRangesMax, hasFailed] = [1, concurrency, false];
+
+  const divideAfter = (paths: readonly string[]): Promise<void>[] => {
+    const wanted = Math.min(concurrency - running, Math.floor(newRangesMax));
+    const bounds = boundsAfter(paths, guesses, { wanted, fixedLength: folder.length });
+    guesses.push(...bounds);
+    newRangesMax -= bounds.length;
+    running += bounds.length;
+    const started = bounds.map(listFrom);
+    for (const one of started) one.catch(() => undefined);
+    return started;
+  };
+  const listFrom = async (guess: string): Promise<void> => {
+    const path = await pathAfter(root, folder, { ...request, after: guess });
+    if (path === undefined || listed.has(path) || ranges.has(path)) running -= 1;
+    else await listRange(path);
+  };
+  const listRange = async (after: string, mayDivide = true): Promise<void> => {
+    const range: KeyRange = {};
+    ranges.set(after, range);
     const others: Promise<void>[] = [];
-    running += 1;
     try {
-      for (let token: string | undefined, isOver = false; !isOver && !hasFailed && listed <= objectsMax; ) {
+      for (let token: string | undefined; !hasFailed && listed.size <= objectsMax; ) {
         const page = await listPage(root, folder, { ...request, after, token });
-        const isBeyond = (path: string): boolean => last !== '' && compareNames(path, last) > 0;
-        const isOwn = (path: string): boolean => compareNames(path, after) > 0 && !isBeyond(path);
-        const objects = page.objects.filter(({ path }) => isOwn(path));
+        const objects = page.objects.filter(({ path }) => listed.add(path));
         onPage({ objects, folders: page.folders });
-        listed += objects.length;
         newRangesMax += objects.length > 0 ? rangesPerPage : 0;
+        const paths = page.objects.map(({ path }) => path).filter((path) => path !== after);
+        range.first ??= paths[0];
+        const end = paths.findIndex((path) => ranges.has(path));
+        if (end >= 0) range.next = { range: ranges.get(paths[end] as string) as KeyRange, first: paths[end + 1] };
         token = page.token;
-        const paths = page.objects.map(({ path }) => path);
-        isOver = token === undefined || paths.some(isBeyond);
-        // Keys in folders could lie after the page's last object.
-        if (isOver || (request.isFlat && page.folders.length > 0)) continue;
-        const wanted = Math.min(concurrency - running, Math.floor(newRangesMax));
-        const bounds = boundsAfter(paths, { after, last }, { wanted, fixedLength: folder.length });
-        newRangesMax -= bounds.length;
-        for (const [i, bound] of bounds.entries()) {
-          const other = listRange({ after: bound, last: bounds[i + 1] ?? last });
-          other.catch(() => undefined);
-          others.push(other);
-        }
-        last = bounds[0] ?? last;
+        if (range.next || token === undefined) break;
+        if (mayDivide && !(request.isFlat && page.folders.length > 0)) others.push(...divideAfter(paths));
       }
     } catch (thrown) {
       hasFailed = true;
@@ -66,32 +82,59 @@ export async function listFolder(
     }
     await Promise.all(others);
   };
-  await listRange({ after: '', last: '' });
-  return listed <= objectsMax;
+
+  await listRange('');
+  if (!leadsToEnd(ranges.get('') as KeyRange)) {
+    // This server's `start-after` does not continue its listing, so only its tokens are reliable.
+    ranges.clear();
+    await listRange('', false);
+  }
+  return listed.size <= objectsMax;
+}
+
+/** Returns the path of an object near a guessed one; undefined if there is none, or the server rejects the request. */
+async function pathAfter(root: BucketRoot, folder: string, request: PageRequest): Promise<string | undefined> {
+  try {
+    return (await listPage(root, folder, { ...request, isProbe: true })).objects[0]?.path;
+  } catch (thrown) {
+    if (thrown instanceof ThawError && thrown.code === 'SourceNotFound') return undefined;
+    throw thrown;
+  }
+}
+
+/** Whether each range continues the previous one, up to the end of the listing. */
+function leadsToEnd(start: KeyRange): boolean {
+  const visited = new Set<KeyRange>();
+  for (let { next } = start; next; next = next.range.next) {
+    if (visited.has(next.range) || (next.first !== undefined && next.first !== next.range.first)) return false;
+    visited.add(next.range);
+  }
+  return true;
 }
 
 /** Shorter pages come from servers that are not worth several connections, or do not know `start-after`. */
 const pageKeysMin = 100;
 
 /**
- * Guesses up to `wanted` paths that divide the rest of a range. The paths of a page agree up to some character. Varying
- * an earlier character gives ranges of a page or more, if later keys use the same alphabet.
+ * Guesses up to `wanted` paths that lie between a page and the next earlier guess. The paths of a page agree up to some
+ * character. Varying an earlier character gives ranges of a page or more, if later keys use the same alphabet.
  */
 function boundsAfter(
   paths: readonly string[],
-  range: KeyRange,
+  guesses: readonly string[],
   { wanted, fixedLength }: { readonly wanted: number; readonly fixedLength: number },
 ): string[] {
   const [first = '', newest = ''] = [paths[0], paths.at(-1)];
-  // Directory buckets list their keys in no order.
-  const isSorted = paths.every((path, i) => compareNames(paths[i - 1] ?? range.after, path) < 0);
+  const isSorted = paths.every((path, i) => compareNames(paths[i - 1] ?? '', path) < 0);
   if (wanted < 1 || paths.length < pageKeysMin || !isSorted) return [];
   let common = fixedLength;
   while (common < first.length && first[common] === newest[common]) common += 1;
   const seen = new Set(paths.flatMap((path) => [...path.slice(common, common + 2)]));
   const alphabet = [...seen].filter((character) => character <= '~').sort();
+  const [last] = guesses.filter((guess) => compareNames(guess, newest) > 0).sort(compareNames);
+  // Half of a surrogate pair cannot be encoded in a URL.
   const isInRest = (bound: string): boolean =>
-    compareNames(bound, newest) > 0 && (range.last === '' || compareNames(bound, range.last) < 0);
+    !/\p{Cs}/u.test(bound) && compareNames(bound, newest) > 0 && (last === undefined || compareNames(bound, last) < 0);
   let bounds: string[] = [];
   for (let at = Math.max(fixedLength, common - 1); at >= fixedLength && bounds.length < wanted; at--) {
     // A character outside the alphabet belongs to a fixed part of the names, such as `clip_`.

@@ -27,7 +27,7 @@ for (const [what, written, name] of [
 }
 
 it('S3 keys are not URL-decoded if the server ignores the encoding-type parameter', async (context) => {
-  const keys = ['100% fun.mp4', 'c++/a.mp4'];
+  const keys = ['100% fun.mp4', 'c++/a.mp4', ' padded.mp4 '];
   const contents = keys.map((key) => `<Contents><Key>${key}</Key><Size>7</Size></Contents>`).join('');
   const server = createServer((_request, response) => response.end(`<ListBucketResult>${contents}</ListBucketResult>`));
   const root = bucketRoot('s3://clips', 'data', {

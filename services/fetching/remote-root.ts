@@ -22,7 +22,7 @@ export interface BucketRoot extends RemoteRoot {
 
 /** Opens `folder`, which is s3://BUCKET or s3://BUCKET/FOLDER. Throws JobInvalid or SettingInvalid. */
 export function bucketRoot(folder: string, field: string, environment: S3Environment): BucketRoot {
-  const [, name, key = ''] = /^s3:\/\/([\w][\w.-]{1,62})(?:\/([^#]*))?$/.exec(folder) ?? [];
+  const [, name, key = ''] = /^s3:\/\/([\w][\w.-]{1,62})(?:\/(.*))?$/s.exec(folder) ?? [];
   if (name === undefined) throw invalidSource(field, folder, 's3://BUCKET/FOLDER or s3://BUCKET/LIST.csv');
   const prefix = key.replace(/\/+$/, '');
   if (prefix.split('/').some((part) => part === '.' || part === '..')) {
@@ -37,7 +37,7 @@ export function bucketRoot(folder: string, field: string, environment: S3Environ
     prefix: keyPrefix,
     fileAt: (path) => ({
       server: bucket.server,
-      url: new URL(bucket.url.href + (keyPrefix + path).split('/').map(percentEncoded).join('/')),
+      url: new URL(bucket.url.href + encodedKey(keyPrefix + keyOfPath(path))),
       shown: `${shown}/${path}`,
     }),
   };
@@ -63,6 +63,25 @@ export function webRoot(list: string, field: string): RemoteRoot & { readonly li
       shown: `${shown}/${path}`,
     }),
   };
+}
+
+/** The path for the part of a key below the root. A leading slash gets the prefix "./", so that no path is absolute. */
+export function pathOfKey(key: string): string {
+  return /^(\.\/)*\//.test(key) ? `./${key}` : key;
+}
+
+/** The inverse of pathOfKey(). */
+export function keyOfPath(path: string): string {
+  return /^(\.\/)+\//.test(path) ? path.slice(2) : path;
+}
+
+/** A URL drops the path segment ".", unless the slash after it is encoded. */
+function encodedKey(key: string): string {
+  return key
+    .split('/')
+    .map(percentEncoded)
+    .join('/')
+    .replace(/(?<=^|\/)\.\//g, '.%2F');
 }
 
 function invalidSource(field: string, found: string, expected: string): ThawError {

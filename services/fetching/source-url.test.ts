@@ -56,3 +56,10 @@ test('a model URL may end in any supported file extension, such as .h5 or .onnx'
     assert.equal(parseSourceUrl(`https://host/s3:/${name}`).name, name);
   }
 });
+
+test('the key of a model in a bucket may contain "#" and spaces', () => {
+  const digest = 'a'.repeat(64);
+  const { url, sha256 } = parseSourceUrl(`s3://models/run #2/net #1.h5#sha256=${digest}`);
+  assert.deepEqual([url.pathname, sha256], ['/run%20%232/net%20%231.h5', digest]);
+  assert.equal(parseSourceUrl('s3://models/v1.0#2/net.h5').url.pathname, '/v1.0%232/net.h5');
+});

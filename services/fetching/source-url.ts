@@ -62,15 +62,18 @@ function parseWebUrl(source: string): SourceUrl {
 
 /** Keys are literal, as in AWS tools: they are not percent-decoded. */
 function parseS3Url(source: string, s3: S3Environment): SourceUrl {
-  const [, bucketName, key, fragment = ''] = /^s3:\/\/([\w][\w.-]{1,62})\/([^#]+)(?:#(.*))?$/.exec(source) ?? [];
+  // A key may contain "#", so a fragment starts only after the file's extension, or with the digest.
+  const [, bucketName, key, fragment = ''] =
+    /^s3:\/\/([\w][\w.-]{1,62})\/(.+?)(?:#((?<=\.\w+#)[^/.]*|sha256=.*))?$/.exec(source) ?? [];
   if (bucketName === undefined || key === undefined) throw invalidSource(withoutSecrets(source), 's3://BUCKET/KEY');
   const parts = key.split('/');
   if (parts.some((part) => part === '.' || part === '..'))
     throw invalidSource(source, 'a key without the parts "." and ".."');
   const shown = `s3://${bucketName}/${key}`;
   const sha256 = digestIn(fragment, shown);
+  const name = lastPart(key).replace(/[^\w.+-]/g, '_');
   const { url, server } = s3Bucket(bucketName, s3);
-  return { url: new URL(url.href + parts.map(percentEncoded).join('/')), server, name: lastPart(key), sha256, shown };
+  return { url: new URL(url.href + parts.map(percentEncoded).join('/')), server, name, sha256, shown };
 }
 
 /** Percent-encodes all RFC 3986 reserved characters, so that the signed and the sent URL are identical. */
