@@ -239,6 +239,7 @@ it("S3 URLs are signed with a profile's credentials, unless environment variable
   await withHome(context, {
     credentials: `[default]\naws_access_key_id = AKIAPROFILE\naws_secret_access_key = ${secretAccessKey}\n`,
   });
+  context.mock.method(globalThis, 'fetch', async () => new Response('x'));
   const signer = async (keys: object) => {
     const { server, url } = s3Bucket('photos', { ...keys, variables: process.env });
     return (await server.readable(url, 60)).searchParams.get('X-Amz-Credential')?.split('/')[0];

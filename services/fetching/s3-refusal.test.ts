@@ -166,9 +166,38 @@ test('the error code in an S3 response determines the error message and whether 
     assert.match(reason, new RegExp(` 400 ${code}: .*${meaning}`));
     assert.equal(mayPass, false);
   }
-  for (const code of ['SlowDown', 'InternalError', 'ServiceUnavailable']) {
+  for (const code of [
+    'SlowDown',
+    'InternalError',
+    'ServiceUnavailable',
+    'ThrottlingException',
+    'KMS.ThrottlingException',
+  ]) {
     assert.equal((await refusalTo(400, code)).isRetryable, true, code);
   }
+});
+
+const withMessage = (code: string, message: string) =>
+  new Response(`<Error><Code>${code}</Code><Message>${message}</Message></Error>`, { status: 403 });
+
+test("an S3 error quotes the server's reason instead of guessing another", async () => {
+  for (const [code, message] of [
+    ['AccessDenied', 'User: arn:aws:iam::1:user/a is not authorized to perform: kms:Decrypt on this key'],
+    ['AccessDenied', 'blocked with an explicit deny in a VPC endpoint policy'],
+    ['KMS.DisabledException', 'arn:aws:kms:eu-west-1:1:key/1234 is disabled.'],
+  ] as const) {
+    const { reason, isRetryable } = await refusalIn(withMessage(code, message), question);
+    assert.ok(reason.includes(code) && reason.includes(message) && !isRetryable, reason);
+    assert.doesNotMatch(reason, /s3:GetObject|Requester Pays/);
+  }
+});
+
+test("a server's error message is quoted without credentials, signatures or control characters", async () => {
+  const message = `No\n\u001bway for /a?X-Amz-Signature=f00, Credential=f00/2026, ASIAF00, ${'f00'.repeat(20)} or my-f00`;
+  const { refusal } = await readErrorResponse(withMessage('AccessDenied', message), ['my-f00']);
+  assert.match(refusal.reason, /No way for/);
+  assert.doesNotMatch(refusal.reason, /f00/i);
+  assert.doesNotMatch((await readErrorResponse(withMessage('InvalidToken', 'f00'))).refusal.reason, /f00/);
 });
 
 async function refusalIn(response: Response, request: S3Request) {

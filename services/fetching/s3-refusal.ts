@@ -1,5 +1,4 @@
-// Explains S3 error responses and suggests fixes. Only the error code and region are read from a response, because the
-// rest may quote the request.
+// Explains S3 error responses and suggests fixes. The body may quote the request, so only its redacted message is shown.
 
 import { type ErrorResponse, type Refusal, readErrorResponse } from '@thaw/common/network/refusal.ts';
 import { findText, parseXml } from '@thaw/common/text/xml.ts';
@@ -36,11 +35,19 @@ export function s3Refusal(response: Response, { refusal, code, body }: ErrorResp
     );
   }
   const clock = response.headers.get('date') ?? 'unknown';
+  if (refusal.isRetryable) return refusal;
+  if (/\bkms:|\bKMS\b|customer master key/.test(statusMessage)) return final(`${statusMessage}: ${kmsRemedy}`);
+  // The server names the missing permission or the denying policy, so guesses would mislead.
+  if (request.anonymousBecause === null && /not authorized to perform|explicit deny/.test(statusMessage))
+    return refusal;
   const meaning = meanings(request, clock)[code];
   if (meaning !== undefined) return final(`${statusMessage}: ${meaning}`);
   if (status === 403) return final(`${statusMessage}: ${denied(request)}`);
   return refusal;
 }
+
+const kmsRemedy =
+  'the object is encrypted with a KMS key; the key must be enabled, and the credentials need kms:Decrypt on it';
 
 /** Error codes of S3 for a bucket that is in another region. */
 const movedCodes = new Set([
@@ -72,8 +79,8 @@ function denied({ bucket, anonymousBecause }: S3Request): string {
   return anonymousBecause !== null
     ? `the bucket ${bucket} is not public, and there are no credentials; configure them as for \`aws s3 cp\`: a profile, a role, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (${anonymousBecause})`
     : 'AWS_ACCESS_KEY_ID has no read access, or the object does not exist; ' +
-        'grant s3:GetObject (and s3:ListBucket, to distinguish the two cases). A Requester Pays bucket of another ' +
-        'account also denies access: copy the data to your own bucket with `aws s3 sync --request-payer requester`';
+        'grant s3:GetObject (and s3:ListBucket, to distinguish the two cases), and kms:Decrypt for SSE-KMS. ' +
+        'A Requester Pays bucket of another account also denies access: copy the data to your own bucket with `aws s3 sync --request-payer requester`';
 }
 
 function final(reason: string): Refusal {

@@ -104,3 +104,56 @@ for (const [region, host] of [
     assert.equal(s3Bucket('models', { region }).url.href, `https://models.${host}/`);
   });
 }
+
+for (const [what, endpoint, host, error] of [
+  ['in another region', undefined, 'photos.s3.eu-west-1.amazonaws.com', '<Region>eu-west-1</Region>'],
+  [
+    'that refuses path-style URLs',
+    'https://store.invalid',
+    'photos.store.invalid',
+    '<Code>SecondLevelDomainForbidden</Code>',
+  ],
+] as const) {
+  const open = (context: TestContext) => {
+    const respond = async (url: URL) => (url.host === host ? new Response('x') : new Response(error, { status: 400 }));
+    return {
+      ...s3Bucket('photos', { ...keys, endpoint }),
+      sent: context.mock.method(globalThis, 'fetch', respond).mock,
+    };
+  };
+
+  test(`concurrent first requests to a bucket ${what} all succeed`, async (context) => {
+    const { server, url } = open(context);
+    const responses = await Promise.all(
+      [...'abcd'].map((key) => server.request(new URL(key, url), {}, context.signal)),
+    );
+    assert.deepEqual(
+      responses.map((response) => (response as Response).status),
+      [200, 200, 200, 200],
+    );
+  });
+
+  test(`the first presigned URLs of a bucket ${what} have the right host, after one search`, async (context) => {
+    const { server, url, sent } = open(context);
+    const signed = await Promise.all([server.readable(new URL('a', url), 60), server.writable(new URL('b', url), 60)]);
+    assert.deepEqual(
+      signed.map((one) => one.host + one.pathname),
+      [`${host}/a`, `${host}/b`],
+    );
+    await server.readable(url, 60);
+    assert.equal(sent.callCount(), 2);
+  });
+}
+
+test('the addressing style follows AWS_S3_ADDRESSING_STYLE, or else the endpoint', () => {
+  const urlOf = (endpoint: string, addressingStyle?: string) =>
+    s3Bucket('photos', { endpoint, addressingStyle }).url.href;
+  assert.equal(urlOf('https://cwobject.com'), 'https://photos.cwobject.com/');
+  assert.equal(urlOf('https://cwobject.com', 'path'), 'https://cwobject.com/photos/');
+  assert.equal(urlOf('http://store.invalid:9000', 'virtual'), 'http://photos.store.invalid:9000/');
+  assert.throws(() => urlOf('http://store.invalid', 'dns'), { code: 'SettingInvalid' });
+});
+
+test('a directory bucket is rejected by its name', () => {
+  assert.throws(() => s3Bucket('clips--use1-az4--x-s3', {}), { code: 'NotSupported', message: /directory bucket/ });
+});

@@ -1,19 +1,26 @@
 // An S3 client. Requests are signed (AWS Signature Version 4) if there are credentials, and anonymous otherwise. A
-// request to an AWS bucket in another region is retried there. Secret keys never appear in URLs, messages or files.
+// request to the wrong region or host is retried at the right one. Secrets never appear in URLs, messages or files.
 
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { requireSecret } from '@thaw/common/network/header-text.ts';
-import { readErrorResponse } from '@thaw/common/network/refusal.ts';
-import { retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
+import { readErrorResponse, withBufferedBody } from '@thaw/common/network/refusal.ts';
+import { RetriesExhausted, retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
 import { AwsV4Signer } from 'aws4fetch';
 import type { FileServer } from './file-server.ts';
+import {
+  type BucketAddress,
+  bucketUrl,
+  correctedAddress,
+  firstAddress,
+  invalidSetting,
+  mayBeCorrected,
+} from './s3-address.ts';
 import { type FindKeys, type FoundKeys, keyFinder, type S3Keys } from './s3-keys.ts';
-import { regionIn, s3Refusal } from './s3-refusal.ts';
+import { s3Refusal } from './s3-refusal.ts';
 
-/** Region of a bucket if the environment names none; AWS' tools have the same. */
-const defaultRegion = 'us-east-1';
+const probeMilliseconds = 60_000;
 
 export interface S3Bucket {
   readonly name: string;
@@ -27,42 +34,17 @@ export interface S3Server extends FileServer {
   writable(url: URL, seconds: number): Promise<URL>;
 }
 
-/** Opens a bucket. Throws SettingInvalid for settings in the environment that are invalid. */
+/** Opens a bucket. Throws SettingInvalid for settings in the environment that are invalid, or NotSupported. */
 export function s3Bucket(name: string, environment: S3Environment): S3Bucket {
-  const { region = defaultRegion, endpoint, variables, outages } = environment;
-  if (!/^[a-z0-9-]+$/.test(region))
-    throw invalidSetting('AWS_REGION', `found "${region}"; expected a region such as eu-west-1`);
+  const { variables, outages } = environment;
+  const first = firstAddress(name, environment);
   const keys = keysOf(environment);
   const canRenew = variables !== undefined && !keys;
   const find = canRenew ? keyFinder(variables) : async () => (keys ? { keys } : noCredentials);
-  const url = bucketUrl(name, region, endpoint);
-  return {
-    name,
-    url,
-    server: serverOf({ bucket: name, region, find, canRenew, outages, url, isAws: endpoint === undefined }),
-  };
+  return { name, url: bucketUrl(first), server: serverOf({ first, find, canRenew, outages }) };
 }
 
 const noCredentials: FoundKeys = { keys: null, reason: 'AWS_ACCESS_KEY_ID is not set' };
-
-/**
- * URL of a bucket: path-style for a custom endpoint, and virtual-hosted-style on AWS, unless the name contains a dot,
- * which AWS certificates do not cover.
- */
-function bucketUrl(name: string, region: string, endpoint: string | undefined): URL {
-  if (endpoint !== undefined) return new URL(`${endpointUrl(endpoint)}/${name}/`);
-  const host = `s3.${region}.${awsDomain(region)}`;
-  const isHostName = /^[a-z0-9][a-z0-9-]+$/.test(name);
-  return new URL(isHostName ? `https://${name}.${host}/` : `https://${host}/${name}/`);
-}
-
-function endpointUrl(endpoint: string): string {
-  const url = URL.canParse(endpoint) ? new URL(endpoint) : null;
-  const isPlain = url !== null && url.username === '' && url.password === '' && url.search === '' && url.hash === '';
-  if (url && isPlain && /^https?:$/.test(url.protocol)) return url.href.replace(/\/+$/, '');
-  const shown = isPlain ? `"${endpoint}"` : 'a URL that is invalid or has credentials or a query';
-  throw invalidSetting('AWS_ENDPOINT_URL', `found ${shown}; expected http(s)://HOST`);
-}
 
 /** The credentials in the environment; null if there are none. */
 function keysOf({ accessKeyId, secretAccessKey, sessionToken }: S3Environment): S3Keys | null {
@@ -82,26 +64,26 @@ function requireSendable(keys: S3Keys | null): void {
   requireSecret('AWS_SESSION_TOKEN', keys.sessionToken ?? '');
 }
 
+type RequestArguments = Parameters<FileServer['request']>;
+
 interface BucketConnection {
-  readonly bucket: string;
-  /** Region where the bucket is looked for first. */
-  readonly region: string;
+  /** The address that all requested URLs start with. */
+  readonly first: BucketAddress;
   readonly find: FindKeys;
   /** False for keys from environment variables, which cannot change. */
   readonly canRenew: boolean;
   readonly outages: S3Environment['outages'];
-  /** URL of the bucket in that region. */
-  readonly url: URL;
-  readonly isAws: boolean;
 }
 
-function serverOf(connection: BucketConnection): S3Server {
-  const { bucket, region: initialRegion, find, canRenew, outages, url: firstUrl, isAws } = connection;
+function serverOf({ first, find, canRenew, outages }: BucketConnection): S3Server {
+  const { bucket } = first;
   const retryPolicy = {
     patience: () => (outages?.isEndpointConfirmed ? outages.patience : undefined),
     timing: outages?.timing,
   };
-  let region = initialRegion;
+  let address = first;
+  let isAddressKnown = !mayBeCorrected(first);
+  let secrets: string[] = [];
   let anonymousBecause: string | null = null;
   /** Whether the server has rejected the result of the latest search for credentials. */
   let isStale = false;
@@ -113,15 +95,20 @@ function serverOf(connection: BucketConnection): S3Server {
     isStale = false;
     const found = await finding;
     requireSendable(found.keys);
+    secrets = Object.values(found.keys ?? {}).filter((value) => typeof value === 'string');
     anonymousBecause = found.keys ? null : found.reason;
     return found;
   };
-  const requestInRegion: FileServer['request'] = async (url, headers, signal) => {
+  const urlAt = (to: BucketAddress, url: URL): URL =>
+    to === first ? url : new URL(bucketUrl(to).href + url.href.slice(bucketUrl(first).href.length));
+  const send = async (to: BucketAddress, ...[url, headers, signal]: RequestArguments): Promise<Response> => {
+    const { region } = to;
     const found = await currentKeys();
-    const there = region === initialRegion ? url : inRegion(url);
+    const there = urlAt(to, url);
     const signed = found.keys ? await signature(there, region, found.keys) : {};
     try {
-      const response = await fetchExternal(there, { headers: { ...headers, ...signed }, signal, redirect: 'manual' });
+      const sent = await fetchExternal(there, { headers: { ...headers, ...signed }, signal, redirect: 'manual' });
+      const response = sent.ok ? sent : await withBufferedBody(sent);
       if (outages && response.ok) outages.isEndpointConfirmed = true;
       if (!found.keys && response.ok) isPublic = true;
       if (!found.keys && found.isTransient) lackedKeys.add(response);
@@ -132,22 +119,56 @@ function serverOf(connection: BucketConnection): S3Server {
       throw new Error(`${there.origin} cannot be reached (region ${region})`, { cause: reason });
     }
   };
-  const inRegion = (url: URL): URL =>
-    new URL(bucketUrl(bucket, region, undefined).href + url.href.slice(firstUrl.href.length));
+  const request = async (...args: RequestArguments): Promise<Response> => {
+    // A concurrent request may correct the address meanwhile.
+    const used = address;
+    const response = await send(used, ...args);
+    const corrected = await correctedAddress(used, response);
+    isAddressKnown ||= corrected !== null || response.ok;
+    if (corrected === null) return response;
+    address = corrected;
+    return send(corrected, ...args);
+  };
+  const probe = async (url: URL): Promise<Response> => {
+    const response = await request(url, { range: 'bytes=0-0' }, AbortSignal.timeout(probeMilliseconds));
+    if (response.ok) await response.body?.cancel();
+    return response;
+  };
+  let locating: Promise<void> | null = null;
+  /** A presigned URL cannot be redirected, so the address must be right before the first signature. */
+  const locate = async (url: URL): Promise<void> => {
+    const attempt = async (): Promise<void> => {
+      const response = await probe(url);
+      const error = response.ok ? null : await readErrorResponse(response);
+      if (error?.refusal.isRetryable) throw new ServerBusy(error.refusal);
+      isAddressKnown = true;
+    };
+    try {
+      await retryRequest(attempt, { ...retryPolicy, shown: `s3://${bucket}` });
+    } catch (thrown) {
+      // The user of the URL reports a server that stays unreachable.
+      if (!(thrown instanceof RetriesExhausted)) throw thrown;
+    } finally {
+      locating = null;
+    }
+  };
   /** A trainer takes the refusal of an unsigned URL as final, so this waits for a credential service that is down. */
   const signingKeys = async (url: URL): Promise<FoundKeys> => {
     const found = await currentKeys();
     if (found.keys || !found.isTransient || isPublic) return found;
-    const response = (await requestInRegion(url, { range: 'bytes=0-0' }, AbortSignal.timeout(60_000))) as Response;
-    await response.body?.cancel();
+    const response = await probe(url);
     if (response.ok || response.status === 404) return found;
     isStale = true;
     throw new ServerBusy({ reason: found.reason, isRetryable: true });
   };
   const urlFor = async (method: Signing['method'], url: URL, seconds: number): Promise<URL> => {
+    if (!isAddressKnown) {
+      locating ??= locate(url);
+      await locating;
+    }
     const { keys } = await retryRequest(() => signingKeys(url), { ...retryPolicy, shown: `s3://${bucket}` });
-    const there = region === initialRegion ? url : inRegion(url);
-    return keys ? presignedUrl(there, { method, region, keys, seconds }) : there;
+    const there = urlAt(address, url);
+    return keys ? presignedUrl(there, { method, region: address.region, keys, seconds }) : there;
   };
   return {
     ifSame: 'if-match',
@@ -155,20 +176,14 @@ function serverOf(connection: BucketConnection): S3Server {
     get remark() {
       return anonymousBecause === null ? '' : `requested without credentials: ${anonymousBecause}`;
     },
-    async request(url, headers, signal) {
-      const response = await requestInRegion(url, headers, signal);
-      const bucketRegion = isAws && response instanceof Response ? await regionIn(response.clone()) : null;
-      if (bucketRegion === null || bucketRegion === region) return response;
-      region = bucketRegion;
-      return requestInRegion(url, headers, signal);
-    },
+    request,
     readable: (url, seconds) => urlFor('GET', url, seconds),
     writable: (url, seconds) => urlFor('PUT', url, seconds),
     async refusal(response) {
-      const error = await readErrorResponse(response);
+      const error = await readErrorResponse(response, secrets);
       // A proxy also returns 503 for a host that does not exist, but without an S3 error code.
       if (outages && error.refusal.isRetryable && error.code !== '') outages.isEndpointConfirmed = true;
-      const refusal = s3Refusal(response, error, { bucket, region, anonymousBecause });
+      const refusal = s3Refusal(response, error, { bucket, region: address.region, anonymousBecause });
       const needsKeys = (error.isExpired && canRenew) || (response.status === 403 && lackedKeys.has(response));
       isStale ||= needsKeys;
       return needsKeys ? { ...refusal, isRetryable: true } : refusal;
@@ -215,22 +230,4 @@ async function signature(url: URL, region: string, keys: S3Keys): Promise<Record
   });
   const { headers } = await signer.sign();
   return Object.fromEntries(headers as unknown as Iterable<[string, string]>);
-}
-
-function invalidSetting(variable: string, what: string): ThawError {
-  return new ThawError('SettingInvalid', `${variable}: ${what}`);
-}
-
-const domains: readonly (readonly [regions: RegExp, domain: string])[] = [
-  [/^cn-/, 'amazonaws.com.cn'],
-  [/^eusc-/, 'amazonaws.eu'],
-  [/^us-iso-/, 'c2s.ic.gov'],
-  [/^us-isob-/, 'sc2s.sgov.gov'],
-  [/^eu-isoe-/, 'cloud.adc-e.uk'],
-  [/^us-isof-/, 'csp.hci.ic.gov'],
-];
-
-/** Maps an AWS region to its partition's domain. The table matches the AWS SDK's. */
-function awsDomain(region: string): string {
-  return domains.find(([regions]) => regions.test(region))?.[1] ?? 'amazonaws.com';
 }

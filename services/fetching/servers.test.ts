@@ -112,7 +112,8 @@ test('S3 URLs are virtual-hosted, except for custom endpoints and bucket names w
   }
 });
 
-test('a presigned S3 URL is signed for one HTTP method and has an expiry time', async () => {
+test('a presigned S3 URL is signed for one HTTP method and has an expiry time', async (context) => {
+  context.mock.method(globalThis, 'fetch', async () => new Response('x'));
   const keys = { accessKeyId: 'id', secretAccessKey: 'secret', sessionToken: 'session' };
   const { server, url } = s3Bucket('photos', keys);
   const object = new URL('a%20b.png', url);

@@ -9,9 +9,20 @@ export function etagStamp(etag: string): string {
   return md5 ?? createHash('sha256').update(etag).digest('hex').slice(0, contentDigits);
 }
 
+/** An ETag without its quotes and `W/`, in which a server's listings and headers may differ. */
+export function bareEtag(etag: string): string {
+  return etag.replace(/^(W\/)?"*|"+$/g, '');
+}
+
+/** Stamps are part of stored digests, so they keep the listing's spelling of the ETag, and each spelling is tried. */
+function matchesStamp(etag: string, stamp: string): boolean {
+  const bare = bareEtag(etag);
+  return [etag, `"${bare}"`, bare, `W/"${bare}"`].some((spelling) => etagStamp(spelling) === stamp);
+}
+
 /** Throws DataInvalid if a remote file's ETag does not match its stamp. An unknown stamp matches any ETag. */
 export function requireStamp(shown: string, etag: string | null, stamp: string | undefined): void {
-  if (stamp === undefined || etagStamp(etag ?? '') === stamp) return;
+  if (stamp === undefined || matchesStamp(etag ?? '', stamp)) return;
   const found = `${shown}: the ETag ${etag} differs from the one at the start of the job`;
   throw new ThawError('DataInvalid', `${found}: the data changed during the run`);
 }

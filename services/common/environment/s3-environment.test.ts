@@ -8,6 +8,7 @@ const none = {
   sessionToken: undefined,
   region: undefined,
   endpoint: undefined,
+  addressingStyle: undefined,
 };
 
 for (const [what, env, expected] of [
@@ -27,6 +28,7 @@ for (const [what, env, expected] of [
     { endpoint: 'http://a' },
   ],
   ['the global endpoint', { AWS_ENDPOINT_URL: 'http://b' }, { endpoint: 'http://b' }],
+  ['the addressing style', { AWS_S3_ADDRESSING_STYLE: 'virtual' }, { addressingStyle: 'virtual' }],
 ] as const) {
   test(`S3 settings are read from the environment: ${what}`, () =>
     assert.deepEqual(s3Environment(env), { ...none, ...expected, variables: env }));

@@ -12,6 +12,8 @@ export interface S3Environment {
   readonly region?: string | undefined;
   /** URL of an S3-compatible server other than AWS. */
   readonly endpoint?: string | undefined;
+  /** `auto`, `path` or `virtual`, as in the AWS CLI's `addressing_style`. */
+  readonly addressingStyle?: string | undefined;
   /** The process environment, in which the AWS SDK looks up profiles and roles if no keys are set. */
   readonly variables?: NodeJS.ProcessEnv | undefined;
   /** Set by a coordinator. Commands such as `thaw plan` try each request only a few times. */
@@ -37,6 +39,7 @@ export function s3Environment(env: NodeJS.ProcessEnv): S3Environment {
     sessionToken: given('AWS_SESSION_TOKEN'),
     region: given('AWS_REGION') ?? given('AWS_DEFAULT_REGION'),
     endpoint: given('AWS_ENDPOINT_URL_S3') ?? given('AWS_ENDPOINT_URL'),
+    addressingStyle: given('AWS_S3_ADDRESSING_STYLE'),
     variables: env,
   };
 }

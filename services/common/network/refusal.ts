@@ -28,17 +28,50 @@ export interface ErrorResponse {
   readonly body: string;
 }
 
-const busyCodes = new Set(['SlowDown', 'RequestTimeout', 'InternalError', 'ServiceUnavailable']);
+/** S3 passes on the errors of KMS with status 400, some with the prefix "KMS.". */
+const busyCodes =
+  /^(KMS\.)?(SlowDown|RequestTimeout|InternalError|ServiceUnavailable|Throttling|RequestThrottled|RequestLimitExceeded|TooManyRequests|KMSInternal|DependencyTimeout|KeyUnavailable)(Exception)?$/;
 const expiredCodes = new Set(['ExpiredToken', 'TokenRefreshRequired']);
 const bodyBytesMax = 64 * 1024;
 
-/** Like refusalOf(), but also reads the S3 error code in the body. */
-export async function readErrorResponse(response: Response): Promise<ErrorResponse> {
+/** Like refusalOf(), but also reads the S3 error code and message in the body. The reason omits `secrets`. */
+export async function readErrorResponse(response: Response, secrets: readonly string[] = []): Promise<ErrorResponse> {
   const body = await readBodyStart(response);
-  const code = findText(parseXml(body), 'Code')?.match(/^\w{1,64}$/)?.[0] ?? '';
-  const byStatus = refusalOf(response, `the server returned ${response.status} ${code || response.statusText}`.trim());
-  const refusal = busyCodes.has(code) ? { ...byStatus, isRetryable: true } : byStatus;
+  const xml = parseXml(body);
+  const code = findText(xml, 'Code')?.match(/^[\w.]{1,64}$/)?.[0] ?? '';
+  const message =
+    signatureCodes.test(code) || plainCodes.has(code) ? '' : redacted(findText(xml, 'Message') ?? '', secrets);
+  const repeatsCode = code.toLowerCase().includes(message.replace(/[ .]/g, '').toLowerCase());
+  const status = `the server returned ${response.status} ${code || response.statusText}`.trim();
+  const byStatus = refusalOf(response, repeatsCode ? status : `${status}: "${message}"`);
+  const refusal = busyCodes.test(code) ? { ...byStatus, isRetryable: true } : byStatus;
   return { refusal, code, isExpired: expiredCodes.has(code), body };
+}
+
+/** The messages of these errors may quote the credentials in any form. */
+const signatureCodes = /Signature|Token|AccessKey|Authorization/;
+/** The messages of these errors add nothing to their codes. */
+const plainCodes = new Set(['NoSuchKey', 'NoSuchBucket', 'SlowDown', 'RequestTimeout']);
+const messageCharactersMax = 500;
+/** A shorter key, such as "test", would match ordinary words. */
+const secretCharactersMin = 6;
+
+/** Returns one line without credentials, URL queries or control characters. */
+function redacted(message: string, secrets: readonly string[]): string {
+  return secrets
+    .filter(({ length }) => length >= secretCharactersMin)
+    .reduce((text, secret) => text.replaceAll(secret, '…'), message)
+    .replace(/[\s\p{C}]+/gu, ' ')
+    .replace(/(\?|(?:Credential|Signature|Token|AccessKeyId)(?:=|: ?|%3D)|Bearer )\S+/gi, '$1…')
+    .replace(/arn:\S+|\bA[KS]IA\w+|[A-Za-z0-9+/=%]{40,}/g, (word) => (word.startsWith('arn:') ? word : '…'))
+    .slice(0, messageCharactersMax);
+}
+
+/** Reads the start of an error's body into memory, so that the response can be cloned or dropped. */
+export async function withBufferedBody(response: Response): Promise<Response> {
+  const { status, statusText, headers } = response;
+  const body = Buffer.from(await readBodyStart(response)).subarray(0, bodyBytesMax);
+  return new Response(body.length > 0 ? body : null, { status, statusText, headers });
 }
 
 async function readBodyStart(response: Response): Promise<string> {
