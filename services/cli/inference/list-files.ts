@@ -8,6 +8,7 @@ import { framesAmong } from '@thaw/common/data/frames/frame-names.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { DataPath, isSampleFile } from '@thaw/datasets/formats/data-path.ts';
+import { animatedClips } from '@thaw/datasets/formats/folders/animations.ts';
 import { withFrameFolders } from '@thaw/datasets/formats/folders/frame-folders.ts';
 import { isTar, namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
 import type { Piece } from '@thaw/trainer/inference/messages.ts';
@@ -111,7 +112,8 @@ async function filesAt(name: string, file: string, options: PieceOptions): Promi
     if (!found.isDirectory()) return 'is neither a file nor a folder';
     const listing = await new DataPath(file, { field: name, isFile: false, keepsLost: true }).listing();
     const all = withFrameFolders(listing, of).files;
-    const files = Array.from(all).filter((entry) => isSampleFile(of, entry));
+    const animations = new Set(await animatedClips(file, all, of));
+    const files = Array.from(all).filter((entry) => isSampleFile(of, entry) || animations.has(entry));
     if (files.length === 0 && of.readsFrameFolders && framesAmong(all).length > 0) return [{ name, file: `${file}/` }];
     if (files.length === 0 && Array.from(all).some(isTar)) return await samplesInTars(file, name, options);
     if (files.length === 0) return `contains no ${of.noun} (${[...of.extensions].join(' ')})`;

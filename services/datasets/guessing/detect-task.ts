@@ -20,12 +20,14 @@ import { masks } from '../formats/annotations/masks/masks.ts';
 import { isInClassFolder } from '../formats/annotations/pair-files.ts';
 import { DataPath, isSampleFile } from '../formats/data-path.ts';
 import { beginsWithTags, entityFileNames } from '../formats/entities/list-entities.ts';
+import { animatedClips, animationCandidates } from '../formats/folders/animations.ts';
 import { classFolder } from '../formats/folders/class-folder.ts';
 import { fileKinds } from '../formats/folders/file-kinds.ts';
 import { areInVideoFolders, hasVideoFolders } from '../formats/folders/frame-groups.ts';
 import { detectableFormats, formats } from '../formats/formats.ts';
 import { DatasetFiles } from '../formats/joins/dataset-files.ts';
 import { findTables, mainTable } from '../formats/joins/find-tables.ts';
+import { hasClassFolders } from '../formats/joins/folder-classes.ts';
 import { splitFlags } from '../formats/joins/split-flags.ts';
 import { parquetFileNames } from '../formats/records/parquet-file.ts';
 import { csvFileNames, readRecords, recordFileNames } from '../formats/records/read-records.ts';
@@ -33,11 +35,12 @@ import { headOf } from '../formats/records/read-text.ts';
 import { splitFilesAt } from '../formats/records/split-files.ts';
 import type { FoundData, SampleFormat } from '../formats/sample-format.ts';
 import { structureIn } from '../formats/shared/cell-values.ts';
-import { splitNamed } from '../formats/shared/split-names.ts';
+import { splitInName, splitNamed } from '../formats/shared/split-names.ts';
 import { cellsOf, firstRows } from '../formats/tables/table-rows.ts';
 import { defaultPairColumns } from '../formats/tables/text-pairs.ts';
 import { isTar } from '../formats/tars/tar-names.ts';
 import { firstTarMembers } from '../formats/tars/tar-shards.ts';
+import { rejectFileList } from './file-lists.ts';
 import type { DetectedTask, TableHints } from './guess-table.ts';
 import { guessTable } from './guess-table.ts';
 
@@ -64,6 +67,7 @@ export async function detectTask(dataPath: DataPath, named?: ColumnNames): Promi
     return nullIfInvalid(thrown);
   });
   if (listed) return listed;
+  if (task === 'imageClassification' && (await areMostlyAnimated(dataPath, files))) return animationsAsClips;
   if (task === 'videoClassification' && (await hasSegments(dataPath, files))) return { task: 'actionDetection' };
   if (most === 0) {
     const known = classTasks.flatMap((one) => [...modalityOf(one).extensions]).join(' ');
@@ -72,9 +76,19 @@ export async function detectTask(dataPath: DataPath, named?: ColumnNames): Promi
   }
   if (annotated.error && task === 'imageClassification' && !(await hasClasses(dataPath, files))) throw annotated.error;
   if (task === 'imageClassification' && (await hasFrameFolders(dataPath, files))) return framesAsClips;
+  if (!hasClassFolders(files, modalityOf(task))) {
+    const texts = files.filter((file) => /\.(txt|lst|list)$/i.test(file));
+    // Without images or videos, one list among other texts does not decide the task.
+    const isDecisive = (file: string) => task !== 'textClassification' || texts.length === 1 || splitInName(file);
+    for (const file of texts.length <= fileListsMax ? texts.filter(isDecisive) : [])
+      await rejectFileList(path.join(dataPath.location, file));
+  }
   const isFlat = task === 'textClassification' && files.every((file) => !file.includes('/'));
   return { task: isFlat ? 'languageModeling' : task };
 }
+
+/** A folder with more text files has one per sample. */
+const fileListsMax = 8;
 
 const classTasks = ['imageClassification', 'videoClassification', 'textClassification'] as const;
 
@@ -146,6 +160,20 @@ async function hasClasses(dataPath: DataPath, files: readonly string[]): Promise
   return (listing?.samples.labels.length ?? 0) > 1;
 }
 
+const animationsAsClips: DetectedTask = {
+  task: 'videoClassification',
+  alternatives: { imageClassification: 'the clips are animated images' },
+};
+
+/** Whether videos and animated images outnumber the still images. */
+async function areMostlyAnimated({ location }: DataPath, files: readonly string[]): Promise<boolean> {
+  const clips = modalityOf('videoClassification');
+  const countOf = (of: SampleFiles): number => files.filter((file) => isSampleFile(of, file)).length;
+  const areMost = ({ length }: readonly string[]) =>
+    length > 0 && countOf(clips) + length > countOf(imageModality) - length;
+  return areMost(animationCandidates(files, clips)) && areMost(await animatedClips(location, files, clips));
+}
+
 const framesAsClips: DetectedTask = {
   task: 'videoClassification',
   alternatives: { imageClassification: 'the clips are folders of frames' },
@@ -206,6 +234,7 @@ async function taskOfFile(dataPath: DataPath, hints: TableHints): Promise<Detect
     const isText = /\.txt$/i.test(location);
     // Prose can have as many commas in every line, but not as many tabs or semicolons.
     if (table && !modalityOf(table.task).canBeInline) return table;
+    await rejectFileList(location);
     if (
       table &&
       (isText || path.extname(location) === '') &&

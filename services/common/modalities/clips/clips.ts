@@ -49,6 +49,7 @@ const storedClip = storedSettingsSchema.extend({ frames: count });
 export const clipModality = {
   noun: 'clip',
   extensions: new Set(videoExtensions.flatMap((group) => group.split(' '))),
+  animationExtensions: new Set(['.gif', '.apng']),
   hasTimeRanges: true,
   opensFiles: true,
   readsFrameFolders: true,

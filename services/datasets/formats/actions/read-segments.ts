@@ -15,7 +15,7 @@ import { durationConcurrency, videoDuration } from './video-durations.ts';
 
 /** The column that supplies a video's duration if the file cannot be read. */
 const durationColumn = 'video_duration';
-const why = "and the file's duration cannot be read, so it may be corrupt";
+const why = "and the file's duration cannot be read, so it may be corrupt or inaccessible";
 
 /** Throws DataInvalid. */
 export async function readSegments(listed: ListedVideos, source: SegmentSource): Promise<SampleListing> {

@@ -13,6 +13,7 @@ import type { InputLedger } from '../accounting/input-ledger.ts';
 import { isSampleFile, listingBelow } from '../data-path.ts';
 import type { SampleFormat } from '../sample-format.ts';
 import { splitFilesText } from '../shared/split-names.ts';
+import { animatedClips } from './animations.ts';
 import { fileKinds, noClassesError } from './file-kinds.ts';
 import { sequenceWarnings, withFrameGroups } from './frame-groups.ts';
 import { numberedFolderWarnings } from './numbered-folders.ts';
@@ -25,8 +26,11 @@ export const classFolder: SampleFormat = {
   async find(options, { of, dataRules, ledger, group }) {
     if (options.isFile) return null;
     const { location: root, field } = options;
-    const read = async (): Promise<SampleListing> =>
-      readClassFolders(await options.listing(), { root, field, of, dataRules, ledger, group });
+    const read = async (): Promise<SampleListing> => {
+      const listing = await options.listing();
+      const animations = new Set((await animatedClips(root, listing.files, of)).map((file) => path.join(root, file)));
+      return readClassFolders(listing, { root, field, of, dataRules, ledger, group, animations });
+    };
     return { read, files: async () => (await read()).samples.files };
   },
 };
@@ -40,6 +44,8 @@ interface FolderOptions {
   readonly of: SampleFiles;
   readonly ledger: InputLedger;
   readonly dataRules: EarlierRules | undefined;
+  /** Absolute paths of the animated images that are samples too. */
+  readonly animations?: ReadonlySet<string>;
   /** The job's `data.split.group`. */
   readonly group?: string | undefined;
 }
@@ -58,7 +64,8 @@ export function readClassFolders(listing: FolderListing, options: FolderOptions)
   };
 }
 
-function readClasses(listing: FolderListing, { root, field, of, dataRules, ledger }: FolderOptions): SampleListing {
+function readClasses(listing: FolderListing, options: FolderOptions): SampleListing {
+  const { root, field, of, dataRules, ledger, animations } = options;
   const classes = listing.folders.filter((folder) => !folder.includes('/'));
   const samples = new SampleList(root);
   /** The files of each class that are not samples. */
@@ -69,7 +76,7 @@ function readClasses(listing: FolderListing, { root, field, of, dataRules, ledge
   for (const id of listing.files) {
     const label = id.slice(0, Math.max(0, id.indexOf('/')));
     const others = (id.includes('/') && skippedByClass.get(label)) || topLevel;
-    if (others === topLevel || !isSampleFile(of, id)) others.push(id);
+    if (others === topLevel || !(isSampleFile(of, id) || animations?.has(below + id))) others.push(id);
     else {
       samples.push({ id, file: below + id, label });
       nonEmptyClasses.add(label);
@@ -79,7 +86,7 @@ function readClasses(listing: FolderListing, { root, field, of, dataRules, ledge
     .filter(([label]) => !nonEmptyClasses.has(label))
     .map(([label, others]) => (others.length === 0 ? `"${label}"` : `"${label}" (${fileKinds(others)})`));
   const sets = field === sourceField ? findSplitFolders(classes, samples.ids, dataRules) : null;
-  if (sets?.has('train')) return readSplits(sets, listing, { root, field, of, dataRules, ledger });
+  if (sets?.has('train')) return readSplits(sets, listing, options);
   rejectSplitFolders(classes, samples.ids, { root, field });
   if (samples.length > 0 && empty.length === 0) {
     const frames = isFrameFolder(samples.ids.at(0)) ? ', with one folder of frames per clip' : '';
@@ -123,13 +130,13 @@ function withSplits(samples: SampleList, { root, sets, ledger }: SiblingSplits):
 function readSplits(
   sets: ReadonlyMap<SplitName, string>,
   listing: FolderListing,
-  { root, field, of, dataRules, ledger }: FolderOptions,
+  { root, field, ledger, ...others }: FolderOptions,
 ): SampleListing {
   const samples = new SampleList(root);
   const warnings: string[] = [];
   ledger.describe({ splits: splitFilesText(new Map([...sets].map(([set, folder]) => [`${folder}/`, set]))) });
   for (const [set, folder] of sets) {
-    const options = { root: path.join(root, path.sep) + folder, field: `${field} (${folder})`, of, dataRules, ledger };
+    const options = { ...others, root: path.join(root, path.sep) + folder, field: `${field} (${folder})`, ledger };
     const found = readClasses(listingBelow(listing, folder), options);
     for (const sample of found.samples) samples.push({ ...sample, id: `${folder}/${sample.id}`, set });
     warnings.push(...found.warnings);

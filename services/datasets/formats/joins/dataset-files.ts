@@ -6,6 +6,7 @@ import type { Column } from '@thaw/common/data/columns.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { modalities } from '@thaw/common/tasks.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
+import { animationCandidates } from '../folders/animations.ts';
 import { foldersIn, withFrameFolders } from '../folders/frame-folders.ts';
 import { filesBelow } from '../shared/find-file.ts';
 import { MediaIndex } from './media-index.ts';
@@ -15,7 +16,7 @@ export const anyMedia = {
   extensions: new Set(modalities.flatMap(({ extensions, canBeInline }) => (canBeInline ? [] : [...extensions]))),
 };
 
-type MediaFiles = Pick<SampleFiles, 'extensions' | 'readsFrameFolders'>;
+type MediaFiles = Pick<SampleFiles, 'extensions' | 'animationExtensions' | 'readsFrameFolders'>;
 
 interface Listed {
   /** Absolute path of the folder. */
@@ -76,10 +77,20 @@ export class DatasetFiles {
 
   /** Returns the index of a modality's files. */
   media(of: MediaFiles): MediaIndex {
-    const key = [of.readsFrameFolders, ...of.extensions].join();
-    const index = this.#indexes.get(key) ?? new MediaIndex(this.#samplesOf(of), of.extensions);
+    const key = [of.readsFrameFolders, ...of.extensions, ...(of.animationExtensions ?? [])].join();
+    const index = this.#indexes.get(key) ?? this.#indexOf(of);
     this.#indexes.set(key, index);
     return index;
+  }
+
+  /** An animated image counts unless a video has its name, so that previews do not make ids ambiguous. */
+  #indexOf(of: MediaFiles): MediaIndex {
+    const files = this.#samplesOf(of);
+    const videos = new MediaIndex(files, of.extensions);
+    const animations = animationCandidates(files, of).filter((file) => !videos.has(path.parse(file).name));
+    if (animations.length === 0) return videos;
+    const extensions = new Set([...of.extensions, ...(of.animationExtensions ?? [])]);
+    return new MediaIndex([...videos.files, ...animations], extensions);
   }
 
   #samplesOf(of: MediaFiles): Iterable<string> {

@@ -54,6 +54,7 @@ export function listedFiles(
   const { file, column, searchesMissing } = table;
   const folder = path.dirname(file);
   const spellings = new FileSpellings(isReadBy(3, dataRules) ? undefined : of.extensions);
+  const animations = of.animationExtensions && new FileSpellings(of.animationExtensions);
   const at = (name: string): string | null => {
     const written = resolveListed(folder, name);
     if (written === null) return null;
@@ -65,11 +66,20 @@ export function listedFiles(
   const asWritten = (name = '') => at(name) ?? (name.includes('\\') ? at(name.replaceAll('\\', '/')) : null);
   /** An address such as s3://bucket/set/wave/1.mp4 ends with the file's path below the table's folder. */
   const addressed = (name = ''): string | null => {
-    const parts = /^[a-z][a-z0-9]+:\/\//i.test(name) ? pathKey(name.replace(/[?#].*/, '')).split('/') : [];
+    if (!/^[a-z][a-z0-9]+:\/\//i.test(name)) return null;
+    // In the key of an object, "#", "?" and "%" are ordinary characters.
+    return bySuffix(name.split(/\/+/)) ?? bySuffix(pathKey(name.replace(/[?#].*/, '')).split('/'));
+  };
+  const bySuffix = (parts: readonly string[]): string | null => {
     return (
       parts.slice(2, -1).reduce<string | null>((found, _, i) => found ?? at(parts.slice(i + 2).join('/')), null) ??
       (parts.at(-2) === path.basename(folder) ? at(parts.at(-1) as string) : null)
     );
+  };
+  /** The last resort, because an image with this name may be the preview of a video in another folder. */
+  const animated = (name = ''): string | null => {
+    const written = animations && resolveListed(folder, name);
+    return written ? animations.find(written) : null;
   };
   const direct = {
     find: ({ values }: Row) => asWritten(values[column]) ?? addressed(values[column]),
@@ -78,7 +88,8 @@ export function listedFiles(
   if (isReadBy(4, dataRules)) return direct;
   const probed = spread([...cellsOf(table.rows, column)], probedRows);
   const present = probed.filter(asWritten).length;
-  if (searchesMissing ? [...cellsOf(table.rows, column)].every(asWritten) : 2 * present >= probed.length) return direct;
+  if (searchesMissing ? [...cellsOf(table.rows, column)].every(asWritten) : 2 * present >= probed.length)
+    return { ...direct, find: (row) => direct.find(row) ?? animated(row.values[column]) };
   const rows = [...table.rows];
   const { root } = table.dataset.listed;
   const { files, naming, repeatsNames, ambiguity } = matchRows(table.dataset.media(of), {

@@ -3,7 +3,7 @@
 
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { namesOf, pathKey } from '../shared/find-file.ts';
+import { namesOf, pathKey, uploadedNamesOf } from '../shared/find-file.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { secondsFrom } from '../shared/times.ts';
 import { spread } from '../shared/typical.ts';
@@ -87,10 +87,15 @@ export function candidatesOf(media: MediaIndex, cells: readonly string[], lookup
   let files = media.named(value, naming);
   if (naming === 'times')
     files = files.length > comparedMax ** 2 ? [] : trimmedClips(media, files, { cells, value, times });
-  else if (files.length === 0 && /%|[0-9a-f]{8}-/.test(value))
+  else if (files.length === 0 && /%|[0-9a-f]{8}-|\?d=/.test(value))
     files =
       namesOf(value)
         .map((name) => media.named(name, naming))
+        .find(({ length }) => length > 0) ?? [];
+  if (files.length === 0 && naming === 'name')
+    files =
+      uploadedNamesOf(value)
+        .map((name) => media.uploadedAs(name))
         .find(({ length }) => length > 0) ?? [];
   if (files.length > 0 && /[/\\]/.test(value)) files = belowListedFolders(media, files, pathKey(value));
   return files.length > comparedMax ? files : files.filter((file) => media.hasExtensionOf(file, value));

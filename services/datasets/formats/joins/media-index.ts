@@ -3,6 +3,7 @@
 
 import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
+import { uploadedName } from '../shared/find-file.ts';
 
 /**
  * How file names derive from values. `times`: ID_000010_000020.mp4, a clip that was trimmed from the video ID.
@@ -80,6 +81,11 @@ export class MediaIndex {
     const stem = this.#stemOf(value);
     const found = this.#index(naming, keysOf[naming]).get(naming === 'prefix' ? withoutZeros(stem) : stem);
     return listOf(found);
+  }
+
+  /** Returns the files that Label Studio would store under this name. */
+  uploadedAs(name: string): readonly string[] {
+    return listOf(this.#index('upload', (stem) => [uploadedName(stem)]).get(uploadedName(this.#stemOf(name))));
   }
 
   /** Whether a value names a file under any naming. */

@@ -40,6 +40,8 @@ export class FileFinder {
   readonly #isByEarlierRules: boolean;
   /** The candidates by each suffix of their paths; null if the suffix is ambiguous. */
   #bySuffix: Map<string, string | null> | undefined;
+  /** The candidates by uploadedName(); null if the name is ambiguous. */
+  #byUploadedName: Map<string, string | null> | undefined;
   #claims: Map<string, Claim> | undefined;
   /** The matches of listed paths that do not exist as written. */
   readonly #inexact = new Map<string, Match>();
@@ -93,7 +95,19 @@ export class FileFinder {
     let file: string | null | undefined;
     for (const one of names) if (one !== written) file ??= this.#inFolders(one);
     file ??= this.#byName(written, names);
+    if (!this.#isByEarlierRules) for (const one of uploadedNamesOf(name)) file ??= this.#originalOf(one);
     return file ? { file, length: 1 } : null;
+  }
+
+  #originalOf(uploaded: string): string | null | undefined {
+    if (!this.#byUploadedName) {
+      this.#byUploadedName = new Map();
+      for (const [suffix, file] of this.#candidates()) {
+        const key = suffix.includes('/') ? null : uploadedName(suffix);
+        if (key !== null) this.#byUploadedName.set(key, this.#byUploadedName.has(key) ? null : file);
+      }
+    }
+    return this.#byUploadedName.get(uploadedName(uploaded));
   }
 
   #byName(written: string, names: readonly string[]): string | undefined {
@@ -189,13 +203,30 @@ export function pathKey(name: string): string {
 }
 
 /**
- * Returns the names to try: the path as written, its base name, and the base name without Label Studio's upload prefix.
+ * Returns the names to try: the path as written, its base name, and the base name without Label Studio's prefix.
  */
 export function namesOf(name: string): string[] {
   const written = name.replaceAll('\\', '/');
   const last = written.slice(written.lastIndexOf('/') + 1);
-  const plain = [written, last, last.replace(/^[0-9a-f]{8}-/, '')];
+  const plain = [written, last, last.replace(/^([0-9a-f]{8}-|\?d=)/, '')];
   return [...new Set([...plain, ...plain.map(decoded)])].filter((one) => one !== '');
+}
+
+/** Returns a file name as Django stores it for Label Studio: "Camera (3).mp4" becomes "Camera_3.mp4". */
+export function uploadedName(name: string): string {
+  return name
+    .normalize('NFD')
+    .trim()
+    .replaceAll(' ', '_')
+    .replace(/[^\p{L}\p{N}_.-]/gu, '');
+}
+
+/** Returns the name of a Label Studio upload, also without the suffix of a repeated one; none for any other path. */
+export function uploadedNamesOf(listed: string): string[] {
+  const [, name] = /(?:(?:^|[/\\])[0-9a-f]{8}-|\/upload\/(?:\d+\/)?(?![0-9a-f]{8}-))([^/\\]+)$/.exec(listed) ?? [];
+  // The random suffix has seven characters. A word or a number of that length is part of the name.
+  const suffix = /_(?=\w+[A-Z])(?=\w*[a-z])[A-Za-z0-9]{7}(?=\.\w+$)/;
+  return name === undefined ? [] : [decoded(name), decoded(name).replace(suffix, '')];
 }
 
 /** Decodes URL percent-escapes. */

@@ -3,6 +3,7 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import type { ParquetFile } from '../records/parquet-file.ts';
@@ -91,6 +92,13 @@ export function pathLabelRows(text: string, source: ListSource): CsvRows | null 
     const rows = { [Symbol.iterator]: () => labeledRows(text, source, splitFrameCountLine) };
     return { format: 'lines of frame folders, frame counts and labels', header: ['path', 'frames', 'label'], rows };
   }
+  const timed = head.map(splitTimedLine);
+  // Three integers could also be three labels, or a label and frame numbers.
+  const hasSeconds = timed.some((cells) => cells?.slice(2).join().includes('.'));
+  if (hasSeconds && hasExtension(timed[0]?.[0] ?? '') && areTypically(timed, isClipRange)) {
+    const rows = { [Symbol.iterator]: () => labeledRows(text, source, splitTimedLine) };
+    return { format: 'lines of paths, labels and time ranges', header: ['path', 'label', 'start', 'end'], rows };
+  }
   // A first line with a path is no header, even if it lacks the label that the other lines have.
   const isFirstLabeled = hasExtension(splitPathAndLabel(first)?.[0] ?? '');
   if (
@@ -139,6 +147,18 @@ const frameCountLine = /^(\S+) +(\d+) +(\d+)$/;
 
 function splitFrameCountLine(line: string): readonly string[] | null {
   return frameCountLine.exec(line.trim())?.slice(1) ?? null;
+}
+
+/** Splits a line of DALI's file lists: `PATH LABEL START END`, or `PATH LABEL` for a whole video. */
+function splitTimedLine(line: string): readonly string[] | null {
+  const [, file, label = '', start = '0', end = ''] =
+    /^([^\t]+?\.\w+) +([^\s.]+)(?: +([\d.]+) +([\d.]+))?$/.exec(line.trim()) ?? [];
+  return file === undefined ? null : [file, label, start, end];
+}
+
+function isClipRange(cells: readonly string[] | null): boolean {
+  const [file = '', , start, end] = cells ?? [];
+  return clipModality.extensions.has(path.extname(file).toLowerCase()) && (end === '' || Number(end) > Number(start));
 }
 
 function* labeledRows(
