@@ -2,8 +2,8 @@
 
 import { badSampleLimitOf, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
-import { type DataManifest, type SplitName, splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
-import { readSampleFile, requireOpenable, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { type DataManifest, fileNameOf, type SplitName, splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
+import { contentOf, readSampleFile, requireOpenable, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
@@ -17,6 +17,7 @@ import { flipWarnings } from './formats/annotations/keypoints/flip-warnings.ts';
 import { incompleteRowText } from './formats/tables/missing.ts';
 import { findSamples, type IndexedDataset, indexFound, withLikelyCauses } from './index-dataset.ts';
 import type { IndexOptions } from './locate-source.ts';
+import { withFaultsAsBadSamples } from './remote/object-faults.ts';
 import type { SampleList } from './sample-list.ts';
 import { errorWithAddresses, withAddresses } from './storage/mounts.ts';
 
@@ -74,6 +75,8 @@ export interface ReadFindings {
   readonly unreadable: readonly FoundSample[];
   readonly doubtful?: readonly FoundSample[];
   readonly warnings?: readonly string[];
+  /** Digests by fileNameOf(), for a manifest without any. Copies can have different ETags, as with SSE-KMS. */
+  readonly contents?: ReadonlyMap<string, string>;
   /** The number of samples in each split, to which the job's limit on bad samples applies. */
   readonly samples: Readonly<Record<SplitName, number>>;
 }
@@ -129,13 +132,14 @@ export async function checkData(
     doubtful = [],
     warnings = [],
     samples: counts,
+    contents,
   } = await (decode?.(data) ?? checkEach(spec, data, model, onProgress));
   const splitsOverLimit = splitNames.flatMap((set) =>
     overLimit(set, unreadable.filter((one) => one.set === set).length, counts[set]),
   );
   const over = [...listingOverLimit, ...splitsOverLimit];
   const bad = new Set(unreadable.map(({ set, id }) => `${set} ${id}`));
-  const copies = findDuplicates(data.manifest, bad);
+  const copies = findDuplicates(data.manifest, bad, contents);
   const withDetails = sourceDetailsFrom(found.listed);
   return {
     samples,
@@ -179,6 +183,8 @@ async function checkEach(
   const reader = await modality.openCheck({ encoding: spec.data.encoding, arePairs: data.arePairs });
   const positions = splitNames.flatMap((set) => Array.from(manifest.sets[set].ids, (id, row) => ({ set, id, row })));
   const [reasons, sampleWarnings] = [new Map<number, readonly string[]>(), new Map<number, readonly string[]>()];
+  const objects = remote && withFaultsAsBadSamples(remote, manifest);
+  const contents = new Map<string, string>();
   let done = 0;
   const queue = positions.entries();
   const worker = async (): Promise<void> => {
@@ -189,7 +195,8 @@ async function checkEach(
       try {
         requireOpenable(columns.byteLengths[row]);
         const stamp = columns.stamps?.at(row);
-        const bytes = await (remote ? remote.read({ ...file, path: listed, stamp }) : readSampleFile(file));
+        const bytes = await (objects ? objects.read({ ...file, path: listed, stamp }) : readSampleFile(file));
+        if (!columns.contents) contents.set(fileNameOf(columns, row), contentOf(bytes));
         await reader.read({ bytes }, null);
         if (chunker?.issuesOf) sampleWarnings.set(position, chunker.issuesOf(bytes));
       } catch (thrown) {
@@ -209,21 +216,23 @@ async function checkEach(
     positions.flatMap(({ set, id }, index) => messages.get(index)?.map((reason) => ({ set, id, reason })) ?? []);
   const samples = Object.fromEntries(splitNames.map((set) => [set, manifest.sets[set].ids.length]));
   return {
+    contents,
     unreadable: foundIn(reasons),
     doubtful: foundIn(sampleWarnings),
     samples: samples as ReadFindings['samples'],
   };
 }
 
-/**
- * Finds exact duplicates, which requires content digests in the manifest. `bad` contains the split and id of each
- * sample that is skipped anyway.
- */
-function findDuplicates({ sets, classes }: DataManifest, bad: ReadonlySet<string>): FoundSample[] {
+/** Finds exact duplicates. `bad` contains the split and id of each sample that is skipped anyway. */
+function findDuplicates(
+  { sets, classes }: DataManifest,
+  bad: ReadonlySet<string>,
+  contents: ReadFindings['contents'],
+): FoundSample[] {
   const firsts = new Map<string, { readonly name: string; readonly label: number }>();
   return splitNames.flatMap((set) =>
     Array.from(sets[set].ids, (id, row) => ({ set, id, row })).flatMap(({ id, row }) => {
-      const content = sets[set].contents?.at(row);
+      const content = sets[set].contents?.at(row) ?? contents?.get(fileNameOf(sets[set], row));
       if (content === undefined || bad.has(`${set} ${id}`)) return [];
       const key = JSON.stringify([content, timeRangeOf(sets[set], row)]);
       const label = sets[set].labels[row] as number;

@@ -1,7 +1,7 @@
 // Extracts the job settings that are needed to list a dataset.
 
 import { badSampleLimitOf } from '@thaw/common/data/bad-sample-limit.ts';
-import { hasFirstDefaults } from '@thaw/common/job/defaults-version.ts';
+import { hasFifthDefaults, hasFirstDefaults } from '@thaw/common/job/defaults-version.ts';
 import { resolveSplit } from '@thaw/common/job/resolve.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
@@ -23,6 +23,7 @@ export function dataSpecOf({
     format: formatOf(data),
     split: resolveSplit(split, repeat),
     ...(hasFirstDefaults({ defaults }) && { splitsDuplicates: true }),
+    ...(!hasFifthDefaults({ defaults }) && { splitsBucketDuplicates: true, skipsAnimations: true }),
     labels: objectiveOf(task).labels,
     of: modalityOf(task),
     missingMax: maxBadSamples,

@@ -25,6 +25,7 @@ import { type NumberLabels, parsePlainNumber, readNumbers } from './formats/tabl
 import { type DataSpec, listSamples } from './list-samples.ts';
 import { folderOf, type IndexOptions, locate } from './locate-source.ts';
 import { makeManifest } from './make-manifest.ts';
+import { archivedSamples, archiveWarnings } from './remote/archived-objects.ts';
 import { isInBucket, requireBucketLabels, stampedObjects, withBucketSource } from './remote/bucket-source.ts';
 import { filesOf as remoteFilesOf } from './remote/remote-files.ts';
 import { isOnWeb, listWeb } from './remote/web-source.ts';
@@ -36,6 +37,7 @@ import { duplicateIndices, duplicateWarnings, type HashedSample } from './splits
 import { labelWarnings } from './splits/label-checks.ts';
 import type { Duplicates } from './splits/split-duplicates.ts';
 import { textCopyWarnings } from './splits/text-copies.ts';
+import type { BucketFolder } from './storage/bucket-folder.ts';
 import { errorWithAddresses, withAddresses } from './storage/mounts.ts';
 
 export interface IndexedDataset {
@@ -97,7 +99,9 @@ export function withLikelyCauses(thrown: unknown, { listed, warnings }: FoundSam
  */
 export async function findSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
   const isRead = (extension: string): boolean => !isReadBy(2, options.dataRules) || !addedInRules3.has(extension);
-  const known = { ...spec, of: { ...spec.of, extensions: new Set([...spec.of.extensions].filter(isRead)) } };
+  const extensions = new Set([...spec.of.extensions].filter(isRead));
+  const animationExtensions = spec.skipsAnimations ? undefined : spec.of.animationExtensions;
+  const known = { ...spec, of: { ...spec.of, extensions, animationExtensions } };
   const ledger = new InputLedger({ ignore: spec.ignore, skipsRows: spec.missingMax !== undefined });
   const find = isInBucket(spec.source) ? findBucketSamples : isOnWeb(spec.source) ? findWebSamples : findLocalSamples;
   const found = await find(known, { ...options, ledger });
@@ -119,7 +123,7 @@ type ListOptions = IndexOptions & Pick<ReaderOptions, 'ledger'>;
 
 /** Makes the manifest of listed samples. Throws SourceNotFound or DataInvalid. */
 export async function indexFound(
-  { listed, location, format, root, reading, warnings, filesOf, remote, areParts, arePairs }: FoundSamples,
+  { listed, location, format, root, reading, warnings, filesOf, remote, bucket, areParts, arePairs }: FoundSamples,
   spec: DataSpec,
   { dataRules }: Pick<IndexOptions, 'dataRules'>,
 ): Promise<IndexedDataset> {
@@ -146,9 +150,14 @@ export async function indexFound(
   const { sets, dividedBy } = assigned;
   const copyWarnings = spec.of.canBeInline && !('stamps' in files) ? textCopyWarnings(listed, sets, files) : [];
   const noun = listed.offsets.length > 0 ? spec.of.noun : 'file';
-  const fileWarnings =
-    'stamps' in files ? unreadWarnings(files) : duplicateWarnings(repeatedSamples(listed, sets, files), noun);
-  const manifest = makeManifest({ listed, sets, classes, labelOf: labelsRead.numberOf, files, root });
+  const limit = { maxBadSamples: spec.missingMax ?? 0, badSampleFloor: spec.badSampleFloor };
+  const fileWarnings = [
+    ...(bucket ? archiveWarnings(await archivedSamples(bucket, listed), sets, limit) : []),
+    ...('stamps' in files ? unreadWarnings(files) : []),
+    ...duplicateWarnings(repeatedSamples(listed, sets, files), noun),
+  ];
+  const pathOf = bucket && ((file: string) => bucket.objectPath(file));
+  const manifest = makeManifest({ listed, sets, classes, labelOf: labelsRead.numberOf, files, root, pathOf });
   const listingWarnings = [
     ...warnings,
     ...assigned.warnings,
@@ -158,7 +167,7 @@ export async function indexFound(
   ];
   return {
     manifest,
-    root: withAddresses(root),
+    root: bucket?.root.shown ?? root,
     format,
     reading: withAddresses(completeReading(reading, listed, assigned)),
     dividedBy,
@@ -184,6 +193,8 @@ export interface FoundSamples {
   /** Returns the files' digests or stamps. Called only after the listing is validated. */
   readonly filesOf: () => Promise<FileDigestColumn | StampedFiles>;
   readonly remote?: RemoteFiles;
+  /** The folder with the samples' objects, if they are in a bucket. */
+  readonly bucket?: BucketFolder;
   readonly areParts?: true;
   readonly arePairs?: true | undefined;
 }
@@ -234,7 +245,13 @@ async function findBucketSamples(spec: DataSpec, options: ListOptions): Promise<
     // Samples that a table contains have been extracted to this machine.
     if (written.length > 0) return { ...found, root: options.cacheDirectory, filesOf: async () => written.facts() };
     const stamped = stampedObjects(bucket, listed.files, listed.lengths);
-    return { ...found, root: bucket.location, remote: remoteFilesOf(bucket.root, true), filesOf: async () => stamped };
+    return {
+      ...found,
+      root: bucket.location,
+      bucket,
+      remote: remoteFilesOf(bucket.root, true),
+      filesOf: async () => stamped,
+    };
   });
 }
 
@@ -248,25 +265,31 @@ async function findWebSamples(spec: DataSpec, options: ListOptions): Promise<Omi
 export function duplicatesIn(
   listed: SampleList,
   files: FileDigestColumn | StampedFiles,
-  { splitsDuplicates }: DataSpec,
+  { splitsDuplicates, splitsBucketDuplicates }: DataSpec,
 ): Duplicates | undefined {
-  if (splitsDuplicates || 'stamps' in files) return undefined;
+  if (splitsDuplicates || ('stamps' in files && (splitsBucketDuplicates || !files.copies))) return undefined;
   return new Map(
-    Array.from(duplicateIndices(files.digests), (index) => {
+    Array.from(copiesAmong(files), ([index, content]) => {
       const { id, timeRange } = listed.at(index) as ListedSample;
-      return [id, `${files.digests.at(index)} ${timeRange?.start} ${timeRange?.end}`];
+      return [id, `${content} ${timeRange?.start} ${timeRange?.end}`];
     }),
   );
+}
+
+/** Returns the index of each sample whose file has a known copy, with a key for its content. */
+function copiesAmong(files: FileDigestColumn | StampedFiles): Iterable<readonly [number, string]> {
+  if ('stamps' in files) return files.copies ?? [];
+  return Array.from(duplicateIndices(files.digests), (index) => [index, files.digests.at(index) as string]);
 }
 
 function repeatedSamples(
   listed: SampleList,
   sets: readonly SplitName[],
-  { digests }: FileDigestColumn,
+  files: FileDigestColumn | StampedFiles,
 ): HashedSample[] {
-  return Array.from(duplicateIndices(digests), (index) => {
+  return Array.from(copiesAmong(files), ([index, sha256]) => {
     const { id, label, timeRange } = listed.at(index) as ListedSample;
-    return { id, label, timeRange, set: sets[index] as SplitName, sha256: digests.at(index) as string };
+    return { id, label, timeRange, set: sets[index] as SplitName, sha256 };
   });
 }
 

@@ -24,6 +24,10 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
   readonly split: ResolvedSplit;
   /** Set if exact duplicates are split independently, as with `spec.defaults: 1`. */
   readonly splitsDuplicates?: true;
+  /** Set if those in a bucket are, as with `spec.defaults: 4` and earlier. */
+  readonly splitsBucketDuplicates?: true;
+  /** Set if animated images are not found as clips, as with `spec.defaults: 4` and earlier. */
+  readonly skipsAnimations?: true;
   /** Maximum fraction of listed samples with a missing file or value. Default: 0. */
   readonly missingMax?: number | undefined;
   /** Number of such samples that a small dataset may have, whatever the fraction. Default: 0. */

@@ -26,6 +26,8 @@ export interface ManifestParts {
   readonly labelOf: (label: string) => number;
   readonly files: FileDigestColumn | StampedFiles;
   readonly root: string;
+  /** Returns the path to store for a file. Default: its path below the root. */
+  readonly pathOf?: ((file: string) => string) | undefined;
 }
 
 /** Number of characters that are added to the digest at a time. */
@@ -80,11 +82,11 @@ function stampsDigest(digest: string, sets: Readonly<Record<SplitName, SampleCol
 }
 
 function columnsAt(indices: Uint32Array, parts: ManifestParts): SampleColumns {
-  const { listed, labelOf, files, root } = parts;
+  const { listed, labelOf, files, root, pathOf = (file) => pathBelow(root, file) } = parts;
   const at = (index: number): ListedSample => listed.at(index) as ListedSample;
   const { timeRanges, offsets } = listed;
   const ids = textColumn(indices, (index) => at(index).id);
-  const paths = textColumn(indices, (index) => pathBelow(root, at(index).file));
+  const paths = textColumn(indices, (index) => pathOf(at(index).file));
   return {
     ids,
     paths: paths.equals(ids) ? ids : paths,

@@ -5,6 +5,7 @@ import { type DataManifest, splitNames, timeRangeOf } from '@thaw/common/data/ma
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { readSampleFile, sampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import type { Modality } from '@thaw/common/modalities/modality.ts';
+import { isRefusal, withFaultsAsBadSamples } from './remote/object-faults.ts';
 
 /** Number of samples inspected per split. All splits together take a few tenths of a second. */
 const samplesMax = 8;
@@ -41,12 +42,19 @@ export async function inspectUnlessPassed(
   return warnings;
 }
 
-/** Warnings about the samples, as sentences for the user. */
+/** Warnings about the samples, as sentences for the user. Throws the server's error if most objects are refused. */
 export async function sampleWarnings(
   { warnings }: Pick<Modality, 'warnings'>,
   { sets, root, remote }: SampleFolder,
 ): Promise<string[]> {
   const found: string[] = [];
+  const objects = remote && withFaultsAsBadSamples(remote, { sets });
+  // The checks report every error as an unreadable sample.
+  const sourceErrors: unknown[] = [];
+  const noteError = (thrown: unknown): never => {
+    if (isRefusal(thrown)) sourceErrors.push(thrown);
+    throw thrown;
+  };
   for (const set of splitNames) {
     const { ids, paths, byteLengths } = sets[set];
     const rows = Array.from({ length: ids.length }, (_, row) => row).filter(
@@ -59,10 +67,13 @@ export async function sampleWarnings(
       timeRange: timeRangeOf(sets[set], row),
       read: once(() => {
         const sample = { ...sampleFile({ sets }, root, { set, index: row }), content: undefined };
-        return remote ? remote.read({ ...sample, path: paths.at(row) as string }) : readSampleFile(sample);
+        return objects
+          ? objects.read({ ...sample, path: paths.at(row) as string }).catch(noteError)
+          : readSampleFile(sample);
       }),
     }));
     found.push(...(await warnings(set, samples)));
+    if (sourceErrors.length > 0) throw sourceErrors[0];
   }
   return found;
 }

@@ -99,6 +99,19 @@ test("measuring the durations of a dataset's videos fails if a video cannot be d
   await assert.rejects(typicalSeconds(dataset), { code: 'BucketUnavailable' });
 });
 
+test('measuring durations skips one refused video, and fails if all are refused', async () => {
+  const { manifest, dataRoot: root } = await prepare('file:whole.csv');
+  const refusing = (names: RegExp) => {
+    const read: RemoteFiles['read'] = async (sample) => {
+      if (names.test(sample.path)) throw new ThawError('SourceNotFound', 'denied');
+      return readFile(path.join(root, sample.path));
+    };
+    return typicalSeconds({ manifest, root, remote: { read } } as IndexedDataset);
+  };
+  assert.ok(await refusing(/^3/));
+  await assert.rejects(refusing(/mp4/), { code: 'SourceNotFound' });
+});
+
 test('a resumed run samples video frames with the same settings as when the run started', async () => {
   const { job } = await prepare('file:ranges.csv');
   const resumed = await prepare('file:whole.csv', { overrides: { preprocessing: job.model.preprocessing } });

@@ -2,6 +2,7 @@
 
 import { timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { fileLocation, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { hasFourthDefaults } from '@thaw/common/job/defaults-version.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
@@ -11,7 +12,8 @@ import { type ClipSettings, clipSizeOf, type StatedSampling } from '@thaw/common
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 import { withHeaderCopy } from '@thaw/datasets/remote/local-copy.ts';
-import { remoteSample } from '@thaw/datasets/remote/local-samples.ts';
+import { withFaultsAsBadSamples } from '@thaw/datasets/remote/object-faults.ts';
+import { remoteSample } from '@thaw/datasets/remote/remote-files.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { pMapIterable } from 'p-map';
 
@@ -52,12 +54,16 @@ const concurrentVideosMax = 4;
 export async function typicalSeconds({ manifest, root, remote }: IndexedDataset): Promise<number | undefined> {
   const { clipDecoding } = await import('@thaw/common/modalities/clips/clip-decoding.ts');
   const { train } = manifest.sets;
+  const objects = remote && withFaultsAsBadSamples(remote, manifest);
+  const ifBad = (thrown: unknown) => (thrown instanceof BadSample ? undefined : Promise.reject(thrown));
   const secondsOf = async (index: number): Promise<number | undefined> => {
     const { start = 0, end } = timeRangeOf(train, index) ?? {};
     if (end !== undefined) return end - start;
     const position = { set: 'train', index } as const;
-    const seconds = await (remote
-      ? withHeaderCopy(remote, remoteSample(manifest, position), (file) => clipDecoding.videoSeconds(file))
+    const seconds = await (objects
+      ? withHeaderCopy(objects, remoteSample(manifest, position), (file) => clipDecoding.videoSeconds(file)).catch(
+          ifBad,
+        )
       : clipDecoding.videoSeconds(fileLocation(sampleFile(manifest, root, position))));
     return typeof seconds === 'number' ? seconds - start : undefined;
   };

@@ -6,6 +6,7 @@ import { fileLocation, readSampleFile, sampleFile, viewedBytesMax } from '@thaw/
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import type { Sample } from '@thaw/common/modalities/modality.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
+import { withFaultsAsBadSamples } from '@thaw/datasets/remote/object-faults.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
 const samplesMax = 6;
@@ -50,6 +51,10 @@ async function loadSample({ job, manifest, dataRoot, remote }: PreparedJob, inde
   const { train } = manifest.sets;
   const file = { ...sampleFile(manifest, dataRoot, { set: 'train', index }), content: undefined };
   const timeRange = timeRangeOf(train, index);
-  if (remote) return { bytes: await remote.read({ ...file, path: train.paths.at(index) as string }), timeRange };
+  if (remote)
+    return {
+      bytes: await withFaultsAsBadSamples(remote, manifest).read({ ...file, path: train.paths.at(index) as string }),
+      timeRange,
+    };
   return { bytes: modalityOf(job.task).opensFiles ? fileLocation(file) : await readSampleFile(file), timeRange };
 }

@@ -278,8 +278,10 @@ async function assemble(
 function inspectSamples(
   job: ResolvedJob,
   { manifest, root, remote }: IndexedDataset,
-  { cacheDirectory, keepsDigests }: PrepareOptions,
+  { cacheDirectory, keepsDigests, stored }: PrepareOptions,
 ): Promise<string[]> {
+  // A run's samples were inspected when it started. A new coordinator must take over without reading the bucket.
+  if (stored && remote) return Promise.resolve([]);
   const { preprocessing } = job.model;
   const modality = modalityOf(job.task);
   const crop = centerCropOf(job);

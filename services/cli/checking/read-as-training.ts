@@ -1,15 +1,19 @@
 // Decodes every clip that a job would decode, with a trainer's own row source: each augmented view, test view and window.
 
+import { createHash } from 'node:crypto';
 import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { plainView } from '@thaw/common/data/epoch-order.ts';
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import { columnsOf, fileNameOf, splitNames } from '@thaw/common/data/manifest.ts';
+import { readSamplePieces, type SampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import type { ReadFindings } from '@thaw/datasets/check-data.ts';
 import { withLocalCopy } from '@thaw/datasets/remote/local-copy.ts';
-import { remoteSample } from '@thaw/datasets/remote/local-samples.ts';
+import { withFaultsAsBadSamples } from '@thaw/datasets/remote/object-faults.ts';
+import { remoteSample } from '@thaw/datasets/remote/remote-files.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { refKey, type SampleRef } from '@thaw/trainer/cache/level.ts';
 import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
@@ -52,18 +56,39 @@ export async function readAsTraining(
       await rows.load({ refs, rows: refs.length });
     }
   };
+  const objects = remote && withFaultsAsBadSamples(remote, manifest);
+  const contents = new Map<string, string>();
   const readFile = async ([name, refs]: [string, SampleRef[]]): Promise<void> => {
-    if (!remote) return decode(refs);
-    await withLocalCopy(remote, remoteSample(manifest, refs[0] as SampleRef), async (copy) => {
-      copies.set(name, copy);
-      await decode(refs).finally(() => copies.delete(name));
-    });
+    const first = refs[0] as SampleRef;
+    const columns = columnsOf(manifest, first.set);
+    const read = async (file: SampleFile): Promise<void> => {
+      await decode(refs);
+      if (!columns.contents) contents.set(fileNameOf(columns, first.index), await digestOfFile(file));
+    };
+    const readCopy = (file: string): Promise<void> => {
+      copies.set(name, file);
+      return read({ file, bytes: undefined, content: undefined }).finally(() => copies.delete(name));
+    };
+    try {
+      if (objects) await withLocalCopy(objects, remoteSample(manifest, first), readCopy);
+      else await read(sampleFile(manifest, root, first));
+    } catch (thrown) {
+      if (!(thrown instanceof BadSample)) throw thrown;
+      for (const { set, index } of columns.videos ? [first] : refs)
+        bad.push({ set, id: columns.ids.at(index) as string, reason: thrown.message });
+    }
   };
   const files = groupBy(decodedRefs(prepared), fileOf);
   let done = 0;
   for await (const _ of pMapIterable(files, readFile, { concurrency: concurrencyOf(prepared) }))
     onProgress(++done, files.size);
-  return findingsOf(prepared, bad);
+  return { ...findingsOf(prepared, bad), contents };
+}
+
+async function digestOfFile(file: SampleFile): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const piece of readSamplePieces(file, { offset: 0, pieceBytes: 2 ** 20 })) hash.update(piece);
+  return hash.digest('base64');
 }
 
 function decodedRefs(prepared: PreparedJob): SampleRef[] {

@@ -59,7 +59,7 @@ export async function extractFeatures(
   // Do not cache earlier layers: their features are large, and most of these models are never trained.
   const { trainers } = prepared.job;
   const job = { ...prepared.job, trainers: { ...trainers, cache: { ...trainers.cache, alsoFor: [] } } };
-  const selected = (['train', 'validation'] as const).flatMap((set) => {
+  const wanted = (['train', 'validation'] as const).flatMap((set) => {
     const { ids, labels } = prepared.manifest.sets[set];
     const view = set === 'train' ? firstView(job) : 0;
     return Array.from(ids).flatMap((id, index) => {
@@ -67,13 +67,13 @@ export async function extractFeatures(
       return fold === undefined ? [] : [{ id, ref, fold, label: labels[index] as number }];
     });
   });
-  const parts = partsOf(selected, blockSizeOf(graph), processesMax);
-  const done = parts.map(() => 0);
   const bad = new Set<string>();
   const failing = new AbortController();
   const signal = AbortSignal.any([ending, failing.signal]);
-  const compute = (subject: FeatureSubject) =>
-    parts.map((part, position) => {
+  const compute = (subject: FeatureSubject, selected: typeof wanted) => {
+    const parts = partsOf(selected, blockSizeOf(graph), processesMax);
+    const done = parts.map(() => 0);
+    return parts.map((part, position) => {
       const onNotice = (notice: Notice): void => {
         if (notice.kind === 'badSample') bad.add(`${notice.id}: ${notice.reason}`);
         if (notice.kind !== 'progress') return;
@@ -82,10 +82,13 @@ export async function extractFeatures(
       };
       return computeFeatures({ ...subject, points, refs: part.map(({ ref }) => ref) }, env, onNotice, signal);
     });
-  const positions = selected.map(({ ref }) => ref);
-  const results = await withLocalSamples(prepared, positions, ({ manifest, dataRoot }) => {
+  };
+  const positions = wanted.map(({ ref }) => ref);
+  const [selected, results] = await withLocalSamples(prepared, positions, async ({ manifest, dataRoot, faultOf }) => {
+    for (const { id, ref } of wanted) if (faultOf(ref) !== undefined) bad.add(`${id}: ${faultOf(ref)}`);
+    const downloaded = wanted.filter(({ ref }) => faultOf(ref) === undefined);
     const subject = { job, graph, weights, manifest: writeManifest(manifest), dataRoot, cacheDirectory };
-    return Promise.all(compute(subject)).finally(() => failing.abort());
+    return [downloaded, await Promise.all(compute(subject, downloaded)).finally(() => failing.abort())] as const;
   });
   const rows = results.flatMap((result) => result.rows);
   const samples = selected.flatMap(({ id, ref, label, fold }, position) => {

@@ -11,10 +11,12 @@ import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
+import { animatedClips } from '@thaw/datasets/formats/folders/animations.ts';
 import { withFrameFolders } from '@thaw/datasets/formats/folders/frame-folders.ts';
 import { copySample } from '@thaw/datasets/remote/local-copy.ts';
 import { filesOf } from '@thaw/datasets/remote/remote-files.ts';
 import { BucketFolder } from '@thaw/datasets/storage/bucket-folder.ts';
+import { withMount } from '@thaw/datasets/storage/mounts.ts';
 import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 
 export interface DownloadableFile {
@@ -42,7 +44,8 @@ export async function filesInBucket(
   if (!isSampleFile(of, name) || address.endsWith('/')) await own.listAll();
   const listing = withFrameFolders(await own.walk(own.location), of);
   const all = Array.from(listing.files);
-  const keys = all.filter((key) => isSampleFile(of, key));
+  const animations = new Set(await withMount(own.location, own, () => animatedClips(own.location, all, of)));
+  const keys = all.filter((key) => isSampleFile(of, key) || animations.has(key));
   if (keys.length > 0) return keys.map((key) => remoteFile(own, key, access));
   const isFrames = of.readsFrameFolders && framesAmong(listing.files).length > 0;
   if (parent === undefined || (all.length > 0 && !isFrames))
@@ -59,7 +62,8 @@ function remoteFile(bucket: BucketFolder, key: string, { folder }: BucketAccess)
   // A folder of frames is downloaded as the video that it represents.
   const file = path.join(folder, randomUUID() + (isFrameFolder(key) ? '' : path.extname(key)));
   const download = async (): Promise<void> => {
-    const sample = { ...bucket.sampleAt(`${bucket.location}/${key}`), path: key };
+    const location = `${bucket.location}/${key}`;
+    const sample = { ...bucket.sampleAt(location), path: bucket.objectPath(location) };
     const handle = await open(file, 'w');
     await copySample(filesOf(bucket.root, true), sample, handle).finally(() => handle.close());
   };

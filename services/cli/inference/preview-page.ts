@@ -74,24 +74,31 @@ async function cardsOf(prepared: Previewed, set: keyof typeof shown, decoder: Ch
     views: augment.length > 0 ? augmentedViews(job) : 1,
   });
   const bad = new Map<string, string>();
-  const { input } = await withLocalSamples(prepared, refs, (local) =>
-    createRowSource({
+  const { input, loaded } = await withLocalSamples(prepared, refs, async (local) => {
+    for (const ref of refs) {
+      const fault = local.faultOf(ref);
+      if (fault !== undefined) bad.set(columnsOf(manifest, set).ids.at(ref.index) as string, fault);
+    }
+    const downloaded = refs.filter((ref) => local.faultOf(ref) === undefined);
+    const block = await createRowSource({
       manifest: local.manifest,
       root: local.dataRoot,
       reader,
       seed: job.train.seed,
       blockSize: refs.length,
       onBad: (samples) => samples.forEach(({ id, reason }) => void bad.set(id, reason)),
-    }).loadBlock(refs, []),
-  );
+    }).loadBlock(downloaded, []);
+    return { input: block.input, loaded: downloaded };
+  });
   const labels = Array.from(labelsOf(prepared, refs));
   return Promise.all(
-    refs.map(async ({ index }, i) => {
-      const id = columnsOf(manifest, set).ids.at(index) as string;
+    refs.map(async (ref, i) => {
+      const id = columnsOf(manifest, set).ids.at(ref.index) as string;
       const reason = bad.get(id);
       if (reason !== undefined)
         return card(markup`<div class="picture"><span>${reason}</span></div>`, { id, text: '' });
-      const row = input.subarray(i * reader.rowBytes, (i + 1) * reader.rowBytes);
+      const offset = loaded.indexOf(ref) * reader.rowBytes;
+      const row = input.subarray(offset, offset + reader.rowBytes);
       const label = labels[i] as Label;
       if (decoder) {
         const { seen, text } = lossMaskMarkup(row, label as Mask, decoder);

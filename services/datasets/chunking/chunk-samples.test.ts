@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir, rm, stat } from 'node:fs/promises';
+import { readdir, readFile, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
@@ -14,6 +14,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../../../test/support/fixtures/tiny-job.ts';
 import { textChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
+import { smallBucket } from '../remote/testing/small-bucket.ts';
 import { assertMessages } from '../testing/assert-messages.ts';
 import { type ChunkingOptions, chunkSamples, type UnchunkedData } from './chunk-samples.ts';
 
@@ -23,7 +24,7 @@ async function aFolder(context: TestContext): Promise<string> {
   return folder;
 }
 
-function prepared(folder: string, data: Fields = {}, task = 'languageModeling'): Promise<PreparedJob> {
+function prepared(folder: string, data: Fields = {}, task = 'languageModeling', s3 = {}): Promise<PreparedJob> {
   const spec = {
     ...textChanges,
     task,
@@ -31,7 +32,7 @@ function prepared(folder: string, data: Fields = {}, task = 'languageModeling'):
     trainers: { max: 2 },
   };
   const cacheDirectory = path.join(folder, 'cache');
-  return prepareJob({ jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir: folder, cacheDirectory });
+  return prepareJob({ jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir: folder, cacheDirectory, s3 });
 }
 
 test('tokenized sequences are cached, and rebuilt identically after the cache is deleted', async (context) => {
@@ -49,6 +50,23 @@ test('tokenized sequences are cached, and rebuilt identically after the cache is
   const third = await prepared(folder);
   assert.equal(third.jobDigest, first.jobDigest);
   assert.deepEqual(await readSampleFile(sampleFile(third.manifest, third.dataRoot, place)), row);
+});
+
+test('a denied text is skipped, and is used again once it can be read', async (context) => {
+  const folder = await aFolder(context);
+  const files = (await readdir(path.join(folder, 'texts'), { recursive: true })).filter((file) =>
+    file.endsWith('.txt'),
+  );
+  const objects: Record<string, Buffer> = {};
+  for (const file of files) objects[file] = await readFile(path.join(folder, 'texts', file));
+  let [denied] = files;
+  const errorOf = (key: string) => (key === denied ? '<Code>AccessDenied</Code>' : undefined);
+  const endpoint = await smallBucket(context, objects, objects, { errorOf });
+  const prepare = () => prepared(folder, { source: 's3://data', maxBadSamples: 0.5 }, undefined, { endpoint });
+  const partial = await prepare();
+  await readSampleFile(sampleFile(partial.manifest, partial.dataRoot, { set: 'train', index: 0 }));
+  denied = undefined;
+  assert.notEqual((await prepare()).manifest.digest, partial.manifest.digest);
 });
 
 test('by default, only the last two blocks of a language model are fine-tuned', async (context) => {

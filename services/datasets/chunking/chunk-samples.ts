@@ -26,6 +26,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import type { IndexedDataset } from '../index-dataset.ts';
+import { isRefusal, withFaultsAsBadSamples } from '../remote/object-faults.ts';
 import { type CachedChunks, cacheChunks, cutFolder, findCachedChunks } from './chunk-cache.ts';
 import { chunkVideos } from './chunk-videos.ts';
 import { type ChunkingCallback, chunkingProgress } from './chunking-progress.ts';
@@ -137,10 +138,11 @@ async function sampleTestSet<T>(
 type Read = (set: SplitName, row: number) => Promise<Uint8Array>;
 
 function readerOf({ manifest, root, remote }: IndexedDataset): Read {
+  const objects = remote && withFaultsAsBadSamples(remote, manifest);
   return (set, row) => {
     const { paths, stamps } = manifest.sets[set];
     const sample = sampleFile(manifest, root, { set, index: row });
-    if (remote) return remote.read({ ...sample, path: paths.at(row) as string, stamp: stamps?.at(row) });
+    if (objects) return objects.read({ ...sample, path: paths.at(row) as string, stamp: stamps?.at(row) });
     return readSampleFile(sample);
   };
 }
@@ -193,6 +195,7 @@ async function chunkAll({ manifest }: IndexedDataset, context: ChunkingContext):
   const done = chunkingProgress({ total, noun: modality.noun, cutting, clock: systemClock });
   const rows = await openSequenceWriter(folder, digest);
   const bad: string[] = [];
+  const refused: string[] = [];
   const badCounts: Partial<Record<SplitName, number>> = {};
   try {
     for (const set of splitNames) {
@@ -206,6 +209,7 @@ async function chunkAll({ manifest }: IndexedDataset, context: ChunkingContext):
           for (const one of output) await rows.add(set, { ...one, label: labels[row] as number });
         } catch (thrown) {
           badInSplit.push(ifBad(({ message }) => `${id}: ${message}`)(thrown));
+          if (isRefusal((thrown as BadSample).cause)) refused.push(id);
         }
         done();
       }
@@ -215,10 +219,12 @@ async function chunkAll({ manifest }: IndexedDataset, context: ChunkingContext):
       for (const one of badInSplit) bad.push(one);
       if (rows.count(set) === 0) throw noSequencesError(set, chunker.emptyReason ?? tooShort(modality));
     }
-    const sets = await rows.finish();
+    // A refused object may be readable for the next job, which must not find these sequences under its digest.
+    const ownDigest = refused.length > 0 ? digestOfJson([digest, refused]) : digest;
+    const sets = await rows.finish(ownDigest);
     const warnings = [...skippedWarnings(bad, modality.noun), ...chunker.warnings()];
     const classes = chunker.classesOf?.(manifest.classes) ?? manifest.classes;
-    const entry = { manifest: { ...manifest, classes, sets, digest }, warnings, badCounts };
+    const entry = { manifest: { ...manifest, classes, sets, digest: ownDigest }, warnings, badCounts };
     await cacheChunks(folder, entry);
     return entry;
   } finally {

@@ -12,8 +12,8 @@ import { rowsFile } from './chunk-cache.ts';
 export interface SequenceWriter {
   add(set: SplitName, row: NewSequence): Promise<void>;
   count(set: SplitName): number;
-  /** Renames the finished file to its final name, and returns the columns of each split. */
-  finish(): Promise<Readonly<Record<SplitName, SampleColumns>>>;
+  /** Renames the finished file after `finalDigest`, by default the initial one, and returns the columns of each split. */
+  finish(finalDigest?: string): Promise<Readonly<Record<SplitName, SampleColumns>>>;
   /** Removes the file if it was not finished. */
   close(): Promise<void>;
 }
@@ -30,15 +30,14 @@ const writeBufferBytes = 2 ** 20;
 const operation = 'writing token sequences';
 
 export async function openSequenceWriter(folder: string, digest: string): Promise<SequenceWriter> {
-  const name = rowsFile(digest);
-  const file = path.join(folder, name);
+  const file = path.join(folder, rowsFile(digest));
   const temporary = temporaryName(file);
   const failed = (thrown: unknown): never => {
     throw storageFailed(thrown, file, operation);
   };
   await makeFolder(folder).catch(failed);
   const handle = await open(temporary, 'wx').catch(failed);
-  const sets = Object.fromEntries(splitNames.map((set) => [set, new SplitRows(name)])) as Record<SplitName, SplitRows>;
+  const sets = Object.fromEntries(splitNames.map((set) => [set, new SplitRows()])) as Record<SplitName, SplitRows>;
   let [waiting, waitingBytes, offset]: [Uint8Array[], number, number] = [[], 0, 0];
   const flush = async (): Promise<void> => {
     await writeAll(handle, Buffer.concat(waiting)).catch(failed);
@@ -53,11 +52,16 @@ export async function openSequenceWriter(folder: string, digest: string): Promis
       if (waitingBytes >= writeBufferBytes) await flush();
     },
     count: (set) => sets[set].count,
-    async finish() {
+    async finish(finalDigest = digest) {
+      const name = rowsFile(finalDigest);
       await flush();
       await handle.sync().catch(failed);
-      await putInPlace(temporary, file).catch(failed);
-      return { train: sets.train.columns(), validation: sets.validation.columns(), test: sets.test.columns() };
+      await putInPlace(temporary, path.join(folder, name)).catch(failed);
+      return {
+        train: sets.train.columns(name),
+        validation: sets.validation.columns(name),
+        test: sets.test.columns(name),
+      };
     },
     async close() {
       await handle.close();
@@ -71,9 +75,7 @@ async function writeAll(handle: FileHandle, bytes: Buffer): Promise<void> {
 }
 
 class SplitRows {
-  readonly #file: string;
   readonly #ids = new TextList();
-  readonly #paths = new TextList();
   /** Class indices, or regression targets. */
   readonly #labels: number[] = [];
   readonly #lengths = new CountList();
@@ -84,10 +86,6 @@ class SplitRows {
   /** Byte offset of the split's first sequence in the file. */
   #first = 0;
 
-  constructor(file: string) {
-    this.#file = file;
-  }
-
   get count(): number {
     return this.#ids.length;
   }
@@ -96,21 +94,22 @@ class SplitRows {
     if (regions) this.#regions.push(regions);
     if (this.count === 0) this.#first = offset;
     this.#ids.push(id);
-    this.#paths.push(this.#file);
     this.#labels.push(label);
     this.#lengths.push(bytes.length);
     const digest = createHash('sha256').update(bytes).digest();
     for (let at = 0; at < contentDigits / 2; at += 4) this.#contents.push(digest.readUInt32LE(at));
   }
 
-  columns(): SampleColumns {
+  columns(file: string): SampleColumns {
+    const paths = new TextList();
+    for (let row = 0; row < this.count; row++) paths.push(file);
     const byteLengths = Float64Array.from(this.#lengths);
     let next = this.#first;
     const contents = Buffer.alloc((this.count * contentDigits) / 2);
     for (const [i, part] of this.#contents.packed().entries()) contents.writeUInt32LE(part, 4 * i);
     return {
       ids: this.#ids.packed(),
-      paths: this.#paths.packed(),
+      paths: paths.packed(),
       labels: Float64Array.from(this.#labels),
       byteLengths,
       contents: new DigestColumn(contents, contentDigits),

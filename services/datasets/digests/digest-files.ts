@@ -69,6 +69,8 @@ export interface StampedFiles {
   readonly stamps: DigestColumn;
   /** True if the stamps come from a server and so are the same on every machine. Local modification times are not. */
   readonly isFromServer: boolean;
+  /** Maps the index of each sample that a bucket's listing shows to have copies to a key that they share. */
+  readonly copies?: ReadonlyMap<number, string>;
 }
 
 type Files = Pick<Column<string>, 'length' | 'at'>;

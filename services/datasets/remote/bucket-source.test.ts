@@ -236,7 +236,7 @@ test('class folders, box annotations and text datasets cannot be read over HTTP'
 });
 
 const names = ['cat', 'dog'].flatMap((label) => [1, 2, 3, 4, 5].map((i) => `${label}/${i}.png`));
-const filesWith = (content: string) => Object.fromEntries(names.map((name) => [name, content]));
+const filesWith = (content: string) => Object.fromEntries(names.map((name) => [name, content + name]));
 const list = ['path,label', ...names.map((name) => `${name},${name.slice(0, 3)}`)].join('\n');
 
 for (const [what, source, objectsWith] of [

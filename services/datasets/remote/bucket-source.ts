@@ -11,6 +11,7 @@ import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import type { StampedFiles } from '../digests/digest-files.ts';
 import { expandPath } from '../formats/brace-expansion.ts';
 import { isApartFromMedia } from '../formats/joins/dataset-files.ts';
+import { duplicateIndices } from '../splits/duplicates.ts';
 import { BucketFolder, type BucketOptions } from '../storage/bucket-folder.ts';
 import { mountedPath, withMount } from '../storage/mounts.ts';
 
@@ -81,5 +82,12 @@ export function stampedObjects(bucket: BucketFolder, files: Column<string>, leng
     bytes[index] = lengths[index] ?? object.bytes;
     stamps.write(object.stamp, (index++ * contentDigits) / 2, 'hex');
   }
-  return { bytes, stamps: new DigestColumn(stamps, contentDigits), isFromServer: true };
+  const column = new DigestColumn(stamps, contentDigits);
+  const copies = new Map<number, string>();
+  // The members of a tar share its ETag. Empty objects are failed uploads rather than copies.
+  for (const one of lengths.length > 0 ? [] : duplicateIndices(column)) {
+    if (bytes[one] && bucket.hasDigestStamp(files.at(one) as string))
+      copies.set(one, `${column.at(one)} ${bytes[one]}`);
+  }
+  return { bytes, stamps: column, isFromServer: true, copies };
 }

@@ -6,10 +6,13 @@ import path from 'node:path';
 import { textColumn } from '@thaw/common/data/columns.ts';
 import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import { columnsOf, type DataManifest, fileNameOf, splitNames } from '@thaw/common/data/manifest.ts';
-import type { RemoteFiles, RemoteSample } from '@thaw/common/data/remote-files.ts';
+import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { type SamplePosition, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { pMapIterable } from 'p-map';
 import { copySample } from './local-copy.ts';
+import { withFaultsAsBadSamples } from './object-faults.ts';
+import { remoteSample } from './remote-files.ts';
 
 export interface LocatedSamples {
   readonly manifest: DataManifest;
@@ -18,15 +21,23 @@ export interface LocatedSamples {
   readonly remote?: RemoteFiles | undefined;
 }
 
+interface LocalSamples extends Omit<LocatedSamples, 'remote'> {
+  /** Why a sample's object could not be downloaded; undefined if it was. Such a sample must not be opened. */
+  readonly faultOf: (position: SamplePosition) => string | undefined;
+}
+
 const concurrency = 8;
 
 /** Calls `work` with a dataset on this machine that has at least the samples at `positions`. */
 export async function withLocalSamples<T>(
   { manifest, dataRoot, remote }: LocatedSamples,
   positions: readonly SamplePosition[],
-  work: (local: Omit<LocatedSamples, 'remote'>) => Promise<T>,
+  work: (local: LocalSamples) => Promise<T>,
 ): Promise<T> {
-  if (!remote) return work({ manifest, dataRoot });
+  if (!remote) return work({ manifest, dataRoot, faultOf: () => undefined });
+  const objects = withFaultsAsBadSamples(remote, manifest);
+  const faults = new Map<string, string>();
+  const nameOf = ({ set, index }: SamplePosition): string => fileNameOf(columnsOf(manifest, set), index);
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-samples-'));
   const local = withFramesAsFiles(manifest);
   const download = async (position: SamplePosition): Promise<void> => {
@@ -34,25 +45,22 @@ export async function withLocalSamples<T>(
     await mkdir(path.dirname(file), { recursive: true });
     await (await open(file, 'a')).close();
     const handle = await open(file, 'r+');
-    await copySample(remote, remoteSample(manifest, position), handle, offset).finally(() => handle.close());
+    try {
+      await copySample(objects, remoteSample(manifest, position), handle, offset);
+    } catch (thrown) {
+      if (!(thrown instanceof BadSample)) throw thrown;
+      faults.set(nameOf(position), thrown.message);
+    } finally {
+      await handle.close();
+    }
   };
   try {
-    const files = new Map(positions.map((one) => [fileNameOf(columnsOf(manifest, one.set), one.index), one]));
+    const files = new Map(positions.map((one) => [nameOf(one), one]));
     for await (const _ of pMapIterable(files.values(), download, { concurrency }));
-    return await work({ manifest: local, dataRoot: folder });
+    return await work({ manifest: local, dataRoot: folder, faultOf: (position) => faults.get(nameOf(position)) });
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
-}
-
-export function remoteSample(manifest: Pick<DataManifest, 'sets'>, { set, index }: SamplePosition): RemoteSample {
-  const { paths, stamps, offsets, byteLengths } = columnsOf(manifest, set);
-  return {
-    path: paths.at(index) as string,
-    stamp: stamps?.at(index),
-    offset: offsets?.[index],
-    bytes: byteLengths[index],
-  };
 }
 
 /** A folder of frames is downloaded as the video that it represents. */

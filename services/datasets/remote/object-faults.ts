@@ -3,9 +3,10 @@
 
 import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
-import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
+import type { RemoteFiles, RemoteSample } from '@thaw/common/data/remote-files.ts';
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { remoteSample } from './local-samples.ts';
+import { remoteSample } from './remote-files.ts';
 
 /** Whether a sample's read error concerns only its object, which is archived, deleted, replaced or denied. */
 export type IsObjectFault = (thrown: unknown) => Promise<boolean>;
@@ -18,8 +19,33 @@ export function objectFaultCheck(
   remote: Pick<RemoteFiles, 'read'>,
   manifest: Pick<DataManifest, 'sets'>,
 ): IsObjectFault {
+  const sampleAt = (index: number): RemoteSample => remoteSample(manifest, { set: 'train', index });
+  return faultCheckAmong(remote, manifest.sets.train.ids.length, sampleAt);
+}
+
+/** Returns a reader that throws BadSample for the fault of one object, as a decoder does for a corrupt file. */
+export function withFaultsAsBadSamples(
+  remote: Pick<RemoteFiles, 'read'>,
+  manifest: Pick<DataManifest, 'sets'>,
+): Pick<RemoteFiles, 'read'> {
+  const isObjectFault = objectFaultCheck(remote, manifest);
+  return {
+    read: (sample, options) =>
+      remote.read(sample, options).catch(async (cause: Error) => {
+        if (!(await isObjectFault(cause))) throw cause;
+        throw new BadSample(cause.message.replace(/^a sample: .*? cannot be read: /, ''), { cause });
+      }),
+  };
+}
+
+/** Like objectFaultCheck(), for a dataset that has no manifest yet. */
+export function faultCheckAmong(
+  remote: Pick<RemoteFiles, 'read'>,
+  samples: number,
+  sampleAt: (index: number) => RemoteSample,
+): IsObjectFault {
   const isReadable = (index: number): Promise<boolean> => {
-    const sample = remoteSample(manifest, { set: 'train', index });
+    const sample = sampleAt(index);
     // A web server, whose files have no listed size, may not support range requests.
     const isRanged = Boolean(sample.bytes) && !isFrameFolder(sample.path);
     return remote.read(isRanged ? { ...sample, offset: sample.offset ?? 0, bytes: 1 } : sample).then(
@@ -28,7 +54,6 @@ export function objectFaultCheck(
     );
   };
   const areMostReadable = async (): Promise<boolean> => {
-    const samples = manifest.sets.train.ids.length;
     const count = Math.min(witnessesMax, samples);
     const witnesses = Array.from({ length: count }, (_, i) => isReadable(Math.floor(((i + 0.5) * samples) / count)));
     return (await Promise.all(witnesses)).filter(Boolean).length > count / 2;
@@ -49,6 +74,6 @@ export function objectFaultCheck(
   };
 }
 
-function isRefusal(thrown: unknown): boolean {
+export function isRefusal(thrown: unknown): thrown is ThawError {
   return thrown instanceof ThawError && (thrown.code === 'SourceNotFound' || thrown.code === 'DataInvalid');
 }

@@ -2,8 +2,9 @@
 
 import { requireStamp } from '@thaw/common/data/etag-stamp.ts';
 import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
-import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
-import { sampleBytesMax, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
+import type { RemoteFiles, RemoteSample } from '@thaw/common/data/remote-files.ts';
+import { type SamplePosition, sampleBytesMax, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import { remainderOf } from '@thaw/common/network/stream-range.ts';
 import { readRemote, streamRemote } from '@thaw/fetching/read-remote.ts';
 import type { BucketRoot, RemoteRoot } from '@thaw/fetching/remote-root.ts';
@@ -36,6 +37,16 @@ export function filesOf(root: RemoteRoot | BucketRoot, hasEtags: boolean): Remot
       const { server, url } = root.fileAt(path);
       return (await server.readable(url, signedUrlSeconds)).href;
     },
+  };
+}
+
+export function remoteSample(manifest: Pick<DataManifest, 'sets'>, { set, index }: SamplePosition): RemoteSample {
+  const { paths, stamps, offsets, byteLengths } = columnsOf(manifest, set);
+  return {
+    path: paths.at(index) as string,
+    stamp: stamps?.at(index),
+    offset: offsets?.[index],
+    bytes: byteLengths[index],
   };
 }
 

@@ -1,17 +1,23 @@
 // The storage of a folder in a bucket. Its objects are listed once, so that lookups need no request. Folders are inferred
-// from the objects' keys.
+// from the objects' keys. As with `aws s3 sync`, the keys a//b and a/./b are the file a/b.
 
+import path from 'node:path';
 import { TextList } from '@thaw/common/data/columns.ts';
-import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
+import { bareEtag, etagStamp } from '@thaw/common/data/etag-stamp.ts';
 import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
+import type { RemoteSample } from '@thaw/common/data/remote-files.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import { listFolder } from '@thaw/fetching/list-folder.ts';
+import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import { pMapIterable } from 'p-map';
 import { framesOf } from '../remote/frame-objects.ts';
 import { withHeaderCopy } from '../remote/local-copy.ts';
+import { faultCheckAmong, type IsObjectFault } from '../remote/object-faults.ts';
 import { filesOf } from '../remote/remote-files.ts';
 import { mountedPath } from './mounts.ts';
 import { type ObjectFacts, ObjectFolder } from './object-tree.ts';
@@ -28,12 +34,20 @@ const fileBytesMax = 2 ** 30;
 /** Readers open a table several times, so whole files are cached up to this total. */
 const cachedBytesMax = 2 ** 28;
 const concurrentFolders = 16;
+/** An MD5 digest, or that of a multipart upload. Gateways to file systems send zeros, or a time and a size. */
+const digestEtag = /^(?!0{32})[0-9a-f]{32}(-\d+)?$/i;
 
 export class BucketFolder implements Storage {
   readonly isRemote = true;
   /** The path at which the folder is mounted. */
   readonly location: string;
   readonly root: BucketRoot;
+  /** Maps each object of an archive's storage class, and its folder with a trailing slash, to the object's location. */
+  readonly inArchive = new Map<string, string>();
+  /** The keys that differ from the paths of their files or folders, by path, and the reverse. */
+  readonly #keys = new Map<string, string>();
+  readonly #paths = new Map<string, string>();
+  #isVideoFault: Promise<IsObjectFault> | undefined;
   readonly #options: BucketOptions;
   #tree = new ObjectFolder();
   /** The folders that are listed without their subfolders; null once the whole tree is listed. */
@@ -60,25 +74,64 @@ export class BucketFolder implements Storage {
     const wanted = new Set<string>();
     for (const file of files()) {
       const key = file.startsWith(`${this.location}/`) ? file.slice(this.location.length + 1) : null;
-      if (key !== null) wanted.add(key.slice(0, key.lastIndexOf('/') + 1));
+      if (key !== null) wanted.add(folderOf(key));
     }
     const list = (folder: string) => this.#list(this.#tree, folder, { isFlat: true }).then(() => folder);
     const unlisted = [...wanted].filter((folder) => !listed.has(folder));
     for await (const folder of pMapIterable(unlisted, list, { concurrency: concurrentFolders })) listed.add(folder);
   }
 
-  #list(tree: ObjectFolder, folder: string, how: { isFlat: boolean; objectsMax?: number }): Promise<boolean> {
+  async #list(tree: ObjectFolder, folder: string, how: { isFlat: boolean; objectsMax?: number }): Promise<boolean> {
     const { field, onListed } = this.#options;
-    return listFolder(this.root, folder, { ...how, field }, ({ objects, folders }) => {
-      for (const object of objects) tree.add(object);
-      for (const one of folders) tree.make(one.slice(0, -1));
+    const add = (object: ListedObject): void => {
+      tree.add(object);
+      if (!object.isInArchive) return;
+      const location = `${this.location}/${object.path}`;
+      this.inArchive.set(location, location);
+      if (/\.(jpe?g|png)$/i.test(location)) this.inArchive.set(folderOf(location), location);
+    };
+    const irregular: ListedObject[] = [];
+    const isWhole = await listFolder(this.root, folder, { ...how, field }, ({ objects, folders }) => {
+      for (const object of objects) {
+        if (normalized(object.path) === object.path) add(object);
+        else irregular.push(object);
+      }
+      for (const one of folders.map(normalized)) if (one !== '') tree.make(one.slice(0, -1));
       onListed?.(objects.length);
     });
+    if (isWhole) for (const object of this.#renamed(tree, irregular)) add(object);
+    return isWhole;
+  }
+
+  /** Gives objects their normalized paths. If a path is taken, the file's name gets a leading underscore. */
+  #renamed(tree: ObjectFolder, objects: readonly ListedObject[]): ListedObject[] {
+    return objects
+      .toSorted((a, b) => compareNames(a.path, b.path))
+      .map((object) => {
+        let file = normalized(object.path);
+        while (this.#keys.has(file) || tree.fileAt(file)) file = `${folderOf(file)}_${path.basename(file)}`;
+        this.#keys.set(file, object.path).set(folderOf(file), folderOf(object.path));
+        this.#paths.set(object.path, file).set(folderOf(object.path), folderOf(file));
+        return { ...object, path: file };
+      });
   }
 
   /** The path below the root. */
   keyOf(location: string): string {
-    return location.slice(this.location.length + 1).replace(/\/$/, '');
+    const key = location.slice(this.location.length + 1);
+    return (this.#paths.get(key) ?? key).replace(/\/$/, '');
+  }
+
+  /** The path below the root under which the server has a file or a folder of frames. */
+  objectPath(location: string): string {
+    const file = location.slice(this.location.length + 1);
+    return this.#keys.get(file) ?? file;
+  }
+
+  /** Whether samples with this one's stamp and size have its content. */
+  hasDigestStamp(location: string): boolean {
+    const names = isFrameFolder(location) ? (this.entriesOf(location) ?? []).map(({ name }) => name) : [''];
+    return names.every((name) => digestEtag.test(bareEtag(this.#tree.fileAt(this.keyOf(location + name))?.etag ?? '')));
   }
 
   /** The size and stamp of a sample's object or folder of frames; undefined if it does not exist. */
@@ -121,7 +174,7 @@ export class BucketFolder implements Storage {
 
   async stat(file: string) {
     const { bytes, etag } = this.#objectAt(file);
-    return { bytes, stamp: [this.root.fileAt(this.keyOf(file)).shown, bytes, etag].join(' ') };
+    return { bytes, stamp: [this.root.fileAt(this.objectPath(file)).shown, bytes, etag].join(' ') };
   }
 
   async read(file: string): Promise<Buffer> {
@@ -129,7 +182,7 @@ export class BucketFolder implements Storage {
     const known = this.#contents.get(file);
     if (known) return known;
     const { field, fetching } = this.#options;
-    const remote = this.root.fileAt(this.keyOf(file));
+    const remote = this.root.fileAt(this.objectPath(file));
     fetching?.(remote.shown);
     const content = readRemote(remote, field, { bytesMax: fileBytesMax, fetching }).then((read) => read.bytes);
     this.#cachedBytes += bytes;
@@ -139,20 +192,36 @@ export class BucketFolder implements Storage {
 
   async withRanges<T>(file: string, work: (read: RangeReader) => Promise<T>): Promise<T> {
     const object = this.#objectAt(file);
-    const remote = this.root.fileAt(this.keyOf(file));
+    const remote = this.root.fileAt(this.objectPath(file));
     return work(async (offset, length) => {
       const bytes = Math.min(length, object.bytes - offset);
       if (bytes <= 0) return Buffer.alloc(0);
       const read = await readRemote(remote, this.#options.field, { bytesMax: bytes, part: { offset, bytes } });
-      if ((read.etag ?? '') === object.etag) return read.bytes;
+      if (bareEtag(read.etag ?? '') === bareEtag(object.etag)) return read.bytes;
       throw new ThawError('DataInvalid', `${remote.shown} changed while it was being read`);
     });
   }
 
   async withVideoHeader<T>(video: string, work: (file: string) => Promise<T>): Promise<T> {
-    const sample = this.sampleAt(video);
-    if (!sample) throw missing(video);
-    return withHeaderCopy(filesOf(this.root, true), { ...sample, path: video.slice(this.location.length + 1) }, work);
+    if (!this.sampleAt(video)) throw missing(video);
+    try {
+      return await withHeaderCopy(filesOf(this.root, true), this.#remoteSample(video), work);
+    } catch (thrown) {
+      this.#isVideoFault ??= this.#videoFaultCheck();
+      throw (await (await this.#isVideoFault)(thrown)) ? missing(video) : thrown;
+    }
+  }
+
+  async #videoFaultCheck(): Promise<IsObjectFault> {
+    const files = [...(await this.walk(this.location)).files];
+    const videos = files.filter((file) => clipModality.extensions.has(path.extname(file).toLowerCase()));
+    const others = videos.length > 0 ? videos : files;
+    const sampleAt = (index: number) => this.#remoteSample(`${this.location}/${others[index]}`);
+    return faultCheckAmong(filesOf(this.root, true), others.length, sampleAt);
+  }
+
+  #remoteSample(location: string): RemoteSample {
+    return { ...this.sampleAt(location), path: this.objectPath(location) };
   }
 
   #objectAt(file: string): ObjectFacts {
@@ -160,6 +229,15 @@ export class BucketFolder implements Storage {
     if (!object) throw missing(file);
     return object;
   }
+}
+
+function folderOf(file: string): string {
+  return file.slice(0, file.lastIndexOf('/') + 1);
+}
+
+/** Removes empty and "." folders from a key. */
+function normalized(key: string): string {
+  return key.replace(/(^|\/)(\.?\/)+/g, '$1');
 }
 
 function missing(file: string): NodeJS.ErrnoException {

@@ -12,7 +12,7 @@ const mounts = new Set<{ readonly root: string; readonly storage: Storage }>();
 
 /** The path of an s3:// address. */
 export function mountedPath(address: string): string {
-  return mountPoint + address.slice('s3://'.length).replace(/\/+$/, '');
+  return mountPoint + address.slice('s3://'.length).replace(/\/+/g, '/').replace(/\/$/, '');
 }
 
 /** Runs `work` with `storage` at the path `root`. Its errors name addresses instead of paths. */
