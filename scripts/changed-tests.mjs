@@ -6,8 +6,10 @@ import { repositoryRoot } from '../services/setup/locations.mjs';
 
 /** A test that imports this file starts complete runs, so every change affects it. */
 const startsRuns = 'test/support/thaw-process.ts';
-/** A test that imports the file (key) starts a process whose sources are in the folder (value). */
-const starts = { 'services/trainer/inference/inference-process.ts': 'services/trainer/' };
+/** A test that imports the file (key) starts a process whose sources are in the folders (value). */
+const starts = {
+  'services/inference/process/inference-process.ts': ['services/trainer/', 'services/inference/process/'],
+};
 
 /**
  * Files that differ between a commit and the working tree.
@@ -40,7 +42,7 @@ export function affectedTests(changed, tests, { outputs }) {
 
 function isAffected(sources, changed) {
   if ([...sources].some((source) => changed.has(source))) return true;
-  const folders = Object.keys(starts).flatMap((file) => (sources.has(file) ? [starts[file]] : []));
+  const folders = Object.keys(starts).flatMap((file) => (sources.has(file) ? starts[file] : []));
   return [...changed].some((file) => folders.some((folder) => file.startsWith(folder) && !file.endsWith('.test.ts')));
 }
 

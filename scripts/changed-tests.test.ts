@@ -31,7 +31,7 @@ test('a source change selects the fast tests that import the changed file, direc
 
 test('a change to trainer code selects the tests that spawn a trainer process', () => {
   const outputs = {
-    'asks.mjs': output('asks.test.ts', ['asks.test.ts', 'services/trainer/inference/inference-process.ts']),
+    'asks.mjs': output('asks.test.ts', ['asks.test.ts', 'services/inference/process/inference-process.ts']),
     'other.mjs': output('other.test.ts', ['other.test.ts']),
   };
   const reach = (changed: string): number =>

@@ -2,13 +2,13 @@
 // same values, and runs the trained model on them. Cached features are reused.
 
 import path from 'node:path';
-import { openTrainedModel } from '@thaw/cli/inference/open-trained-model.ts';
-import { timeContext } from '@thaw/cli/inference/time-context.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import type { PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
+import { timeContext } from '@thaw/inference/prediction/time-context.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
 import { predictWindows } from '@thaw/trainer/engine/sliding-windows.ts';

@@ -6,8 +6,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import { createContext, Script } from 'node:vm';
-import { npySidecars, npyWriter, openNpy } from '@thaw/cli/embeddings/npy-embeddings.ts';
-import { about } from '@thaw/cli/embeddings/testing/stored-embeddings.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import { encodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
@@ -19,6 +17,8 @@ import { LabelMistakes } from '@thaw/datasets/formats/annotations/label-mistakes
 import { parsePythonLiteral } from '@thaw/datasets/formats/shared/python-literal.ts';
 import { readRows } from '@thaw/datasets/formats/tables/csv-rows.ts';
 import { readTarSamples } from '@thaw/datasets/formats/tars/tar-samples.ts';
+import { npySidecars, npyWriter, openNpy } from '@thaw/inference/embeddings/npy-embeddings.ts';
+import { about } from '@thaw/inference/embeddings/testing/stored-embeddings.ts';
 import { withFeatures } from '@thaw/models/onnx/reading/features.ts';
 import { imageInput } from '@thaw/models/onnx/reading/image-input.ts';
 import { decodeModel, modelMessage } from '@thaw/models/onnx/reading/onnx-model.ts';

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
+import { servingObjects } from '@thaw/cli/cluster/serving-objects.ts';
 import { parse } from 'yaml';
-import { servingObjects } from '../../services/cli/serving/serving-objects.ts';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
 
 const read = (name: string): Promise<string> => readFile(path.join(repositoryRoot, name), 'utf8');

@@ -1,10 +1,10 @@
 // The metrics that Thaw's processes serve.
 
-import { servingMetrics } from '@thaw/cli/serving/serving-metrics.ts';
 import { coordinatorMetrics } from '@thaw/coordinator/metrics/coordinator-metrics.ts';
 import { progressMetrics } from '@thaw/coordinator/metrics/progress-metrics.ts';
 import { blobMetrics, callMetrics, sampleMetrics } from '@thaw/coordinator/metrics/traffic-metrics.ts';
 import type { Coordinator } from '@thaw/coordinator/runtime/coordinator.ts';
+import { servingMetrics } from '@thaw/inference/serving/serving-metrics.ts';
 import { type MetricSources, operatorMetrics } from '@thaw/operator/metrics.ts';
 import type { ProgressBoard } from '@thaw/trainer/comms/progress-board.ts';
 import type { ResourceLedger } from '@thaw/trainer/comms/resource-ledger.ts';

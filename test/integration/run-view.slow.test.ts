@@ -5,13 +5,13 @@ import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { plainText, wrapText } from '@thaw/cli/view/display-width.ts';
 import { foldUpdate } from '@thaw/cli/view/fold-update.ts';
 import { historyLines } from '@thaw/cli/view/history.ts';
-import { paint } from '@thaw/cli/view/styled-line.ts';
 import { simulateRun } from '@thaw/cli/view/testing/simulated-run.ts';
 import { TerminalScreen } from '@thaw/cli/view/testing/terminal-screen.ts';
 import { initialViewState } from '@thaw/cli/view/view-state.ts';
+import { plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
+import { paint } from '@thaw/common/terminal/styled-line.ts';
 
 const hasScript = spawnSync('script', ['--version']).status === 0;
 const skip = hasScript || process.env.CI ? false : 'script is missing: install bsdutils';

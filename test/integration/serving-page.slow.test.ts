@@ -3,14 +3,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chatEndpoints } from '@thaw/cli/serving/chat/chat-endpoints.ts';
-import { generateRoute } from '@thaw/cli/serving/generate-route.ts';
-import type { GenerationQueue } from '@thaw/cli/serving/generation-queue.ts';
-import { type Route, startModelServer } from '@thaw/cli/serving/model-server.ts';
-import { predictRoute } from '@thaw/cli/serving/predict-route.ts';
-import type { PredictionQueue } from '@thaw/cli/serving/prediction-queue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
+import { chatEndpoints } from '@thaw/inference/serving/chat/chat-endpoints.ts';
+import { generateRoute } from '@thaw/inference/serving/generate-route.ts';
+import type { GenerationQueue } from '@thaw/inference/serving/generation-queue.ts';
+import { type Route, startModelServer } from '@thaw/inference/serving/model-server.ts';
+import { predictRoute } from '@thaw/inference/serving/predict-route.ts';
+import type { PredictionQueue } from '@thaw/inference/serving/prediction-queue.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
 
 const browser = chromiumFile();

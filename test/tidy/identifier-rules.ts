@@ -26,7 +26,7 @@ const answers = [/\banswer(?:s|ed)?\b/, 'output, prediction or reply'] as const;
 const aboutAnswers = [
   /question|answer|chat|conversation|text-generation|export-check|countries/,
   /common\/(?:labels\/|modalities\/(?:texts\/|modality))|datasets\/guessing\/|formats\/(?:formats|tables\/missing)/,
-  /trainer\/inference\/|commands\/generate|page\/thumbnails|tokenizer-files/,
+  /inference\/process\/|commands\/generate|page\/thumbnails|tokenizer-files/,
 ];
 
 /** Names in released output, stored files and other programs' formats, each with the only files that may use it. */

@@ -51,6 +51,7 @@ const packageFolders: Readonly<Record<string, string>> = {
   '@thaw/models': 'services/models',
   '@thaw/datasets': 'services/datasets',
   '@thaw/plan': 'services/plan',
+  '@thaw/inference': 'services/inference',
   '@thaw/pages': 'services/pages',
   '@thaw/coordinator': 'services/coordinator',
   '@thaw/trainer': 'services/trainer',

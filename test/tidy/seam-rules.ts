@@ -53,6 +53,10 @@ const packagesBelow: Readonly<Record<string, readonly string[]>> = {
     ...['services/plan', 'services/pages'],
   ],
   'services/trainer': ['proto', 'services/setup', 'services/common'],
+  'services/inference': [
+    ...['proto', 'services/setup', 'services/common', 'services/fetching', 'services/models', 'services/datasets'],
+    ...['services/plan', 'services/pages', 'services/coordinator', 'services/trainer'],
+  ],
   'services/operator': ['proto', 'services/setup', 'services/common'],
   'services/api': ['services/common', 'services/coordinator'],
 };
@@ -131,10 +135,10 @@ export function environmentReaders(sources: readonly Source[]): string[] {
 /** User-supplied file and class names must be sanitized before they reach a terminal, which write-text.ts does. */
 export function rawOutput(sources: readonly Source[]): string[] {
   const bound = sources.filter(
-    ({ name }) => name.startsWith('services/cli/') && !name.startsWith('services/cli/view/'),
+    ({ name }) => /^services\/(cli|inference|common\/command)\//.test(name) && !name.startsWith('services/cli/view/'),
   );
   return bound
-    .filter(({ name }) => !isTest(name) && !drawsItself.has(name))
+    .filter(({ name }) => !isTest(name))
     .flatMap((source) => {
       const problems: string[] = [];
       visit(source.tree, (node) => {
@@ -145,8 +149,6 @@ export function rawOutput(sources: readonly Source[]): string[] {
       return problems;
     });
 }
-
-const drawsItself = new Set(['services/cli/inference/progress-line.ts']);
 
 /** The entry points of npm scripts, launchers and users. */
 const program =

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
-import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
+import type { Inference } from '@thaw/inference/process/inference-process.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { runChat } from './run-chat.ts';
 

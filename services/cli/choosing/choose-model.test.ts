@@ -8,7 +8,7 @@ import { readManifest } from '@thaw/common/data/manifest-file.ts';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { guessJob } from '@thaw/datasets/guessing/guess-job.ts';
-import type { FeatureSubject } from '@thaw/trainer/inference/messages.ts';
+import type { FeatureSubject } from '@thaw/inference/process/messages.ts';
 import { writeClipModel, writeImageModel } from '../../../test/support/fixtures/clip-models.ts';
 import { smallVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';

@@ -1,6 +1,8 @@
 // The model trial of object detection. A pretrained detector is far better on objects that it can already
 // locate, and far worse than a new head on others, so it is tried on a few training images.
 
+import { downloadReporter } from '@thaw/common/command/download-progress.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { sampleFile } from '@thaw/common/data/sample-file.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
@@ -16,12 +18,10 @@ import { type Query, queriesOf } from '@thaw/common/objectives/object-detection/
 import { plural } from '@thaw/common/text/number-text.ts';
 import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
 import { indexDataset } from '@thaw/datasets/index-dataset.ts';
+import { prepareDevice } from '@thaw/inference/model/device-choice.ts';
+import { withInference } from '@thaw/inference/process/inference-process.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
-import { withInference } from '@thaw/trainer/inference/inference-process.ts';
-import { prepareDevice } from '../inference/device-choice.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
-import { downloadReporter } from '../view/download-progress.ts';
-import type { World } from '../world.ts';
 import type { ModelTrial, NewJob, TrialResult } from './model-trial.ts';
 
 /** The number of images that the detector is tried on, and the minimum for a meaningful result. */

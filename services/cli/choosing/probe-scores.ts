@@ -19,7 +19,7 @@ import {
 } from '@thaw/common/probes/probe-score.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { labelRulesOf } from '@thaw/common/tasks.ts';
-import type { ImagePoint } from '@thaw/trainer/inference/messages.ts';
+import type { ImagePoint } from '@thaw/inference/process/messages.ts';
 import type { ExtractedSample } from '../comparing/extract-features.ts';
 
 export interface Probe {

@@ -1,20 +1,20 @@
 // Compares two frozen backbones by a cross-validated linear probe on a few samples. The features go through the job's own
 // feature cache, so training reuses those of the chosen backbone.
 
+import { ensureEngine } from '@thaw/common/command/ensure-components.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { isWithin, parseJobFile } from '@thaw/common/job/parse.ts';
 import { setField } from '@thaw/common/job/set-fields.ts';
 import type { StatedSampling } from '@thaw/common/modalities/clips/settings.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
+import { progressLine } from '@thaw/common/terminal/progress-line.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { prepareFile } from '../commands/prepare-file.ts';
 import { foldsOfJob } from '../comparing/compare-models.ts';
 import { extractFeatures } from '../comparing/extract-features.ts';
-import { progressLine } from '../inference/progress-line.ts';
-import { ensureEngine } from '../processes/ensure-components.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 import type { ModelTrial, NewJob, TrialResult } from './model-trial.ts';
 import { probeOf } from './probe-scores.ts';
 

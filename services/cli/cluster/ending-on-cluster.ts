@@ -4,6 +4,7 @@
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { labels, resultFolder, workspaceFolder } from '@thaw/common/cluster/names.ts';
 import { claimOf } from '@thaw/common/cluster/result-location.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { Report } from '@thaw/common/results/report.ts';
@@ -13,7 +14,6 @@ import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { refused } from '../commands/run-ending.ts';
 import { withCommandName } from '../error-text.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
-import type { World } from '../world.ts';
 import { type ObjectRef, terminalCondition } from './cluster-job.ts';
 import { coordinatorPod, type FollowedJob } from './follow-on-cluster.ts';
 import { jobFacts, outputLocation } from './job-facts.ts';

@@ -5,6 +5,7 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isRunning } from '@thaw/common/system/running-process.ts';
 import { type GrpcServer, startViewServer } from '@thaw/coordinator/adapters/grpc-server.ts';
@@ -20,7 +21,6 @@ import { scriptedCluster } from '../testing/scripted-kubectl.ts';
 import { scriptedPrograms } from '../testing/scripted-processes.ts';
 import type { RunView } from '../view/run-view.ts';
 import { simulateRun } from '../view/testing/simulated-run.ts';
-import type { World } from '../world.ts';
 import { trainOnCluster } from './run-on-cluster.ts';
 import { aFakeCluster, fakeCluster } from './testing/fake-cluster.ts';
 

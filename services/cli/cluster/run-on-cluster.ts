@@ -4,14 +4,14 @@
 import path from 'node:path';
 import { type FineTuneJob, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
 import { fileSources } from '@thaw/common/cluster/job-sources.ts';
+import { type FieldOptions, fieldOverrides, readJobText } from '@thaw/common/command/options.ts';
+import { type Stopping, watchSignals } from '@thaw/common/command/signals.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
-import { type FieldOptions, fieldOverrides, readJobText } from '../arguments/options.ts';
 import { refused } from '../commands/run-ending.ts';
 import { withCommandName } from '../error-text.ts';
-import { type Stopping, watchSignals } from '../processes/signals.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
-import type { World } from '../world.ts';
 import { type ApplyOptions, applyJob } from './apply-job.ts';
 import { nameInFile, type ObjectRef } from './cluster-job.ts';
 import { detachedEnding, endingOnCluster } from './ending-on-cluster.ts';

@@ -4,12 +4,12 @@
 import path from 'node:path';
 import { certificateFiles } from '@thaw/common/certificates/read-certificates.ts';
 import { roles } from '@thaw/common/certificates/role.ts';
+import { positiveInteger } from '@thaw/common/command/options.ts';
+import { shownPath, typedPath } from '@thaw/common/command/paths.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { Command, InvalidArgumentError } from 'commander';
-import { positiveInteger } from '../arguments/options.ts';
-import { shownPath, typedPath } from '../arguments/paths.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 interface CertsOptions {
   readonly job?: string;

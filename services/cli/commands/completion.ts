@@ -1,9 +1,9 @@
 // The command `thaw completion SHELL`, which prints a shell completion script. The script is generated from the
 // registered commands and options, so it is always complete.
 
+import type { World } from '@thaw/common/command/world.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { Argument, Command, Help } from 'commander';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 /** The subcommands and options that may follow a command. */
 interface Completions {

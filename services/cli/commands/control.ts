@@ -1,15 +1,15 @@
 // The commands `thaw scale`, `suspend`, `resume` and `cancel`, which wait until the request has taken effect. A stopped
 // run has no coordinator, so it is resumed with `thaw run --resume` instead.
 
+import { positiveInteger } from '@thaw/common/command/options.ts';
+import type { World } from '@thaw/common/command/world.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
-import { positiveInteger } from '../arguments/options.ts';
 import { addClusterOptions, type ClusterOptions, type OptionScopes } from '../cluster/cluster-options.ts';
 import { openRunHandle } from '../job-control/find-run.ts';
 import { defaultCancelReason, type ResumePoint, type RunHandle, type ScaleOutcome } from '../job-control/run-handle.ts';
 import { jobArgument } from '../job-control/running-job.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 interface ControlOptions extends ClusterOptions {
   readonly json: boolean;

@@ -2,12 +2,18 @@
 
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { downloadReporter } from '@thaw/common/command/download-progress.ts';
+import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '@thaw/common/command/options.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { labelRulesOf, modalityOf, nounOf } from '@thaw/common/tasks.ts';
+import { plainText } from '@thaw/common/terminal/display-width.ts';
+import { progressLine } from '@thaw/common/terminal/progress-line.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { csvText } from '@thaw/common/text/csv-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type CheckedData, checkData, type FoundSample } from '@thaw/datasets/check-data.ts';
@@ -15,14 +21,8 @@ import { maxBadSamplesSetting } from '@thaw/datasets/formats/tables/missing.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
 import { Command } from 'commander';
-import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '../arguments/options.ts';
 import { readAsTraining } from '../checking/read-as-training.ts';
-import { progressLine } from '../inference/progress-line.ts';
-import { plainText } from '../view/display-width.ts';
-import { downloadReporter } from '../view/download-progress.ts';
 import { readingText } from '../view/reading-text.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 import { jobFileFor } from './job-to-run.ts';
 import { prepareFile } from './prepare-file.ts';
 
@@ -109,7 +109,7 @@ const standInSize = 32;
 
 /** Writes an HTML page of preprocessed samples. Also opens the model, which determines the preprocessing. */
 async function writePreview(world: World, { job, set }: JobArguments, file: string): Promise<void> {
-  const { previewPage } = await import('../inference/preview-page.ts');
+  const { previewPage } = await import('../checking/preview-page.ts');
   const prepared = await prepareFile(world, job, { set });
   await writeFile(file, await previewPage(prepared));
   writeText(world.stderr, `wrote a preview of the preprocessed samples to ${file}\n`);

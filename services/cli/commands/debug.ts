@@ -4,15 +4,15 @@
 import { createWriteStream } from 'node:fs';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { shownPath } from '@thaw/common/command/paths.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
 import yazl from 'yazl';
-import { shownPath } from '../arguments/paths.ts';
 import { bundleContents } from '../debug/bundle-contents.ts';
 import { findRun } from '../job-control/running-job.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 /** Maximum length of the job name in the archive's file name. File systems allow 255 bytes. */
 const nameCharactersMax = 200;

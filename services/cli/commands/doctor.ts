@@ -2,7 +2,9 @@
 // it is missing. It changes nothing, and exits with status 1 if a required component is missing. With --gpu it runs the
 // GPU self-test instead.
 
+import type { World } from '@thaw/common/command/world.ts';
 import { installedImage } from '@thaw/common/environment/installed-image.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
 import { isCheckout } from '../../setup/locations.mjs';
@@ -21,8 +23,6 @@ import { checkCacheFolder, checkCpu, checkMemory, checkWorkingFolder } from '../
 import { checkS3 } from '../doctor/s3-check.ts';
 import { chooseGpus } from '../doctor/self-test/choose-gpus.ts';
 import { reportName, selfTest } from '../doctor/self-test/self-test.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 export function doctorCommand(world: World): Command {
   return new Command('doctor')

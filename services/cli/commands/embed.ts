@@ -1,13 +1,13 @@
 // The command `thaw embed MODEL INPUT… --out FILE`, which writes an embedding for each sample in a format that NumPy
 // and vector databases read. Similar samples have embeddings with high cosine similarity.
 
+import { positiveInteger, setOption } from '@thaw/common/command/options.ts';
+import type { World } from '@thaw/common/command/world.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
+import type { EmbedOptions } from '@thaw/inference/embeddings/embed-samples.ts';
+import { inferenceGpusOption } from '@thaw/inference/model/device-choice.ts';
+import { engineOption } from '@thaw/inference/model/engine-choice.ts';
 import { Command } from 'commander';
-import { positiveInteger, setOption } from '../arguments/options.ts';
-import type { EmbedOptions } from '../embeddings/embed-samples.ts';
-import { inferenceGpusOption } from '../inference/device-choice.ts';
-import { engineOption } from '../inference/engine-choice.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 export function embedCommand(world: World): Command {
   const set = setOption();
@@ -26,8 +26,8 @@ export function embedCommand(world: World): Command {
     .addOption(engineOption())
     .addOption(inferenceGpusOption())
     .action(async (model: string, names: string[], options: EmbedOptions) => {
-      const { withScratch } = await import('../embeddings/named-samples.ts');
-      const { embedSamples } = await import('../embeddings/embed-samples.ts');
+      const { withScratch } = await import('@thaw/inference/embeddings/named-samples.ts');
+      const { embedSamples } = await import('@thaw/inference/embeddings/embed-samples.ts');
       if (await withScratch(world, (work) => embedSamples(work, model, names, options))) return;
       writeText(world.stderr, '\nstopped; run the same command to resume from the embeddings computed so far\n');
     });

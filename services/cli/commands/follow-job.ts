@@ -5,6 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Metadata } from '@grpc/grpc-js';
+import type { Stopping } from '@thaw/common/command/signals.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { isTerminalPhase, type JobEnd } from '@thaw/common/results/phase.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
@@ -16,7 +17,6 @@ import { watchJob } from '../job-control/watch-job.ts';
 import { createAutoscaler } from '../processes/autoscaler.ts';
 import { processLostError } from '../processes/child.ts';
 import type { LocalRun, LostProcess } from '../processes/local-run.ts';
-import type { Stopping } from '../processes/signals.ts';
 import { superviseProcess } from '../processes/supervise-process.ts';
 import { superviseTrainers, type TrainersOptions } from '../processes/trainers.ts';
 import type { RunView } from '../view/run-view.ts';

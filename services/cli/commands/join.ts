@@ -7,6 +7,11 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { readCertificates } from '@thaw/common/certificates/read-certificates.ts';
+import { ensureComponents } from '@thaw/common/command/ensure-components.ts';
+import { connectAddress } from '@thaw/common/command/options.ts';
+import { type Stopping, watchSignals } from '@thaw/common/command/signals.ts';
+import { availableGpu } from '@thaw/common/command/trainer-gpus.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { hostOf, isLoopback } from '@thaw/common/environment/address.ts';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -15,22 +20,17 @@ import { brokerFallbackText } from '@thaw/common/results/event-text.ts';
 import { isTerminalPhase } from '@thaw/common/results/phase.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { type ClientAccess, connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { Command } from 'commander';
-import { connectAddress } from '../arguments/options.ts';
 import { callCoordinator } from '../job-control/running-job.ts';
 import { watchJob } from '../job-control/watch-job.ts';
 import { type Child, processLostError, startChild } from '../processes/child.ts';
-import { ensureComponents } from '../processes/ensure-components.ts';
 import { reportedExitReason } from '../processes/exit-reason.ts';
 import { withLargePages } from '../processes/large-pages.ts';
-import { type Stopping, watchSignals } from '../processes/signals.ts';
 import { type Started, superviseProcess } from '../processes/supervise-process.ts';
-import { availableGpu } from '../processes/trainer-gpus.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 interface JoinOptions {
   /** File with the run's token. */

@@ -1,12 +1,12 @@
 // The command `thaw logs JOB`, which prints the logs of all processes of a run, merged by timestamp.
 
+import type { World } from '@thaw/common/command/world.ts';
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
 import { openRunHandle } from '../job-control/find-run.ts';
 import type { LogSelection } from '../job-control/run-handle.ts';
 import { jobArgument } from '../job-control/running-job.ts';
 import { logPrinter } from '../logs/print-logs.ts';
-import type { World } from '../world.ts';
 
 interface LogsOptions extends ClusterOptions, LogSelection {
   readonly json: boolean;

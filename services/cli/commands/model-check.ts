@@ -2,22 +2,22 @@
 // outputs with Thaw's. Other commands run the same check after they write an export.
 
 import path from 'node:path';
+import { positiveInteger } from '@thaw/common/command/options.ts';
+import { typedPath } from '@thaw/common/command/paths.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { questionsMax } from '@thaw/common/modalities/texts/held-out-questions.ts';
 import type { Format } from '@thaw/common/model/export-formats.ts';
 import type { ExportCheck } from '@thaw/common/results/export-check.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { type EngineChoice, engineOption } from '@thaw/inference/model/engine-choice.ts';
+import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
 import { Command, Option } from 'commander';
-import { positiveInteger } from '../arguments/options.ts';
-import { typedPath } from '../arguments/paths.ts';
 import { checkExports, programsOf, promptsAfterExport } from '../export-check/check-exports.ts';
 import { checkText, faultOf, isFault } from '../export-check/check-text.ts';
 import { exportRuntimes } from '../export-check/runtimes.ts';
-import { type EngineChoice, engineOption } from '../inference/engine-choice.ts';
-import { openTrainedModel } from '../inference/open-trained-model.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 interface CheckOptions {
   readonly format?: Format;

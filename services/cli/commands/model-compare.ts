@@ -1,15 +1,15 @@
 // The command `thaw model compare JOB [SOURCE...]`, which ranks pretrained backbones on the job's dataset without
 // fine-tuning them. Their frozen features are cached for the following run.
 
+import { positiveInteger, setOption } from '@thaw/common/command/options.ts';
+import { unlessStopped } from '@thaw/common/command/unless-stopped.ts';
+import type { World } from '@thaw/common/command/world.ts';
+import { defaultColumns } from '@thaw/common/terminal/text-columns.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { Command, InvalidArgumentError } from 'commander';
-import { positiveInteger, setOption } from '../arguments/options.ts';
 import { defaultComparisons } from '../comparing/candidates.ts';
 import { compareModels } from '../comparing/compare-models.ts';
 import { comparisonText } from '../comparing/comparison-text.ts';
-import { defaultColumns } from '../inference/text-columns.ts';
-import { unlessStopped } from '../job-control/unless-stopped.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 import { jobFileFor } from './job-to-run.ts';
 
 interface CompareOptions {

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { access, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
+import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textClassChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
-import { openTrainedModel } from '../inference/open-trained-model.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { exportCommand } from './model-export.ts';
 

@@ -2,19 +2,19 @@
 // retraining. A language model's export is then checked in its target runtime.
 
 import path from 'node:path';
+import { shownPath } from '@thaw/common/command/paths.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Format, formatNames } from '@thaw/common/model/export-formats.ts';
 import { type ResultFiles, resultFiles } from '@thaw/common/results/result-files.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { openForExport } from '@thaw/inference/model/open-for-export.ts';
 import type { ExportableModel } from '@thaw/models/exportable-model.ts';
 import { onnxFilesOf } from '@thaw/models/onnx/onnx-files.ts';
 import { requireFormats } from '@thaw/models/require-formats.ts';
 import { writeFormats } from '@thaw/models/write-model.ts';
 import { Command, InvalidArgumentError } from 'commander';
-import { shownPath } from '../arguments/paths.ts';
-import { openForExport } from '../inference/open-for-export.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 import { checkNewExports } from './model-check.ts';
 
 export function exportCommand(world: World): Command {

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
+import { displayWidth } from '@thaw/common/terminal/display-width.ts';
 import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { readLayersModelFile } from '@thaw/models/keras/layers-model-file.ts';
 import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
@@ -14,7 +15,6 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
 import { serveHttp } from '../../../test/support/loopback-server.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { displayWidth } from '../view/display-width.ts';
 import { modelCommand } from './model.ts';
 
 const folder = await temporaryFolder({ after });

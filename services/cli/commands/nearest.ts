@@ -1,11 +1,11 @@
 // The command `thaw nearest EMBEDDINGS QUERY…`, a nearest-neighbor search over the output of `thaw embed`.
 
+import { positiveInteger } from '@thaw/common/command/options.ts';
+import type { World } from '@thaw/common/command/world.ts';
+import type { NearestOptions } from '@thaw/inference/embeddings/show-nearest.ts';
+import { inferenceGpusOption } from '@thaw/inference/model/device-choice.ts';
+import { engineOption } from '@thaw/inference/model/engine-choice.ts';
 import { Command } from 'commander';
-import { positiveInteger } from '../arguments/options.ts';
-import type { NearestOptions } from '../embeddings/show-nearest.ts';
-import { inferenceGpusOption } from '../inference/device-choice.ts';
-import { engineOption } from '../inference/engine-choice.ts';
-import type { World } from '../world.ts';
 
 export function nearestCommand(world: World): Command {
   return new Command('nearest')
@@ -19,8 +19,8 @@ export function nearestCommand(world: World): Command {
     .addOption(engineOption())
     .addOption(inferenceGpusOption())
     .action(async (embeddings: string, names: string[], options: NearestOptions) => {
-      const { withScratch } = await import('../embeddings/named-samples.ts');
-      const { showNearest } = await import('../embeddings/show-nearest.ts');
+      const { withScratch } = await import('@thaw/inference/embeddings/named-samples.ts');
+      const { showNearest } = await import('@thaw/inference/embeddings/show-nearest.ts');
       await withScratch(world, (work) => showNearest(work, embeddings, names, options));
     });
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
+import { linkSpeed } from '@thaw/common/command/options.ts';
 import { trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
 import type { PlanSummary, StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import type { GpuScaling } from '@thaw/plan/gpu-scaling.ts';
@@ -10,9 +11,8 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { writeImages } from '../../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
-import { linkSpeed } from '../arguments/options.ts';
-import type { ScaleSummary } from '../inference/scale-text.ts';
-import type { StageStepTimes } from '../inference/step-times.ts';
+import type { ScaleSummary } from '../planning/scale-text.ts';
+import type { StageStepTimes } from '../planning/step-times.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { planCommand, printedPlan } from './plan.ts';
 

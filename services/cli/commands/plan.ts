@@ -1,10 +1,23 @@
 // The command `thaw plan JOB`, which shows a job's stages and estimates their cost without training.
 
+import { ensureEngine } from '@thaw/common/command/ensure-components.ts';
+import {
+  addFieldOptions,
+  type FieldOptions,
+  fieldOverrides,
+  linkSpeed,
+  positiveInteger,
+} from '@thaw/common/command/options.ts';
+import { availableGpus } from '@thaw/common/command/trainer-gpus.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { classSummary } from '@thaw/common/data/class-counts.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import { defaultTopology, type MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import { modalityOf, nounOf } from '@thaw/common/tasks.ts';
+import { wrapText } from '@thaw/common/terminal/display-width.ts';
+import { defaultColumns } from '@thaw/common/terminal/text-columns.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import {
   bytesText,
   durationText,
@@ -15,6 +28,7 @@ import {
   shortText,
 } from '@thaw/common/text/number-text.ts';
 import { type PlanSummary, planSummary, type StageSummary } from '@thaw/coordinator/plan-summary.ts';
+import { measureJob } from '@thaw/inference/process/inference-process.ts';
 import type { ClipCost } from '@thaw/plan/clip-costs.ts';
 import { plannedCacheWarnings } from '@thaw/plan/feature-space.ts';
 import { gpuReserveBytes } from '@thaw/plan/gpu-batches.ts';
@@ -25,30 +39,16 @@ import { measureDecoding } from '@thaw/plan/measure-decoding.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { relativeSpeedOf } from '@thaw/plan/time-estimates.ts';
 import { unfreezingCost, unfreezingText } from '@thaw/plan/unfreezing-cost.ts';
-import { measureJob } from '@thaw/trainer/inference/inference-process.ts';
 import { Command, Option } from 'commander';
 import type { Gpu } from '../../setup/gpus.mjs';
-import {
-  addFieldOptions,
-  type FieldOptions,
-  fieldOverrides,
-  linkSpeed,
-  positiveInteger,
-} from '../arguments/options.ts';
-import { batchLines, feedingLines } from '../inference/gpu-advice-lines.ts';
-import { gpuScalingLines } from '../inference/gpu-scaling-lines.ts';
-import { scaleLines, scaleSummary } from '../inference/scale-text.ts';
-import { stepTimeLines, stepTimes } from '../inference/step-times.ts';
-import { strategyLines } from '../inference/strategy-lines.ts';
-import { defaultColumns } from '../inference/text-columns.ts';
-import { ensureEngine } from '../processes/ensure-components.ts';
-import { availableGpus } from '../processes/trainer-gpus.ts';
+import { batchLines, feedingLines } from '../planning/gpu-advice-lines.ts';
+import { gpuScalingLines } from '../planning/gpu-scaling-lines.ts';
+import { scaleLines, scaleSummary } from '../planning/scale-text.ts';
+import { stepTimeLines, stepTimes } from '../planning/step-times.ts';
+import { strategyLines } from '../planning/strategy-lines.ts';
 import { planSweep } from '../sweep/plan-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
-import { wrapText } from '../view/display-width.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 import { gpuHardware } from './gpu-hardware.ts';
 import { prepareFile } from './prepare-file.ts';
 

@@ -5,6 +5,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { positiveInteger, scoreNumber } from '@thaw/common/command/options.ts';
+import { shownPath, typedPath } from '@thaw/common/command/paths.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { CutText, Modality } from '@thaw/common/modalities/modality.ts';
@@ -13,31 +16,32 @@ import { blockSize } from '@thaw/common/model/block-size.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { inferenceCommand, labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { plainText } from '@thaw/common/terminal/display-width.ts';
+import { progressLine } from '@thaw/common/terminal/progress-line.ts';
+import { defaultColumns } from '@thaw/common/terminal/text-columns.ts';
+import { supportsColor } from '@thaw/common/terminal/view-mode.ts';
+import { writeLines, writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { fromStdin, listFiles, type NamedFile } from '@thaw/inference/inputs/list-files.ts';
+import { listQuestions, type QuestionOptions } from '@thaw/inference/inputs/list-questions.ts';
+import { type DeviceChoice, inferenceGpusOption } from '@thaw/inference/model/device-choice.ts';
+import { engineOption } from '@thaw/inference/model/engine-choice.ts';
+import { openTrainedModel, readsPairs, type TrainedModel } from '@thaw/inference/model/open-trained-model.ts';
+import { type InferenceSession, withInferenceSession } from '@thaw/inference/prediction/inference-session.ts';
+import { createLocalizer, type LocalizationOptions, type Localizer } from '@thaw/inference/prediction/localizer.ts';
+import type { InputSample } from '@thaw/inference/prediction/model-inputs.ts';
+import {
+  predictSamples,
+  type SamplePrediction,
+  undecodedWarnings,
+} from '@thaw/inference/prediction/predict-samples.ts';
+import { type FilePrediction, lowConfidenceHint, predictionTable } from '@thaw/inference/prediction/prediction.ts';
+import { detailedPredictionLines } from '@thaw/inference/prediction/prediction-lines.ts';
+import type { NamedPrediction } from '@thaw/inference/prediction/predictions-csv.ts';
+import { predictionsFile } from '@thaw/inference/prediction/predictions-file.ts';
+import type { VideoPrediction } from '@thaw/inference/prediction/segments-csv.ts';
+import { writeSegments } from '@thaw/inference/prediction/write-segments.ts';
 import { Command } from 'commander';
-import { positiveInteger, scoreNumber } from '../arguments/options.ts';
-import { shownPath, typedPath } from '../arguments/paths.ts';
-import { type DeviceChoice, inferenceGpusOption } from '../inference/device-choice.ts';
-import { engineOption } from '../inference/engine-choice.ts';
-import { type InferenceSession, withInferenceSession } from '../inference/inference-session.ts';
-import { fromStdin, listFiles, type NamedFile } from '../inference/list-files.ts';
-import { listQuestions, type QuestionOptions } from '../inference/list-questions.ts';
-import { createLocalizer, type LocalizationOptions, type Localizer } from '../inference/localizer.ts';
-import type { InputSample } from '../inference/model-inputs.ts';
-import { openTrainedModel, readsPairs, type TrainedModel } from '../inference/open-trained-model.ts';
-import { predictSamples, type SamplePrediction, undecodedWarnings } from '../inference/predict-samples.ts';
-import { type FilePrediction, lowConfidenceHint, predictionTable } from '../inference/prediction.ts';
-import { detailedPredictionLines } from '../inference/prediction-lines.ts';
-import type { NamedPrediction } from '../inference/predictions-csv.ts';
-import { predictionsFile } from '../inference/predictions-file.ts';
-import { progressLine } from '../inference/progress-line.ts';
-import type { VideoPrediction } from '../inference/segments-csv.ts';
-import { defaultColumns } from '../inference/text-columns.ts';
-import { writeSegments } from '../inference/write-segments.ts';
-import { plainText } from '../view/display-width.ts';
-import { supportsColor } from '../view/view-mode.ts';
-import { writeLines, writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 interface PredictOptions extends LocalizationOptions, QuestionOptions, DeviceChoice {
   readonly top: number;
@@ -216,7 +220,7 @@ async function* predictDownloaded(
   const answering = { result, inference, regions };
   const onProgress = (done: number, total: number): void => progress.show('predicted', done, total);
   if (!samples.some(({ download }) => download)) return yield* predictSamples(samples, answering, onProgress);
-  const { downloadedGroups } = await import('../inference/bucket-files.ts');
+  const { downloadedGroups } = await import('@thaw/inference/inputs/bucket-files.ts');
   const groups = downloadedGroups(samples, {
     groupSize: modalityOf(result.task).windows ? 1 : blockSize,
     refuse(name, reason) {

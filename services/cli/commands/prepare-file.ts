@@ -1,14 +1,14 @@
 // Loads a job file with its model and dataset, with the same validation as `thaw run`.
 
 import path from 'node:path';
+import { downloadReporter } from '@thaw/common/command/download-progress.ts';
+import { readJobText } from '@thaw/common/command/options.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { readJobText } from '../arguments/options.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
-import { downloadReporter } from '../view/download-progress.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 /**
  * Prepares the job. `job` is the path as typed, which error locations use; with `jobText`, the file need not exist yet.

@@ -7,16 +7,20 @@ import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { defaultClaim, resultFolder } from '@thaw/common/cluster/names.ts';
 import { claimOf } from '@thaw/common/cluster/result-location.ts';
+import { shownPath, typedPath } from '@thaw/common/command/paths.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { mainMetric, metricText } from '@thaw/common/results/metric-text.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { inferenceCommand } from '@thaw/common/tasks.ts';
+import { progressLine } from '@thaw/common/terminal/progress-line.ts';
+import { widest } from '@thaw/common/terminal/text-columns.ts';
+import { writeLines, writeText } from '@thaw/common/terminal/write-text.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { claimOutput, type JobMarker, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { Command, Option } from 'commander';
-import { shownPath, typedPath } from '../arguments/paths.ts';
 import {
   nameOnCluster,
   type ObjectRef,
@@ -29,17 +33,13 @@ import {
 } from '../cluster/cluster-job.ts';
 import { addClusterTargetOptions } from '../cluster/cluster-options.ts';
 import { type ClusterTarget, createKubectl, type Kubectl } from '../cluster/kubectl.ts';
+import { servedName } from '../cluster/serving-objects.ts';
 import { digestsOfExisting } from '../cluster/workspace/local-digests.ts';
 import type { Workspace } from '../cluster/workspace/open-workspace.ts';
 import type { StoredResult } from '../cluster/workspace/serve-workspace.ts';
 import { withWorkspace } from '../cluster/workspace/with-workspace.ts';
-import { progressLine } from '../inference/progress-line.ts';
-import { readStoppedRun } from '../inference/stopped-run.ts';
-import { widest } from '../inference/text-columns.ts';
-import { servedName } from '../serving/serving-objects.ts';
+import { readStoppedRun } from '../job-control/stopped-run.ts';
 import { statusLines } from '../view/status-lines.ts';
-import { writeLines, writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 interface ResultsOptions extends ClusterTarget {
   readonly out?: string;

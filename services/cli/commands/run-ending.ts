@@ -2,6 +2,9 @@
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { fieldOverrides, readJobText } from '@thaw/common/command/options.ts';
+import { resumeHint, shownPath, typedPath } from '@thaw/common/command/paths.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { epochsField } from '@thaw/common/job/set-fields.ts';
@@ -10,13 +13,10 @@ import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { inferenceCommand } from '@thaw/common/tasks.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
-import { fieldOverrides, readJobText } from '../arguments/options.ts';
-import { resumeHint, shownPath, typedPath } from '../arguments/paths.ts';
 import { withCommandName } from '../error-text.ts';
 import { reportedExitReason } from '../processes/exit-reason.ts';
 import type { LostProcess } from '../processes/local-run.ts';
 import type { RunEnding } from '../view/run-view.ts';
-import type { World } from '../world.ts';
 import type { FollowOutcome } from './follow-job.ts';
 import type { Run } from './run-options.ts';
 

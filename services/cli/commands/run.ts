@@ -3,22 +3,22 @@
 // are the coordinator's.
 
 import path from 'node:path';
+import { addFieldOptions, fieldOverrides, listenAddress, positiveInteger } from '@thaw/common/command/options.ts';
+import { outputFolder, shownPath, typedPath } from '@thaw/common/command/paths.ts';
+import { watchSignals } from '@thaw/common/command/signals.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { Command } from 'commander';
-import { addFieldOptions, fieldOverrides, listenAddress, positiveInteger } from '../arguments/options.ts';
-import { outputFolder, shownPath, typedPath } from '../arguments/paths.ts';
 import { addClusterOptions } from '../cluster/cluster-options.ts';
 import { trainOnCluster } from '../cluster/run-on-cluster.ts';
 import type { Child } from '../processes/child.ts';
 import { startDetached } from '../processes/detached.ts';
-import { watchSignals } from '../processes/signals.ts';
 import { isForSweep, sweepFolder, sweepLocally } from '../sweep/sweep-command.ts';
 import { sweepOnCluster } from '../sweep/sweep-on-cluster.ts';
 import { createRunView } from '../view/open-run-view.ts';
 import { type RunEnding, type RunView, viewMode } from '../view/run-view.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 import { taskOption } from './init.ts';
 import { hasExplicitReplicas, jobFileFor, parsedJob } from './job-to-run.ts';
 import { localTrainers } from './local-trainers.ts';

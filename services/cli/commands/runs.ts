@@ -2,22 +2,22 @@
 // of runs or of a sweep's trials.
 
 import path from 'node:path';
+import { shownPath } from '@thaw/common/command/paths.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { metricTitle } from '@thaw/common/results/metric-text.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
+import { plainText } from '@thaw/common/terminal/display-width.ts';
+import { defaultColumns, elideEnd } from '@thaw/common/terminal/text-columns.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
-import { shownPath } from '../arguments/paths.ts';
-import { defaultColumns, elideEnd } from '../inference/text-columns.ts';
 import { comparePage } from '../runs/compare-page.ts';
 import { type ListedRun, listRuns } from '../runs/list-runs.ts';
 import { comparedRuns, readRun, type StoredRun } from '../runs/read-runs.ts';
 import { runsLines } from '../runs/runs-text.ts';
 import { sweepComparison } from '../runs/sweep-comparison.ts';
 import { readSweepRecord } from '../sweep/sweep-folder.ts';
-import { plainText } from '../view/display-width.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 export function runsCommand(world: World): Command {
   return new Command('runs')

@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
+import { readJobText } from '@thaw/common/command/options.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { readJobText } from '../arguments/options.ts';
 
 const plain = aTinyJob({ spec: { data: { source: 'file:für uns/Löwe' } } });
 

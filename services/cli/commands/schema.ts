@@ -1,9 +1,9 @@
 // The command `thaw schema`, which prints the JSON Schema of the job file for completion and validation in editors.
 
+import type { World } from '@thaw/common/command/world.ts';
 import { editorSchema } from '@thaw/common/job/schema/json-schema.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { Command } from 'commander';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 export function schemaCommand(world: World): Command {
   return new Command('schema')

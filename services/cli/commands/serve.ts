@@ -2,27 +2,27 @@
 // Kubernetes manifests for serving instead.
 
 import path from 'node:path';
+import { listenAddress, origins, positiveInteger } from '@thaw/common/command/options.ts';
+import { watchSignals } from '@thaw/common/command/signals.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { type ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { type DeviceChoice, inferenceGpusOption, prepareDevice } from '@thaw/inference/model/device-choice.ts';
+import { engineOption } from '@thaw/inference/model/engine-choice.ts';
+import { openTrainedModel, readsPairs, type TrainedModel } from '@thaw/inference/model/open-trained-model.ts';
+import { chatEndpoints } from '@thaw/inference/serving/chat/chat-endpoints.ts';
+import { type FollowOptions, followLink, linkedFolder } from '@thaw/inference/serving/follow-link.ts';
+import { generateRoute } from '@thaw/inference/serving/generate-route.ts';
+import { openGenerationQueue } from '@thaw/inference/serving/generation-queue.ts';
+import type { ModelQueueOptions } from '@thaw/inference/serving/model-queue.ts';
+import { type ModelServer, type Route, startModelServer } from '@thaw/inference/serving/model-server.ts';
+import { predictRoute } from '@thaw/inference/serving/predict-route.ts';
+import { openPredictionQueue } from '@thaw/inference/serving/prediction-queue.ts';
 import { Command } from 'commander';
-import { listenAddress, origins, positiveInteger } from '../arguments/options.ts';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
-import { type DeviceChoice, inferenceGpusOption, prepareDevice } from '../inference/device-choice.ts';
-import { engineOption } from '../inference/engine-choice.ts';
-import { openTrainedModel, readsPairs, type TrainedModel } from '../inference/open-trained-model.ts';
-import { watchSignals } from '../processes/signals.ts';
-import { chatEndpoints } from '../serving/chat/chat-endpoints.ts';
-import { type FollowOptions, followLink, linkedFolder } from '../serving/follow-link.ts';
-import { generateRoute } from '../serving/generate-route.ts';
-import { openGenerationQueue } from '../serving/generation-queue.ts';
-import type { ModelQueueOptions } from '../serving/model-queue.ts';
-import { type ModelServer, type Route, startModelServer } from '../serving/model-server.ts';
-import { predictRoute } from '../serving/predict-route.ts';
-import { openPredictionQueue } from '../serving/prediction-queue.ts';
-import { serveOnCluster } from '../serving/serve-on-cluster.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
+import { serveOnCluster } from '../cluster/serve-on-cluster.ts';
 
 interface ServeOptions extends ClusterOptions, DeviceChoice {
   /** host:port */

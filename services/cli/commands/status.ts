@@ -1,13 +1,13 @@
 // The command `thaw status JOB`, which shows a run's progress or outcome. With --watch it updates until the run ends.
 
+import type { World } from '@thaw/common/command/world.ts';
+import { writeLines, writeText } from '@thaw/common/terminal/write-text.ts';
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
 import { openRunHandle } from '../job-control/find-run.ts';
 import type { RunStatus } from '../job-control/run-handle.ts';
 import { jobArgument } from '../job-control/running-job.ts';
 import { createStatusWatch } from '../view/status-watch.ts';
-import { writeLines, writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 interface StatusOptions extends ClusterOptions {
   readonly watch: boolean;

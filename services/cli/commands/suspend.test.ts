@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import type { World } from '@thaw/common/command/world.ts';
 import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { Command } from 'commander';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { serveRun } from '../testing/served-run.ts';
-import type { World } from '../world.ts';
 import { resumeCommand, suspendCommand } from './control.ts';
 
 const notSuspended = 'found a job that is not suspended (Training); expected one that is';

@@ -6,10 +6,10 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { workspaceCache, workspaceFolder } from '@thaw/common/cluster/names.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { Command } from 'commander';
 import { openChannel } from '../cluster/workspace/channel.ts';
 import { serveWorkspace } from '../cluster/workspace/serve-workspace.ts';
-import type { World } from '../world.ts';
 
 /** An open session regularly updates this file's modification time. */
 const heartbeatFile = path.join(os.tmpdir(), 'thaw-workspace');

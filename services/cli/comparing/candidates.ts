@@ -1,6 +1,7 @@
 // Selects the models to compare for a job, with the `--set` overrides that switch the job to each.
 
 import path from 'node:path';
+import { asSource } from '@thaw/common/command/options.ts';
 import { isWithin, type ParsedJob } from '@thaw/common/job/parse.ts';
 import { valueAt } from '@thaw/common/job/problems.ts';
 import { setField } from '@thaw/common/job/set-fields.ts';
@@ -9,7 +10,6 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { sourceOfPage } from '@thaw/fetching/hub/hub-name.ts';
 import { stringify } from 'yaml';
-import { asSource } from '../arguments/options.ts';
 
 export interface Candidate {
   /** The source as it would appear in the job file. */

@@ -4,9 +4,9 @@
 import { metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
+import { plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
+import { table } from '@thaw/common/terminal/text-columns.ts';
 import { bytesText, plural, shortText } from '@thaw/common/text/number-text.ts';
-import { table } from '../inference/text-columns.ts';
-import { plainText, wrapText } from '../view/display-width.ts';
 import type { ComparedMetric } from './fold-metrics.ts';
 import type { RankedModel, Ranking } from './ranking.ts';
 

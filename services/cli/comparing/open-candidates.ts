@@ -1,6 +1,8 @@
 // Prepares the job with every candidate model before any computation, so that a mistyped name is reported within
 // seconds and before weights are downloaded.
 
+import { downloadReporter } from '@thaw/common/command/download-progress.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { allowsLinearProbe } from '@thaw/common/job/linear-probe.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
@@ -10,8 +12,6 @@ import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { requireKnownModel } from '@thaw/models/hub/hub-model.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { prepareFile, requireLocalData } from '../commands/prepare-file.ts';
-import { downloadReporter } from '../view/download-progress.ts';
-import type { World } from '../world.ts';
 import type { Candidate } from './candidates.ts';
 
 export interface OpenedCandidate extends Candidate {

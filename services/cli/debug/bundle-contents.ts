@@ -5,12 +5,12 @@
 import { constants } from 'node:fs';
 import { open, readdir, realpath } from 'node:fs/promises';
 import path from 'node:path';
+import type { World } from '@thaw/common/command/world.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { versions } from '@thaw/common/system/version.ts';
 import { checkAll } from '../commands/doctor.ts';
-import { readStoppedRun } from '../inference/stopped-run.ts';
 import { connectToRun, type FoundRun, readLiveness } from '../job-control/running-job.ts';
-import type { World } from '../world.ts';
+import { readStoppedRun } from '../job-control/stopped-run.ts';
 import { type Redact, secretValues, withoutSecrets } from './without-secrets.ts';
 
 /** Number of bytes included from the end of each log. */

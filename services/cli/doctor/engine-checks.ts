@@ -1,6 +1,6 @@
 // Checks the engines and the GPU. Each engine is loaded in a separate process, so that a crash can be reported.
 
-import { describeEngine } from '@thaw/trainer/inference/inference-process.ts';
+import { describeEngine } from '@thaw/inference/process/inference-process.ts';
 import { engineUnavailableReason, isEngineInstalled } from '../../setup/engine.mjs';
 import { listGpus } from '../../setup/gpus.mjs';
 import { engineDirectory } from '../../setup/locations.mjs';

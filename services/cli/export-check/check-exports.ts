@@ -6,6 +6,9 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { engineComponents, ensureComponents } from '@thaw/common/command/ensure-components.ts';
+import { watchSignals } from '@thaw/common/command/signals.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import {
   type HeldOutQuestion,
@@ -19,13 +22,10 @@ import type { Difference, ExportCheck } from '@thaw/common/results/export-check.
 import { readGraph } from '@thaw/common/results/read-graph.ts';
 import { readVersionedFile } from '@thaw/common/results/read-json-file.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { withInference } from '@thaw/trainer/inference/inference-process.ts';
+import { chosenEngine, type EngineChoice } from '@thaw/inference/model/engine-choice.ts';
+import { openTrainedModel, type TrainedModel } from '@thaw/inference/model/open-trained-model.ts';
+import { withInference } from '@thaw/inference/process/inference-process.ts';
 import type { TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
-import { chosenEngine, type EngineChoice } from '../inference/engine-choice.ts';
-import { openTrainedModel, type TrainedModel } from '../inference/open-trained-model.ts';
-import { engineComponents, ensureComponents } from '../processes/ensure-components.ts';
-import { watchSignals } from '../processes/signals.ts';
-import type { World } from '../world.ts';
 import { compareOutput, comparePrompt, type TokenDecoder } from './compare-outputs.ts';
 import type { ExportRuntime, RuntimeOutput, RuntimeRequest } from './export-runtime.ts';
 import { exportRuntimes } from './runtimes.ts';

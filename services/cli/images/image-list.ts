@@ -21,7 +21,7 @@ export interface ImageContents {
 }
 
 const names = Object.keys(programSources) as ProgramName[];
-const isTrainerProgram = (name: ProgramName): boolean => programSources[name].startsWith('@thaw/trainer/');
+const isTrainerProgram = (name: ProgramName): boolean => /^@thaw\/(trainer|inference)\//.test(programSources[name]);
 
 /**
  * Maps command names to programs: `thaw` is the CLI, `thaw-trainer` the trainer. Only a package's main.ts becomes a

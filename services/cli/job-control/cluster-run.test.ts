@@ -3,7 +3,9 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { paint } from '@thaw/common/terminal/styled-line.ts';
 import type { Command } from 'commander';
 import { aFakeCluster } from '../cluster/testing/fake-cluster.ts';
 import { cancelCommand, resumeCommand, scaleCommand, suspendCommand } from '../commands/control.ts';
@@ -11,8 +13,6 @@ import { statusCommand } from '../commands/status.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { fakeKubectl, type KubectlResponses } from '../testing/fake-kubectl.ts';
-import { paint } from '../view/styled-line.ts';
-import type { World } from '../world.ts';
 import { clusterRun } from './cluster-run.ts';
 
 const resource = 'finetunejobs.thaw.dev';

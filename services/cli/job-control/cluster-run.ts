@@ -3,6 +3,8 @@
 
 import { conditionOf, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
+import { unlessStopped } from '@thaw/common/command/unless-stopped.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { trainersLimit } from '@thaw/common/job/schema/job.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -18,10 +20,8 @@ import { printPodLogs } from '../cluster/logs-on-cluster.ts';
 import { lastRunOf } from '../cluster/repeated-runs.ts';
 import { untilObject } from '../cluster/watch-object.ts';
 import { oneLineStatus, statusLines } from '../view/status-lines.ts';
-import type { World } from '../world.ts';
 import { untilEnded } from './cancel-on-cluster.ts';
 import { type ResumePoint, type RunHandle, type RunStatus, sweepHasNoTrainers } from './run-handle.ts';
-import { unlessStopped } from './unless-stopped.ts';
 
 /** `found` is the resource, or null if the job does not exist. */
 export function clusterRun(world: World, named: ObjectRef, found: ClusterObject | null): RunHandle {

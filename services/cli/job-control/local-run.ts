@@ -2,25 +2,25 @@
 // does. Once the coordinator has exited, the outcome is read from the output folder.
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { resumeHint, shownPath, typedPath } from '@thaw/common/command/paths.ts';
+import type { Stopping } from '@thaw/common/command/signals.ts';
+import { unlessStopped } from '@thaw/common/command/unless-stopped.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { adviceText, idleText, slowExchangeText } from '@thaw/common/results/advice-text.ts';
 import { bucketWaitReason, describePhase } from '@thaw/common/results/describe-phase.ts';
 import { isTerminalPhase } from '@thaw/common/results/phase.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { line } from '@thaw/common/terminal/styled-line.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
-import { resumeHint, shownPath, typedPath } from '../arguments/paths.ts';
-import { readStoppedRun, type StoppedRun } from '../inference/stopped-run.ts';
 import { openLogFiles, processesIn, requireLog } from '../logs/log-files.ts';
 import type { Printer } from '../logs/print-logs.ts';
-import type { Stopping } from '../processes/signals.ts';
 import { progressText } from '../view/progress-text.ts';
 import { statusLines } from '../view/status-lines.ts';
-import { line } from '../view/styled-line.ts';
-import type { World } from '../world.ts';
 import type { LogSelection, RunHandle, RunStatus } from './run-handle.ts';
 import { callCoordinator, connectToRun, type FoundRun, readLiveness, untilOver, withRun } from './running-job.ts';
-import { unlessStopped } from './unless-stopped.ts';
+import { readStoppedRun, type StoppedRun } from './stopped-run.ts';
 import { reopenMilliseconds, subscribeToJob } from './watch-job.ts';
 
 const pollMilliseconds = 100;

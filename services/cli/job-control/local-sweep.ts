@@ -2,19 +2,19 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { sweepProgress } from '@thaw/common/cluster/sweep-progress.ts';
+import { resumeHint, typedPath } from '@thaw/common/command/paths.ts';
+import { unlessStopped } from '@thaw/common/command/unless-stopped.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { type SweepPlan, sweepPlan } from '@thaw/common/sweep/advance.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { settingsText } from '@thaw/common/sweep/settings-text.ts';
-import { resumeHint, typedPath } from '../arguments/paths.ts';
-import { readStoppedRun } from '../inference/stopped-run.ts';
 import { type LogFiles, matchesProcess, openLogFiles, processesIn, requireLog } from '../logs/log-files.ts';
 import type { Printer } from '../logs/print-logs.ts';
 import { readSweepRecord, type SweepRecord } from '../sweep/sweep-folder.ts';
 import { oneLineStatus, type StatusFacts, statusLines } from '../view/status-lines.ts';
-import type { World } from '../world.ts';
 import { printUntilOver } from './local-run.ts';
 import {
   defaultCancelReason,
@@ -24,7 +24,7 @@ import {
   sweepHasNoTrainers,
 } from './run-handle.ts';
 import { type FoundRun, notRunningError, type RunLiveness, readLiveness, untilOver } from './running-job.ts';
-import { unlessStopped } from './unless-stopped.ts';
+import { readStoppedRun } from './stopped-run.ts';
 
 const pollMilliseconds = 1000;
 

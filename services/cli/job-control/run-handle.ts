@@ -2,9 +2,9 @@
 // local-sweep.ts for a local sweep, and cluster-run.ts for a cluster. Requests resolve once they have taken effect.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Line } from '@thaw/common/terminal/styled-line.ts';
 import type { Printer } from '../logs/print-logs.ts';
 import type { StatusFacts } from '../view/status-lines.ts';
-import type { Line } from '../view/styled-line.ts';
 
 export interface RunHandle {
   readonly name: string;

@@ -4,6 +4,9 @@ import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type CallOptions, status as grpcStatus, type requestCallback, type ServiceError } from '@grpc/grpc-js';
+import { readJobText } from '@thaw/common/command/options.ts';
+import { outputFolder, resumeHint, shownPath } from '@thaw/common/command/paths.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -13,10 +16,7 @@ import { isRunAlive, type JobMarker, readJobMarker } from '@thaw/coordinator/out
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
-import { readJobText } from '../arguments/options.ts';
-import { outputFolder, resumeHint, shownPath } from '../arguments/paths.ts';
 import { operatorAccess } from '../processes/operator-access.ts';
-import type { World } from '../world.ts';
 import { runOfJob } from './run-of-job.ts';
 
 export const jobArgument = ['<job>', 'job file or output folder; with --kube, the job name'] as const;

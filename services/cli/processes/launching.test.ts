@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { ensureComponents } from '@thaw/common/command/ensure-components.ts';
 import { userName } from '@thaw/common/network/broker-config.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
@@ -12,7 +13,6 @@ import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/f
 import { goldenFile } from '../../../test/support/golden.ts';
 import { programsOnPath } from '../../setup/testing/shell-programs.ts';
 import type { Child } from './child.ts';
-import { ensureComponents } from './ensure-components.ts';
 import { withLargePages } from './large-pages.ts';
 import { type LocalRunOptions, startLocalRun, stopInOrder } from './local-run.ts';
 import { mockMachine } from './testing/mock-machine.ts';

@@ -3,6 +3,9 @@
 // elsewhere.
 
 import path from 'node:path';
+import { engineComponents, ensureComponents } from '@thaw/common/command/ensure-components.ts';
+import type { Stopping } from '@thaw/common/command/signals.ts';
+import { assignGpus } from '@thaw/common/command/trainer-gpus.ts';
 import { addressOf, hostOf, localDialAddress, portOf } from '@thaw/common/environment/address.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
@@ -19,12 +22,9 @@ import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { startBroker } from './broker.ts';
 import { type Child, type ChildOptions, startChild } from './child.ts';
 import { type CoordinatorChild, type ReadyCoordinator, startCoordinator } from './coordinator.ts';
-import { engineComponents, ensureComponents } from './ensure-components.ts';
 import { operatorAccess } from './operator-access.ts';
-import type { Stopping } from './signals.ts';
 import { startTrainers } from './start-trainers.ts';
 import type { Started } from './supervise-process.ts';
-import { assignGpus } from './trainer-gpus.ts';
 
 export interface LocalRunOptions {
   /** The job file, or null to resume the job stored with the run. */

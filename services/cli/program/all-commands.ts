@@ -1,6 +1,8 @@
 // Registers the commands of `thaw`, grouped by purpose for `thaw --help`.
 
+import type { World } from '@thaw/common/command/world.ts';
 import { version } from '@thaw/common/system/version.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { Command, Help, type Option } from 'commander';
 import { cacheCommand } from '../commands/cache.ts';
 import { certsCommand } from '../commands/certs.ts';
@@ -31,8 +33,6 @@ import { statusCommand } from '../commands/status.ts';
 import { uploadCommand } from '../commands/upload.ts';
 import { validateCommand } from '../commands/validate.ts';
 import { workspaceCommand } from '../commands/workspace.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 
 const groups: Readonly<Record<string, readonly ((world: World, program: Command) => Command)[]>> = {
   'Training:': [runCommand, initCommand, validateCommand, dataCommand, planCommand, lrFindCommand],

@@ -1,10 +1,10 @@
 // Runs the command given by the arguments, prints any error that it throws, and sets the matching exit status.
 
+import type { World } from '@thaw/common/command/world.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { type Command, CommanderError } from 'commander';
 import { errorText } from '../error-text.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 import { failed, stopped, usageError } from './exit-status.ts';
 
 /** Maps command names of Keras, Ultralytics and other tools to Thaw's. */

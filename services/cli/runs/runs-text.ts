@@ -3,9 +3,9 @@
 
 import { lossSummary, mainMetric, namedMetricText } from '@thaw/common/results/metric-text.ts';
 import { settingsText, settingText, shortNames } from '@thaw/common/sweep/settings-text.ts';
+import { padToWidth, plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
+import { elideEnd, elideStart, widest } from '@thaw/common/terminal/text-columns.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { elideEnd, elideStart, widest } from '../inference/text-columns.ts';
-import { padToWidth, plainText, wrapText } from '../view/display-width.ts';
 import type { ListedRun } from './list-runs.ts';
 
 export interface RunsTextOptions {

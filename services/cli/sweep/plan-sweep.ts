@@ -1,5 +1,6 @@
 // Sweep summary for `thaw plan` and `thaw validate`: the number of trials, their shared stages and the work saved.
 
+import type { World } from '@thaw/common/command/world.ts';
 import { metricTitle } from '@thaw/common/results/metric-text.ts';
 import { type SweepCost, type SweepShape, sweepCost } from '@thaw/common/sweep/cost.ts';
 import { type ParsedSweep, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
@@ -8,7 +9,6 @@ import { searchOf } from '@thaw/common/sweep/suggest.ts';
 import { sweepSeconds } from '@thaw/common/sweep/sweep-seconds.ts';
 import { plural, secondsText, shareText } from '@thaw/common/text/number-text.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import type { World } from '../world.ts';
 import { prepareSweep, readSweepFile, type SweepChoice } from './read-sweep.ts';
 import { trialConcurrency } from './trial-concurrency.ts';
 

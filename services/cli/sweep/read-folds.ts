@@ -1,14 +1,14 @@
 // The sweep behind `thaw run JOB --folds 5`: one trial for each fold of the job's data, all of them tested.
 
 import path from 'node:path';
+import { readJobText } from '@thaw/common/command/options.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { allFolds, foldField } from '@thaw/common/job/fold.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { isSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { sweepKind } from '@thaw/common/sweep/schema.ts';
 import { stringify } from 'yaml';
-import { readJobText } from '../arguments/options.ts';
-import type { World } from '../world.ts';
 import type { ReadSweep } from './sweep-folder.ts';
 
 /** Reads a job file as a sweep over its folds. Throws JobInvalid if the job cannot be split into that many. */

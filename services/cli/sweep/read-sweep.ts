@@ -1,6 +1,9 @@
 // Reads a sweep file and opens the models and datasets of its jobs.
 
 import path from 'node:path';
+import { downloadReporter } from '@thaw/common/command/download-progress.ts';
+import { readJobText } from '@thaw/common/command/options.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { epochsOf } from '@thaw/common/job/job-plan.ts';
 import type { SweepShape } from '@thaw/common/sweep/cost.ts';
@@ -9,10 +12,7 @@ import { sweepShape } from '@thaw/common/sweep/sweep-shape.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds } from '@thaw/plan/trainer-needs.ts';
-import { readJobText } from '../arguments/options.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
-import { downloadReporter } from '../view/download-progress.ts';
-import type { World } from '../world.ts';
 import { readFolds } from './read-folds.ts';
 import type { ReadSweep } from './sweep-folder.ts';
 import { trialTimes } from './trial-times.ts';

@@ -3,6 +3,9 @@
 
 import path from 'node:path';
 import { uncheckedFileSources } from '@thaw/common/cluster/job-sources.ts';
+import { typedPath } from '@thaw/common/command/paths.ts';
+import { watchSignals } from '@thaw/common/command/signals.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { latestDefaults } from '@thaw/common/job/defaults-version.ts';
@@ -26,13 +29,10 @@ import {
   writeJobMarker,
 } from '@thaw/coordinator/output/output-folder.ts';
 import { ulid } from 'ulid';
-import { typedPath } from '../arguments/paths.ts';
 import type { RunOptions } from '../commands/run-options.ts';
 import type { Child } from '../processes/child.ts';
-import { watchSignals } from '../processes/signals.ts';
 import { comparePage } from '../runs/compare-page.ts';
 import { sweepComparison } from '../runs/sweep-comparison.ts';
-import type { World } from '../world.ts';
 import { evaluateFolds } from './evaluate-folds.ts';
 import { prepareSweep } from './read-sweep.ts';
 import { runTrial, type TrialOutcome } from './run-trial.ts';

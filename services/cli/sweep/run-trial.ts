@@ -3,6 +3,9 @@
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { readJobText } from '@thaw/common/command/options.ts';
+import type { Stopping } from '@thaw/common/command/signals.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
@@ -13,15 +16,12 @@ import type { SweepShape } from '@thaw/common/sweep/cost.ts';
 import type { TrialProgress } from '@thaw/common/sweep/trial-progress.ts';
 import { progressOf } from '@thaw/common/sweep/trial-progress.ts';
 import { readSavedJob } from '@thaw/coordinator/output/saved-job.ts';
-import { readJobText } from '../arguments/options.ts';
 import { hasExplicitReplicas } from '../commands/job-to-run.ts';
 import { successOf } from '../commands/run-ending.ts';
 import type { Run, RunOptions } from '../commands/run-options.ts';
 import { train } from '../commands/train-run.ts';
 import type { Child } from '../processes/child.ts';
-import type { Stopping } from '../processes/signals.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
-import type { World } from '../world.ts';
 
 export interface TrialRun {
   readonly world: World;

@@ -2,16 +2,16 @@
 // trials, and `thaw status` shows the progress.
 
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
+import { fieldOverrides } from '@thaw/common/command/options.ts';
+import { unlessStopped } from '@thaw/common/command/unless-stopped.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { fieldOverrides } from '../arguments/options.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { activeObject, applyObject } from '../cluster/apply-job.ts';
 import { sweepResource } from '../cluster/cluster-job.ts';
 import { createKubectl } from '../cluster/kubectl.ts';
 import type { RunOptions } from '../commands/run-options.ts';
 import { errorText } from '../error-text.ts';
-import { unlessStopped } from '../job-control/unless-stopped.ts';
-import { writeText } from '../view/write-text.ts';
-import type { World } from '../world.ts';
 import { readSweepFile } from './read-sweep.ts';
 
 /** Applies the sweep and returns the exit status. */

@@ -15,16 +15,16 @@ import type { SweepShape } from '@thaw/common/sweep/cost.ts';
 import { settingsText } from '@thaw/common/sweep/settings-text.ts';
 import { spreadText, testedMetrics } from '@thaw/common/sweep/tested-metrics.ts';
 import { isLowerBetter } from '@thaw/common/tasks.ts';
+import { plainText } from '@thaw/common/terminal/display-width.ts';
+import { line, paint, truncateLine } from '@thaw/common/terminal/styled-line.ts';
+import type { ViewMode } from '@thaw/common/terminal/view-mode.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
-import { plainText } from '../view/display-width.ts';
 import { createLiveArea } from '../view/live-area.ts';
 import { progressText } from '../view/progress-text.ts';
 import type { RunView } from '../view/run-view.ts';
-import { line, paint, truncateLine } from '../view/styled-line.ts';
 import { guardTerminal } from '../view/terminal-guard.ts';
-import type { ViewMode } from '../view/view-mode.ts';
-import { writeText } from '../view/write-text.ts';
 import type { SweepRecord } from './sweep-folder.ts';
 
 export type SweepEnding =

@@ -10,7 +10,7 @@ import { PassThrough } from 'node:stream';
 import type { TestContext } from 'node:test';
 import timers from 'node:timers/promises';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Notice, Reply, Request, ToInference } from '@thaw/trainer/inference/messages.ts';
+import type { Notice, Reply, Request, ToInference } from '@thaw/inference/process/messages.ts';
 
 export class ScriptedProcess extends EventEmitter {
   readonly stdin = new PassThrough();

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { paint } from '@thaw/common/terminal/styled-line.ts';
 import { secondsText } from '@thaw/common/text/number-text.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { endingLines, type RunEnding, writeEnding } from './ending.ts';
-import { paint } from './styled-line.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
 import { simulateRun } from './testing/simulated-run.ts';
 

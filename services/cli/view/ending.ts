@@ -16,13 +16,13 @@ import type { Report, StageReport } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
 import { modalityOf, nounOf } from '@thaw/common/tasks.ts';
+import { displayWidth, padToWidth, plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
+import { lossCell } from '@thaw/common/terminal/metric-cells.ts';
+import { type Line, line, paint, span } from '@thaw/common/terminal/styled-line.ts';
+import { elideEnd, elideStart } from '@thaw/common/terminal/text-columns.ts';
+import { supportsColor } from '@thaw/common/terminal/view-mode.ts';
 import { bytesText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import { checkText } from '../export-check/check-text.ts';
-import { elideEnd, elideStart } from '../inference/text-columns.ts';
-import { displayWidth, padToWidth, plainText, wrapText } from './display-width.ts';
-import { lossCell } from './metric-cells.ts';
-import { type Line, line, paint, span } from './styled-line.ts';
-import { supportsColor } from './view-mode.ts';
 
 export type RunEnding =
   | {

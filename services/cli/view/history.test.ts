@@ -5,10 +5,10 @@ import { it } from 'node:test';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import type { ObservedRun } from '@thaw/common/results/observed-run.ts';
 import { metricRules } from '@thaw/common/tasks.ts';
+import { paint } from '@thaw/common/terminal/styled-line.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { foldUpdate } from './fold-update.ts';
 import { type Evaluated, type HistoryEntry, headingOf, historyLines, historyOf } from './history.ts';
-import { paint } from './styled-line.ts';
 import { simulateRun } from './testing/simulated-run.ts';
 import { initialViewState } from './view-state.ts';
 

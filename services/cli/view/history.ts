@@ -5,10 +5,10 @@ import { eventText, isMinor, retentionText } from '@thaw/common/results/event-te
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { mainMetric } from '@thaw/common/results/metric-text.ts';
 import { epochInStage, stageOf } from '@thaw/common/results/observed-run.ts';
+import { plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
+import { mainCell, metricCells } from '@thaw/common/terminal/metric-cells.ts';
+import { fitLine, type Line, line, type Style, span } from '@thaw/common/terminal/styled-line.ts';
 import { durationText, secondsText } from '@thaw/common/text/number-text.ts';
-import { plainText, wrapText } from './display-width.ts';
-import { mainCell, metricCells } from './metric-cells.ts';
-import { fitLine, type Line, line, type Style, span } from './styled-line.ts';
 import type { ViewState } from './view-state.ts';
 
 export interface HistoryEntry {

@@ -6,9 +6,9 @@ import { newEvents } from '@thaw/common/results/job-event.ts';
 import { metricsIn } from '@thaw/common/results/metric-text.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { RunEnded, RunUnfinished } from '@thaw/common/results/run-ended.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import type { RunEnding } from './ending.ts';
 import type { RunView } from './run-view.ts';
-import { writeText } from './write-text.ts';
 
 export interface JsonViewOptions {
   readonly stdout: NodeJS.WriteStream;

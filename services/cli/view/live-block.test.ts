@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { lineWidth, paint } from '@thaw/common/terminal/styled-line.ts';
 import type { JobUpdate } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import { fc } from '../../../test/support/fast-check.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
 import { liveBlock, sparkline, stepBar } from './live-block.ts';
-import { lineWidth, paint } from './styled-line.ts';
 import { overTheWire, type SimulatedUpdate, simulateRun } from './testing/simulated-run.ts';
 import { initialViewState, type ViewState } from './view-state.ts';
 

@@ -12,12 +12,12 @@ import {
 } from '@thaw/common/results/describe-phase.ts';
 import { metricsOfSplit } from '@thaw/common/results/metric-text.ts';
 import { epochInStage } from '@thaw/common/results/observed-run.ts';
+import { plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
+import { lossCell, mainCell, metricCells, titledCells } from '@thaw/common/terminal/metric-cells.ts';
+import { fitLine, type Line, line, lineWidth, type Span, span } from '@thaw/common/terminal/styled-line.ts';
 import { durationText, rateText } from '@thaw/common/text/number-text.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
-import { plainText, wrapText } from './display-width.ts';
-import { lossCell, mainCell, metricCells, titledCells } from './metric-cells.ts';
-import { fitLine, type Line, line, lineWidth, type Span, span } from './styled-line.ts';
 import { elapsedSeconds, type ViewState } from './view-state.ts';
 
 const barCellsMax = 40;

@@ -2,7 +2,10 @@
 // goes to stdout. Lines are buffered until the next frame, which limits terminal writes to ten per second.
 
 import type { Clock } from '@thaw/common/system/clock.ts';
-import { plainText, wrapText } from './display-width.ts';
+import { plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
+import { type Line, line, paint, span } from '@thaw/common/terminal/styled-line.ts';
+import { supportsColor } from '@thaw/common/terminal/view-mode.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { writeEnding } from './ending.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
@@ -10,11 +13,8 @@ import { createLiveArea } from './live-area.ts';
 import { liveBlock } from './live-block.ts';
 import { pageLines } from './live-page-link.ts';
 import type { RunView } from './run-view.ts';
-import { type Line, line, paint, span } from './styled-line.ts';
 import { guardTerminal } from './terminal-guard.ts';
-import { supportsColor } from './view-mode.ts';
 import { elapsedSeconds, initialViewState } from './view-state.ts';
-import { writeText } from './write-text.ts';
 
 export interface LiveViewOptions {
   readonly stdout: NodeJS.WriteStream;

@@ -2,11 +2,11 @@
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
+import type { ViewMode } from '@thaw/common/terminal/view-mode.ts';
 import { createJsonView } from './json-view.ts';
 import { createLiveView, everyFrame } from './live-view.ts';
 import { createPlainView } from './plain-view.ts';
 import type { RunView } from './run-view.ts';
-import type { ViewMode } from './view-mode.ts';
 
 export interface RunViewOptions {
   readonly mode: ViewMode;

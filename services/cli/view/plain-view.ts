@@ -2,13 +2,13 @@
 // without output. The summary of a successful run goes to stdout.
 
 import type { Clock } from '@thaw/common/system/clock.ts';
+import { type Line, line, paint } from '@thaw/common/terminal/styled-line.ts';
 import { writeEnding } from './ending.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
 import { pageLines } from './live-page-link.ts';
 import { progressText } from './progress-text.ts';
 import type { RunView } from './run-view.ts';
-import { type Line, line, paint } from './styled-line.ts';
 import { elapsedSeconds, initialViewState } from './view-state.ts';
 
 export interface PlainViewOptions {

@@ -9,9 +9,9 @@ import {
   trainersExpected,
 } from '@thaw/common/results/describe-phase.ts';
 import { lossSummary } from '@thaw/common/results/metric-text.ts';
+import { plainText } from '@thaw/common/terminal/display-width.ts';
 import { durationText, rateText } from '@thaw/common/text/number-text.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
-import { plainText } from './display-width.ts';
 
 export function progressText(status: JobStatus__Output): string {
   const { progress, trainersReady } = status;

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { epochInStage } from '@thaw/common/results/observed-run.ts';
+import { paint } from '@thaw/common/terminal/styled-line.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
-import { paint } from './styled-line.ts';
 import { initialViewState } from './view-state.ts';
 
 const validation = { loss: 0.3, accuracy: 0.9, macroF1: 0.9, auc: 0.95, count: 100 };

@@ -5,8 +5,8 @@ import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import type { RunEnding } from './ending.ts';
 import type { LivePageLink } from './live-page-link.ts';
 
+export { viewMode } from '@thaw/common/terminal/view-mode.ts';
 export type { RunEnding } from './ending.ts';
-export { viewMode } from './view-mode.ts';
 
 export interface RunView {
   /** Shows the current startup step, such as "starting 2 trainers", or the reason why the job is waiting. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { paint } from '@thaw/common/terminal/styled-line.ts';
 import { oneLineStatus, type StatusFacts, statusLines } from './status-lines.ts';
-import { paint } from './styled-line.ts';
 
 const progress = {
   ...{ stage: 1, stages: 3, stageName: 'block5', epochInStage: 2, epochsInStage: 8, step: 77, stepInEpoch: 9 },

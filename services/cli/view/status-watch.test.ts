@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { span } from '@thaw/common/terminal/styled-line.ts';
 import { createStatusWatch } from './status-watch.ts';
-import { span } from './styled-line.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
 
 test("watching a run's status through a pipe prints a line per epoch, not per training step", () => {

@@ -9,7 +9,7 @@ export const programSources = {
   trainer: '@thaw/trainer/main.ts',
   comms: '@thaw/trainer/comms/worker.ts',
   loading: '@thaw/trainer/data/loading-thread.ts',
-  inference: '@thaw/trainer/inference/main.ts',
+  inference: '@thaw/inference/process/main.ts',
   operator: '@thaw/operator/main.ts',
 } as const;
 

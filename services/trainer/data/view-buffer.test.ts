@@ -7,11 +7,11 @@ import { DecodingShell } from '@thaw/common/modalities/ffmpeg/decoding-shell.ts'
 import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import type { RowReader } from '@thaw/common/modalities/modality.ts';
 import { framingsOf } from '@thaw/common/modalities/test-views.ts';
+import { readViews } from '@thaw/inference/process/read-sample-input.ts';
+import type { SizedModels } from '@thaw/inference/process/sized-models.ts';
 import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { framedRef, type SampleRef } from '../cache/level.ts';
-import { readViews } from '../inference/read-sample-input.ts';
-import type { SizedModels } from '../inference/sized-models.ts';
 import { createRowSource, type RowSource } from './row-source.ts';
 import { bufferedBytesMax, siblingsOf, viewAgeMax, viewBuffer } from './view-buffer.ts';
 

@@ -3,12 +3,12 @@
 
 import path from 'node:path';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
+import type { TimedJob } from '@thaw/inference/process/measure-times.ts';
+import type { InferenceModel } from '@thaw/inference/process/messages.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { textClassChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
-import type { TimedJob } from '../inference/measure-times.ts';
-import type { InferenceModel } from '../inference/messages.ts';
 
 /** Writes the model and images to `folder`. `spec` overrides fields of the job. */
 export async function preparedTinyJob(folder: string, spec: Fields = {}): Promise<PreparedJob> {

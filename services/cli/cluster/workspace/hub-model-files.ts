@@ -2,13 +2,13 @@
 // shared cache.
 
 import { workspaceCache } from '@thaw/common/cluster/names.ts';
+import { downloadReporter } from '@thaw/common/command/download-progress.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { packSnapshot } from '@thaw/fetching/hub/pack-snapshot.ts';
 import { hubModelFiles, shardedModelFiles } from '@thaw/models/hub/hub-model.ts';
 import { hubOnnxFiles } from '@thaw/models/hub/hub-onnx.ts';
-import { downloadReporter } from '../../view/download-progress.ts';
-import type { World } from '../../world.ts';
 import type { FileToSend } from './send-files.ts';
 
 export interface HubModelFiles {

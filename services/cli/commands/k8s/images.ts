@@ -2,20 +2,20 @@
 // a registry.
 
 import path from 'node:path';
+import { ensureComponents } from '@thaw/common/command/ensure-components.ts';
+import { typedPath } from '@thaw/common/command/paths.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { version } from '@thaw/common/system/version.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { engineUnavailableReason } from '../../../setup/engine.mjs';
 import { repositoryRoot } from '../../../setup/locations.mjs';
-import { typedPath } from '../../arguments/paths.ts';
 import { buildImage } from '../../images/build-image.ts';
 import { type Builder, type BuilderName, builderNames, findBuilder } from '../../images/builder.ts';
 import { type ImageName, images } from '../../images/image-list.ts';
 import { hasCuda } from '../../images/image-parts.ts';
 import { type PushedImage, writeOverlay } from '../../images/registry-overlay.ts';
-import { ensureComponents } from '../../processes/ensure-components.ts';
-import { writeText } from '../../view/write-text.ts';
-import type { World } from '../../world.ts';
 
 /** The default base image: the newest Node.js release line that Thaw supports, with glibc and libstdc++. */
 const baseDefault = 'node:22-bookworm-slim';

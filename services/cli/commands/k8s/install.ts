@@ -3,13 +3,13 @@
 
 import { managerName } from '@thaw/common/cluster/names.ts';
 import { watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
+import { typedPath } from '@thaw/common/command/paths.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import type { SettingsData } from '@thaw/operator/objects/settings.ts';
 import { Command } from 'commander';
-import { typedPath } from '../../arguments/paths.ts';
 import { createKubectl, type Kubectl } from '../../cluster/kubectl.ts';
-import { writeText } from '../../view/write-text.ts';
-import type { World } from '../../world.ts';
 import {
   namespacesManagedBy,
   obsoleteBindings,

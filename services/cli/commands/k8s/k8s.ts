@@ -1,7 +1,7 @@
 // The `thaw k8s` commands, which install Thaw on a cluster. Each subcommand has its own file.
 
+import type { World } from '@thaw/common/command/world.ts';
 import { Command } from 'commander';
-import type { World } from '../../world.ts';
 import { imagesCommand } from './images.ts';
 import { installCommand } from './install.ts';
 import { manifestCommand } from './manifest.ts';

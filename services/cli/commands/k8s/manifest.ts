@@ -3,12 +3,12 @@
 
 import path from 'node:path';
 import { fileSources } from '@thaw/common/cluster/job-sources.ts';
+import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '@thaw/common/command/options.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { Command } from 'commander';
 import { stringify } from 'yaml';
-import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '../../arguments/options.ts';
-import { writeText } from '../../view/write-text.ts';
-import type { World } from '../../world.ts';
 
 export function manifestCommand(world: World): Command {
   const command = new Command('manifest')

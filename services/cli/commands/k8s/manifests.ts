@@ -5,11 +5,11 @@ import { mkdtemp, readFile, realpath, rm, stat, writeFile } from 'node:fs/promis
 import os from 'node:os';
 import path from 'node:path';
 import { managerName } from '@thaw/common/cluster/names.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parse, parseAllDocuments } from 'yaml';
 import { repositoryRoot } from '../../../setup/locations.mjs';
 import type { Kubectl } from '../../cluster/kubectl.ts';
-import type { World } from '../../world.ts';
 
 export interface ManifestOptions {
   /** The overlay folder, as typed. */

@@ -4,13 +4,13 @@
 
 import { labels, managerName, operatorKeyName } from '@thaw/common/cluster/names.ts';
 import { watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
+import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
 import { resource } from '../../cluster/cluster-job.ts';
 import { createKubectl, type Kubectl } from '../../cluster/kubectl.ts';
-import { writeText } from '../../view/write-text.ts';
-import type { World } from '../../world.ts';
 import { namespacesManagedBy, obsoleteBindings, restrictToNamespaces } from './managed-namespaces.ts';
 import {
   type ClusterObject,

@@ -1,10 +1,10 @@
 // Chooses the GPUs of the self-test, or explains why it cannot run here.
 
+import { assignGpus } from '@thaw/common/command/trainer-gpus.ts';
 import type { InstalledImage } from '@thaw/common/environment/installed-image.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { engineUnavailableReason } from '../../../setup/engine.mjs';
 import { visibleDevices } from '../../../setup/gpus.mjs';
-import { assignGpus } from '../../processes/trainer-gpus.ts';
 
 /**
  * The first usable GPU and a second one of the same model, as a job requires, or else the first one twice. Throws

@@ -3,14 +3,14 @@
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
+import type { World } from '@thaw/common/command/world.ts';
 import { withoutMlflow } from '@thaw/common/environment/mlflow-environment.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { RunUnfinished } from '@thaw/common/results/run-ended.ts';
-import { openTrainedModel } from '../../inference/open-trained-model.ts';
+import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
 import { describeExit, startChild } from '../../processes/child.ts';
-import type { World } from '../../world.ts';
 import { reasonOf } from '../check.ts';
 import { seed } from './workloads.ts';
 

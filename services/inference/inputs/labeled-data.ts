@@ -1,0 +1,153 @@
+// Reads the DATA argument of `thaw evaluate`: a folder, CSV/JSONL file or example dataset that contains only the
+// model's classes. Every sample is used; a split column is ignored.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
+import { typesIn } from '@thaw/common/objectives/token-classification/bio-tags.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
+import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { compareNames } from '@thaw/common/text/compare-names.ts';
+import { nearest } from '@thaw/common/text/nearest.ts';
+import { indexByName } from '@thaw/common/text/same-name.ts';
+import { InputLedger } from '@thaw/datasets/formats/accounting/input-ledger.ts';
+import { remapClasses } from '@thaw/datasets/formats/annotations/classes/remap-classes.ts';
+import { requireSameKeypoints } from '@thaw/datasets/formats/annotations/keypoints/resolve-skeleton.ts';
+import { misplacedWarnings, missingWarnings } from '@thaw/datasets/formats/tables/missing.ts';
+import { readNumbers } from '@thaw/datasets/formats/tables/numbers/number-labels.ts';
+import { type LabelColumn, timeRangesOf } from '@thaw/datasets/sample-list.ts';
+import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
+import type { LabeledSamples } from '../process/messages.ts';
+import { listPieces } from './list-pieces.ts';
+
+export interface DataOptions extends WithDownloadListener {
+  readonly cwd: string;
+  /** Folder in which examples are written. */
+  readonly cacheDirectory: string;
+  readonly task: TaskName;
+  /** The model's classes; empty for regression. */
+  readonly labels: readonly string[];
+  /** Called with each warning about the data. */
+  readonly warn?: (warning: string) => void;
+  /** Column names accepted in addition to the defaults. */
+  readonly columns?: ColumnNames | undefined;
+  /** The job's `data.ignore`. */
+  readonly ignore?: readonly string[] | undefined;
+  /** The model's end-of-text marker, accepted in addition to the default. */
+  readonly endMark?: string | undefined;
+  /** Whether the model takes text pairs. */
+  readonly hasPairs?: boolean;
+  /** The keypoints of a pose model. */
+  readonly skeleton?: Skeleton | undefined;
+}
+
+const namesShownMax = 8;
+
+export interface LabeledData extends LabeledSamples {
+  /** Set where the samples are parts of one text. */
+  readonly areParts?: true;
+}
+
+/** Reads the data: file:PATH, example:NAME or a plain path. Throws SourceNotFound, NotSupported or DataInvalid. */
+export async function readLabeledData(data: string, options: DataOptions): Promise<LabeledData> {
+  const { locate } = await import('@thaw/datasets/locate-source.ts');
+  const source = /^[a-z][a-z0-9]+:/.test(data) ? data : `file:${data}`;
+  const { cwd: baseDirectory, cacheDirectory, fetching, labels, warn } = options;
+  const location = await locate(source, 'DATA', { baseDirectory, cacheDirectory, fetching });
+  const { labels: kind } = objectiveOf(options.task);
+  const { columns, ignore, endMark, hasPairs } = options;
+  const reading = {
+    columns,
+    endMark,
+    hasPairs: hasPairs === true,
+    cacheDirectory,
+    ledger: new InputLedger({ ignore }),
+  };
+  const sampleOptions = { labels: kind, of: modalityOf(options.task), modelClasses: labels, ...reading };
+  const { samples, column, warnings, areParts } = await listPieces(location, 'DATA', sampleOptions);
+  const labelWarnings = [...missingWarnings(column), ...misplacedWarnings(column, { missingMax: 1, labels: kind })];
+  for (const warning of [...warnings, ...labelWarnings]) warn?.(warning);
+  if (labelRules(kind).stored === 'class') requireKnownClasses(new Set(column.labels), labels, location);
+  if (column.skeleton && options.skeleton)
+    requireSameKeypoints(column.skeleton, options.skeleton, { location: `DATA: ${location}`, of: 'the model' });
+  const sorted = [...samples].sort((a, b) => compareNames(a.id, b.id));
+  const numbers = numbersOf(column, { kind, labels });
+  for (const warning of numbers.warnings) warn?.(warning);
+  const numberOf = annotationClassMapper(column.annotationClasses, { kind, labels, location });
+  const regions = sorted.flatMap(({ id, regions }) =>
+    regions ? remapClasses(regions, (label) => numberOf(label, id)) : [],
+  );
+  return {
+    ids: sorted.map(({ id }) => id),
+    files: sorted.map(({ file }) => file),
+    labels: sorted.map(({ label }) => numbers.numberOf(label)),
+    ...timeRangesOf(sorted),
+    ...(sorted.some(({ piece }) => piece) && { pieces: sorted.flatMap(({ piece }) => piece ?? []) }),
+    ...(regions.length > 0 && { regions }),
+    ...(areParts && { areParts }),
+  };
+}
+
+interface ModelClasses {
+  readonly kind: LabelKind;
+  /** The model's classes. */
+  readonly labels: readonly string[];
+  readonly location: string;
+}
+
+/**
+ * Returns a function that maps the dataset's class index of an annotation to the model's. It throws DataInvalid, naming
+ * the sample, for an unknown class.
+ */
+function annotationClassMapper(
+  names: readonly string[],
+  { kind, labels, location }: ModelClasses,
+): (label: number, id: string) => number {
+  // The classes of an NER model are B- and I- tags, two per entity type.
+  const { textLayout } = labelRules(kind);
+  const known = textLayout === 'question' ? names : textLayout === 'words' ? typesIn(labels) : labels;
+  const numbers = names.map(indexByName(known));
+  return (label, id) => {
+    const number = numbers[label] as number;
+    if (number >= 0) return number;
+    const found = `${id} has the label "${names[label]}", which the model does not know`;
+    throw new ThawError('DataInvalid', `DATA: ${location}: ${found}; expected ${known.join(', ')}`);
+  };
+}
+
+/** Returns `numberOf`, which converts a label to its class index or regression target, and any parsing warnings. */
+function numbersOf(
+  column: LabelColumn,
+  { kind, labels }: { readonly kind: LabelKind; readonly labels: readonly string[] },
+) {
+  if (labelRules(kind).stored === 'number') return readNumbers(column, 'DATA');
+  return { numberOf: labelRules(kind).stored === 'class' ? indexByName(labels) : () => 0, warnings: [] };
+}
+
+/** Throws for classes that the model does not know. Classes without samples are allowed. */
+function requireKnownClasses(found: ReadonlySet<string>, labels: readonly string[], location: string): void {
+  const labelOf = indexByName(labels);
+  const unknown = [...found].filter((label) => labelOf(label) < 0).sort(compareNames);
+  if (unknown.length === 0) return;
+  const hint = spellingHint(
+    unknown,
+    labels.filter((label) => !found.has(label)),
+  );
+  throw new ThawError(
+    'DataInvalid',
+    `DATA: ${location}: found ${classes(unknown)}, which the model does not know${hint}; expected samples of its ${classes(labels)}`,
+  );
+}
+
+function classes(names: readonly string[]): string {
+  const shown = names.slice(0, namesShownMax).map((name) => `"${name}"`);
+  const more = names.length > shown.length ? ` and ${names.length - shown.length} more` : '';
+  return `${names.length === 1 ? 'class' : 'classes'} ${shown.join(', ')}${more}`;
+}
+
+function spellingHint(unknown: readonly string[], missing: readonly string[]): string {
+  const [near] = nearest(unknown[0] ?? '', missing);
+  return near === undefined ? '' : ` (did you mean "${near}" instead of "${unknown[0]}"?)`;
+}

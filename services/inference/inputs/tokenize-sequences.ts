@@ -1,0 +1,121 @@
+// Tokenizes texts into sequences for evaluation, as in training. Language modeling sequences span consecutive texts;
+// NER sequences have a label per word.
+
+import { open } from 'node:fs/promises';
+import path from 'node:path';
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { readSampleFile } from '@thaw/common/data/sample-file.ts';
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
+import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
+import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import type { BadSample as SkippedSample } from '../evaluation/evaluation.ts';
+import type { TrainedModel } from '../model/open-trained-model.ts';
+import type { LabeledSamples } from '../process/messages.ts';
+import type { LabeledData } from './labeled-data.ts';
+
+export interface TokenizedSequences {
+  readonly samples: LabeledSamples;
+  /** Preprocessing settings for these sequences. */
+  readonly preprocessing: object;
+  readonly badSamples: readonly SkippedSample[];
+}
+
+export interface SequenceOptions {
+  readonly result: Pick<TrainedModel, 'task' | 'graph' | 'preprocessing'>;
+  /** An existing folder to write the sequences to. */
+  readonly folder: string;
+  /** Progress callback, counted in texts. */
+  readonly onProgress: (done: number, total: number) => void;
+}
+
+/** Returns the preprocessing settings for pre-tokenized sequences, which need no tokenizer. */
+export function pretokenizedSettings({
+  preprocessing,
+}: Pick<TrainedModel, 'preprocessing'>): Omit<TextSettings, 'tokenizer'> {
+  const { tokenizer: _, ...settings } = preprocessing as TextSettings;
+  return settings;
+}
+
+/**
+ * Returns the data rules for end-of-text tokens. Current models name the EOS token in their tokenizer files. A model
+ * from an older release without that name was trained without EOS tokens and is evaluated the same way.
+ */
+async function rulesOf(tokenizer: TokenizerFiles): Promise<EarlierRules | undefined> {
+  const { openTokenizer } = await import('@thaw/common/modalities/texts/tokenize.ts');
+  return (await openTokenizer(tokenizer)).endToken?.isNamed === false ? 3 : undefined;
+}
+
+/** Tokenizes the texts. Returns no sequences if the readable texts are too short to fill one. */
+export async function tokenizeSequences(
+  data: LabeledData,
+  { result, folder, onProgress }: SequenceOptions,
+): Promise<TokenizedSequences> {
+  const { tokenizer } = result.preprocessing as TextSettings;
+  const preprocessing = pretokenizedSettings(result);
+  const { openChunker } = modalityOf(result.task);
+  const { labels } = objectiveOf(result.task);
+  invariant(
+    tokenizer !== undefined && openChunker !== undefined,
+    'a text model has a tokenizer and splits texts into sequences',
+  );
+  const chunker = await openChunker({
+    settings: preprocessing,
+    input: preprocessing,
+    graph: result.graph,
+    tokenizer,
+    labels,
+    classes: [],
+    areParts: data.areParts === true,
+    dataRules: labelRules(labels).textLayout === 'corpus' ? await rulesOf(tokenizer) : undefined,
+    some: async function* () {},
+  });
+  const file = path.join(folder, 'rows');
+  const toSequences = chunker.begin('test');
+  const ids: string[] = [];
+  const regions: Uint8Array[] = [];
+  const badSamples: SkippedSample[] = [];
+  const handle = await open(file, 'wx');
+  try {
+    for (const [index, id] of data.ids.entries()) {
+      onProgress(index, data.ids.length);
+      try {
+        const text = await readSampleFile({ ...pieceAt(data, index), content: undefined });
+        const rows = toSequences(id, text, data.regions?.[index]);
+        for (const row of rows) {
+          ids.push(row.id);
+          if (row.regions) regions.push(row.regions);
+        }
+        await handle.write(Buffer.concat(rows.map(({ bytes }) => bytes)));
+      } catch (thrown) {
+        if (!(thrown instanceof BadSample)) throw thrown;
+        badSamples.push({ id, reason: thrown.message });
+      }
+    }
+  } finally {
+    await handle.close();
+  }
+  const bytes = 4 * preprocessing.tokens;
+  const samples = {
+    ids,
+    files: ids.map(() => file),
+    labels: ids.map(() => 0),
+    pieces: ids.map((_, row) => ({ offset: row * bytes, bytes })),
+    ...(regions.length > 0 && { regions }),
+  };
+  return { samples, preprocessing, badSamples };
+}
+
+function pieceAt({ files, pieces }: LabeledData, index: number) {
+  return { file: files[index] as string, bytes: undefined, ...pieces?.[index] };
+}
+
+/** Throws DataInvalid if there is no full sequence to evaluate. */
+export function requireSequences({ samples, preprocessing, badSamples: [bad] }: TokenizedSequences): void {
+  if (samples.ids.length > 0) return;
+  const why = bad ? `; ${bad.id}: ${bad.reason}` : '';
+  const found = `the readable texts do not fill one sequence of ${(preprocessing as TextSettings).tokens} tokens`;
+  throw new ThawError('DataInvalid', `DATA: ${found}${why}; expected more text`);
+}

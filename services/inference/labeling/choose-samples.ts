@@ -1,0 +1,62 @@
+// Uncertainty sampling: orders samples for labeling, least confident first. With a limit, near-duplicates are skipped,
+// because they add little information.
+
+import { digestOf } from '@thaw/common/data/digest.ts';
+import { statSample } from '@thaw/common/data/frames/frame-folder.ts';
+import { readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import { hashedWords } from '@thaw/common/modalities/texts/fingerprint.ts';
+import { readText } from '@thaw/common/modalities/texts/read-text.ts';
+import type { Suggestion } from '@thaw/common/objectives/suggestion.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import type { NamedFile } from '../inputs/list-files.ts';
+
+export interface Chosen<T> {
+  readonly chosen: readonly T[];
+  /** Number of samples skipped as near-duplicates of a chosen one. */
+  readonly copies: number;
+}
+
+interface SelectionOptions {
+  /** Maximum number of samples; all by default. */
+  readonly limit: number | undefined;
+  readonly task: TaskName;
+}
+
+export async function chooseSamples<T extends NamedFile & Suggestion>(
+  samples: readonly T[],
+  { limit, task }: SelectionOptions,
+): Promise<Chosen<T>> {
+  const ordered = samples.toSorted((a, b) => b.doubt - a.doubt);
+  if (limit === undefined) return { chosen: ordered, copies: 0 };
+  const modality = modalityOf(task);
+  const { of: fingerprintOf, likeness } = await modality.openFingerprints();
+  const chosen: T[] = [];
+  const fingerprints: unknown[] = [];
+  const digests = new Set<string>();
+  let copies = 0;
+  for (const sample of ordered) {
+    if (chosen.length === limit) break;
+    const bytes = await readForFingerprint(sample);
+    const digest = bytes && digestOf(bytes);
+    const fingerprintInput = bytes && modality.canBeInline ? hashedWords(readText(bytes)) : bytes;
+    const fingerprint = fingerprintInput && (await fingerprintOf(fingerprintInput).catch(() => null));
+    if (
+      (digest && digests.has(digest)) ||
+      (fingerprint && fingerprints.some((other) => likeness(fingerprint, other) !== null))
+    ) {
+      copies += 1;
+      continue;
+    }
+    chosen.push(sample);
+    if (digest) digests.add(digest);
+    if (fingerprint) fingerprints.push(fingerprint);
+  }
+  return { chosen, copies };
+}
+
+/** Reads a sample, or returns null if the file is too large to fingerprint. */
+async function readForFingerprint({ file, piece }: NamedFile): Promise<Buffer | null> {
+  if (!piece && (await statSample(file)).size > viewedBytesMax) return null;
+  return readSampleFile({ file, content: undefined, bytes: undefined, ...piece });
+}

@@ -1,0 +1,202 @@
+// Opens the trained model in an output folder for prediction and evaluation. All files are parsed and cross-checked
+// here, before any computation. Errors name the file.
+
+import { readdir } from 'node:fs/promises';
+import { suggestSimilarFile } from '@thaw/common/command/similar-file.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import { withoutResampling } from '@thaw/common/modalities/resampling.ts';
+import { type TestViews, testViewsSchema } from '@thaw/common/modalities/test-views.ts';
+import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Loss } from '@thaw/common/model/output-spec.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import {
+  storedCalibrationSchema,
+  storedCalibrationVersion,
+} from '@thaw/common/objectives/classification/stored-calibration.ts';
+import {
+  storedConfidenceSchema,
+  storedThresholdsSchema,
+  storedThresholdsVersion,
+} from '@thaw/common/objectives/multi-label/stored-thresholds.ts';
+import { readGraph } from '@thaw/common/results/read-graph.ts';
+import { readJsonFile, readVersionedFile } from '@thaw/common/results/read-json-file.ts';
+import { type ResultFiles, resultFiles } from '@thaw/common/results/result-files.ts';
+import { pathExists } from '@thaw/common/system/path-exists.ts';
+import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
+import { labelRulesOf, modalityOf, objectiveOf, withTargets } from '@thaw/common/tasks.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
+import { weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
+import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { z } from 'zod';
+import { readWeights } from './read-weights.ts';
+
+/** The version of report.json that is read. */
+const reportVersion = 1;
+
+export interface TrainedModel {
+  readonly name: string;
+  readonly graph: Graph;
+  readonly weights: Weights;
+  readonly task: TaskName;
+  /** Class names in output order; empty for regression. */
+  readonly labels: readonly string[];
+  /** The modality's preprocessing settings. */
+  readonly preprocessing: object;
+  /** The loss that `thaw evaluate` measures, as the run did. */
+  readonly loss: Loss;
+  /** Custom column names used in training; absent for the defaults. */
+  readonly columns?: ColumnNames | undefined;
+  /** The job's `data.ignore`. */
+  readonly ignore?: readonly string[] | undefined;
+  /** Label format of the training data. Absent if Thaw cannot write that format, and for models from older releases. */
+  readonly labelForm?: string | undefined;
+  /** Test-time views whose predictions are averaged; absent for a single view. */
+  readonly testViews?: TestViews | undefined;
+  /** The temperature of a calibrated model; 1 otherwise. */
+  readonly temperature: number;
+  /** Per-label decision thresholds in output order. Only multi-label models have them. */
+  readonly thresholds?: readonly number[] | undefined;
+  /** A detector's tuned confidence threshold; absent for models from older releases. */
+  readonly confidenceThreshold?: number | undefined;
+}
+
+/** The fields of report.json that are needed. Early runs, which had only one loss, do not name it. */
+const reportSchema = z.object({
+  name: z.string(),
+  weightsDigest: z.string(),
+  task: z.enum(taskNames).default('imageClassification'),
+  loss: z.looseObject({ kind: z.string() }).default(plainCrossEntropy),
+  ignore: z.array(z.string()).optional(),
+  columns: z.record(z.string(), z.union([z.string(), z.array(z.string())])).optional(),
+  labelForm: z.string().optional(),
+  testViews: testViewsSchema.optional(),
+});
+const labelsSchema = z.array(z.string());
+
+/**
+ * Opens the trained model in the absolute path `out`. With a cache folder, previously verified weights are not hashed
+ * again. Throws SourceNotFound, VersionUnknown or ModelInvalid.
+ */
+export async function openTrainedModel(
+  out: string,
+  cache: { readonly cacheDirectory?: string } = {},
+): Promise<TrainedModel> {
+  const files = resultFiles(out);
+  await requireFinished(out, files);
+  const report = await readVersionedFile(files.report, { schema: reportSchema, version: reportVersion });
+  const modality = modalityOf(report.task);
+  const labels = await readJsonFile(files.labels, labelsSchema);
+  const stored = await readJsonFile(files.preprocessing, z.preprocess(withoutResampling, modality.stored));
+  const tokenizer = { tokenizer: files.tokenizer, config: files.tokenizerConfig };
+  const preprocessing = modality.withTokenizer?.(stored, tokenizer) ?? stored;
+  const temperature = await readTemperature(files.calibration);
+  const thresholds = objectiveOf(report.task).evaluation.thresholds && (await readThresholds(files.thresholds, labels));
+  const confidenceThreshold =
+    objectiveOf(report.task).evaluation.confidenceThreshold && (await readConfidence(files.thresholds));
+  const graph = withTargets(await readGraph(files.graph), report.task);
+  requireMatchingShapes({ files, graph, labels, task: report.task, inputShape: modality.inputShape(preprocessing) });
+  const { weights, file } = await readWeights(files, graph);
+  const found = weightsDigest(weights, weightDigestCache(cache));
+  const { name, task, columns, ignore, labelForm, testViews } = report;
+  const loss = storedLoss(report, files.report);
+  const inference = { preprocessing, testViews, temperature, thresholds, confidenceThreshold };
+  if (found === report.weightsDigest)
+    return { name, task, graph, weights, labels, ...inference, loss, columns, ignore, labelForm };
+  throw new ThawError(
+    'ModelInvalid',
+    `${file}: found weights with digest ${found}; expected ${report.weightsDigest} (weightsDigest in ${files.report}). ` +
+      'The file was changed, or belongs to another run',
+  );
+}
+
+/** Whether the model takes text pairs. */
+export function readsPairs({ preprocessing }: Partial<Pick<TrainedModel, 'preprocessing'>>): boolean {
+  return (preprocessing as Partial<TextSettings> | undefined)?.hasPairs === true;
+}
+
+/** Validates the report's loss against the job file schema. */
+function storedLoss({ task, loss: { kind, ...settings } }: z.infer<typeof reportSchema>, file: string): Loss {
+  const { losses } = objectiveOf(task);
+  const parsed = losses[kind]?.safeParse(settings);
+  if (parsed?.success) return { kind, ...(parsed.data as object) };
+  throw mismatch(file, `the loss ${JSON.stringify({ kind, ...settings })}`, `one of ${Object.keys(losses).join(', ')}`);
+}
+
+async function readConfidence(file: string): Promise<number | undefined> {
+  if (!(await pathExists(file))) return undefined;
+  const stored = await readVersionedFile(file, { schema: storedConfidenceSchema, version: storedThresholdsVersion });
+  return stored.confidence;
+}
+
+async function readTemperature(file: string): Promise<number> {
+  if (!(await pathExists(file))) return 1;
+  const { temperature } = await readVersionedFile(file, {
+    schema: storedCalibrationSchema,
+    version: storedCalibrationVersion,
+  });
+  return temperature;
+}
+
+async function readThresholds(file: string, labels: readonly string[]): Promise<readonly number[]> {
+  const { thresholds } = await readVersionedFile(file, {
+    schema: storedThresholdsSchema,
+    version: storedThresholdsVersion,
+  });
+  return labels.map((label) => {
+    const threshold = thresholds[label];
+    if (threshold !== undefined) return threshold;
+    throw mismatch(file, `no threshold for "${label}"`, 'one for each label in labels.json');
+  });
+}
+
+/**
+ * Throws if the run has not finished. The report is written last, so its presence means that the output is complete.
+ */
+async function requireFinished(out: string, files: ResultFiles): Promise<void> {
+  const entries = await readdir(out).catch(async (cause: NodeJS.ErrnoException) => {
+    const what =
+      cause.code === 'ENOTDIR' ? 'is not a folder' : cause.code === 'ENOENT' ? 'does not exist' : cause.message;
+    const suggestion = cause.code === 'ENOENT' ? await suggestSimilarFile(out) : '';
+    const expected = `expected the output folder of a finished \`thaw run\`${suggestion}`;
+    throw new ThawError('SourceNotFound', `${out}: ${what}; ${expected}`, { cause });
+  });
+  if (entries.includes('report.json')) return;
+  const mark = await readJobMarker(files.jobMark);
+  const isUnfinished = mark !== null && mark.state !== 'Succeeded';
+  const found = isUnfinished ? `a run of "${mark.name}" that is not finished (${mark.state})` : 'no report.json';
+  const advice = isUnfinished ? '; wait for it, or run the job again' : '';
+  throw new ThawError(
+    'SourceNotFound',
+    `${out}: found ${found}; expected the output folder of a finished \`thaw run\`${advice}`,
+  );
+}
+
+interface Fit {
+  readonly files: ResultFiles;
+  readonly graph: Graph;
+  readonly labels: readonly string[];
+  readonly task: TaskName;
+  readonly inputShape: readonly number[];
+}
+
+function requireMatchingShapes({ files, graph, labels, task, inputShape }: Fit): void {
+  const shapeOf = (path: string): string => `[${graph.layers.find((layer) => layer.path === path)?.outputShape}]`;
+  const hasOutputPerClass = ['class', 'classSet'].includes(labelRulesOf(task).stored);
+  if (hasOutputPerClass && shapeOf(graph.output) !== `[${labels.length}]`) {
+    throw mismatch(
+      files.labels,
+      `${labels.length} classes`,
+      `as many as ${files.graph} has outputs: ${shapeOf(graph.output)}`,
+    );
+  }
+  if (shapeOf(graph.input) !== `[${inputShape}]`) {
+    throw mismatch(files.preprocessing, `[${inputShape}]`, `the input of ${files.graph}: ${shapeOf(graph.input)}`);
+  }
+}
+
+function mismatch(file: string, found: string, expected: string): ThawError {
+  return new ThawError('ModelInvalid', `${file}: found ${found}; expected ${expected}`);
+}

@@ -1,0 +1,123 @@
+// Maps detection and segmentation outputs to the coordinates of the original image or video, and writes annotated
+// images and masks.
+
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { LabelRules } from '@thaw/common/labels/label-kinds.ts';
+import { modelOutput } from '@thaw/common/model/model-output.ts';
+import { instanceIdMap } from '@thaw/common/objectives/instance-segmentation/instance-id-map.ts';
+import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
+import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
+import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import type { NamedFile } from '../inputs/list-files.ts';
+import type { TrainedModel } from '../model/open-trained-model.ts';
+import { timeContext } from './time-context.ts';
+
+export interface LocalizationOptions {
+  /** Folder for annotated images, or for the page of action segments. */
+  readonly draw?: string | undefined;
+  /** Folder for masks, in which each pixel is a class or instance index. */
+  readonly masks?: string | undefined;
+  /** Confidence threshold. The default is the model's own. */
+  readonly score?: number | undefined;
+}
+
+export interface Localizer {
+  /** Returns the context needed to map these outputs to the sample's coordinates. */
+  seen(file: NamedFile, outputs: Float32Array): Promise<PredictionContext>;
+  /** Writes the requested images and masks. */
+  write(file: NamedFile, outputs: Float32Array, seen: PredictionContext): Promise<void>;
+}
+
+/**
+ * Returns null for models with one prediction per sample. Throws ModelInvalid if an option does not apply to the model.
+ */
+export async function createLocalizer(
+  result: TrainedModel,
+  options: LocalizationOptions,
+  cwd: string,
+): Promise<Localizer | null> {
+  const { predictions } = objectiveOf(result.task);
+  const modality = modalityOf(result.task);
+  requireApplicable(options, result.task);
+  const folders = { draw: options.draw, masks: options.masks };
+  if (folders.draw && folders.masks && path.resolve(cwd, folders.draw) === path.resolve(cwd, folders.masks)) {
+    const expected = 'use separate folders, because the file names would collide';
+    throw new ThawError('OutputConflict', `--masks: same folder as --draw; ${expected}`);
+  }
+  for (const folder of Object.values(folders)) if (folder) await mkdir(path.resolve(cwd, folder), { recursive: true });
+  const scoreMin = options.score ?? result.confidenceThreshold;
+  const windowing = modality.windows?.(result.preprocessing);
+  if (windowing) {
+    const seen: Localizer['seen'] = ({ file }, outputs) =>
+      timeContext({ ...result, windowing }, { file, outputs, scoreMin });
+    return { seen, write: async () => undefined };
+  }
+  if (!predictions.found || !modality.coordinateTransformer || !modality.sizeOf) return null;
+  const { sizeOf } = modality;
+  const placementOf = modality.coordinateTransformer({ settings: result.preprocessing, augment: [] });
+  const model = modelOutput(result.graph);
+  const nameOf = uniqueNames();
+  return {
+    async seen({ file }) {
+      const size = (await sizeOf(file)) ?? { width: 1, height: 1 };
+      return { ...model, size, placement: placementOf(size, null), scoreMin };
+    },
+    async write(sample, outputs, seen) {
+      if (!folders.draw && !folders.masks) return;
+      const regions = predictions.found?.(outputs, seen);
+      if (!regions) return;
+      const name = nameOf(sample.name);
+      if (folders.draw && modality.drawOverlays) {
+        const drawn = await modality.drawOverlays(
+          await readFile(sample.file),
+          [{ regions, skeleton: model.skeleton }],
+          result.labels,
+        );
+        await writeFile(path.resolve(cwd, folders.draw, name), drawn);
+      }
+      if (folders.masks && (regions.kind === 'mask' || regions.kind === 'boxes')) {
+        const { default: sharp } = await import('sharp');
+        const { width, height, classes } = regions.kind === 'mask' ? regions.mask : instanceIdMap(regions);
+        const png = sharp(classes, { raw: { width, height, channels: 1 } })
+          .toColourspace('b-w')
+          .png();
+        await png.toFile(path.resolve(cwd, folders.masks, name));
+      }
+    },
+  };
+}
+
+const appliesTo: Readonly<Record<keyof LocalizationOptions, (rules: LabelRules) => boolean>> = {
+  draw: ({ region }) => region !== undefined,
+  masks: ({ hasMasks }) => hasMasks === true,
+  score: ({ region }) => region === 'objects' || region === 'segments',
+};
+
+/** Whether an option applies to this task. */
+export function optionApplies(option: keyof LocalizationOptions, task: TaskName): boolean {
+  return appliesTo[option](labelRulesOf(task));
+}
+
+function requireApplicable(options: LocalizationOptions, task: TaskName): void {
+  for (const option of ['draw', 'masks', 'score'] as const) {
+    if (options[option] === undefined || optionApplies(option, task)) continue;
+    const tasks = taskNames.filter((name) => optionApplies(option, name));
+    const expected = `expected one of ${new Intl.ListFormat('en', { type: 'disjunction' }).format(tasks)}`;
+    throw new ThawError('ModelInvalid', `--${option}: found a model for ${task}; ${expected}`);
+  }
+}
+
+/** Generates a unique file name for each image by numbering duplicates. */
+function uniqueNames(): (name: string) => string {
+  /** Maps each used stem to its last numeric suffix. */
+  const used = new Map<string, number>();
+  return (name) => {
+    const stem = path.basename(name, path.extname(name));
+    let [free, number] = [stem, used.get(stem) ?? 1];
+    while (used.has(free)) free = `${stem}-${++number}`;
+    used.set(free, 1).set(stem, number);
+    return `${free}.png`;
+  };
+}

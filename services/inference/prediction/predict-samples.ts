@@ -1,0 +1,80 @@
+// Runs a trained model on samples and applies the task's postprocessing. Shared by `thaw predict` and `thaw serve`.
+
+import type { CutText } from '@thaw/common/modalities/modality.ts';
+import { textsPerBatch } from '@thaw/common/model/length-buckets.ts';
+import { modelOutput } from '@thaw/common/model/model-output.ts';
+import type { FormattedPrediction, PredictionContext } from '@thaw/common/objectives/objective.ts';
+import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { plainText } from '@thaw/common/terminal/display-width.ts';
+import { timeText } from '@thaw/common/text/number-text.ts';
+import type { TrainedModel } from '../model/open-trained-model.ts';
+import type { UndecodedRange } from '../process/messages.ts';
+import type { Localizer } from './localizer.ts';
+import { computeOutputs, type InputSample, type Predicting, windowContext } from './model-inputs.ts';
+import { identityPlacement, wordContext } from './word-context.ts';
+
+export interface Answering {
+  readonly result: TrainedModel;
+  readonly inference: Predicting;
+  /** Maps outputs to image or video coordinates. Null for models with one prediction per sample. */
+  readonly regions: Localizer | null;
+}
+
+/** Returns the postprocessing context of a multi-label model, or undefined for other models. */
+function thresholdContext({ graph, thresholds }: TrainedModel): PredictionContext | undefined {
+  return thresholds && { ...modelOutput(graph), size: identityPlacement, placement: identityPlacement, thresholds };
+}
+
+export type SamplePrediction =
+  | {
+      readonly sample: InputSample;
+      /** Includes a `cut` field if the text was truncated, and `undecoded` if the video is damaged. */
+      readonly prediction: FormattedPrediction;
+      readonly outputs: Float32Array;
+      /** The context that postprocessing used, such as the image size or the words of a text. */
+      readonly seen?: PredictionContext;
+      readonly cut?: CutText | undefined;
+      readonly undecoded?: readonly UndecodedRange[] | undefined;
+    }
+  /** The sample is unreadable. The reason is printed after its name. */
+  | { readonly sample: InputSample; readonly prediction: null; readonly reason: string };
+
+/** Yields the predictions in sample order. */
+export async function* predictSamples(
+  samples: readonly InputSample[],
+  { result, inference, regions }: Answering,
+  onProgress: (done: number, total: number) => void = () => undefined,
+): AsyncGenerator<SamplePrediction> {
+  const { predictions: rule } = objectiveOf(result.task);
+  const { windows: hasWindows, canBeInline } = modalityOf(result.task);
+  // A long video's prediction is yielded as soon as it is ready. Texts need large requests to fill their buckets.
+  const inputsPerRequest = hasWindows ? 1 : canBeInline ? textsPerBatch : undefined;
+  for await (const { sample, outputs, reason, cut, undecoded } of computeOutputs(
+    samples,
+    inference,
+    onProgress,
+    inputsPerRequest,
+  )) {
+    const { name, windows } = sample;
+    if (!outputs) {
+      yield { sample, prediction: null, reason };
+      continue;
+    }
+    const seen = windows
+      ? windowContext(result, windows)
+      : ((await regions?.seen(sample, outputs)) ?? (await wordContext(result, sample)) ?? thresholdContext(result));
+    const prediction = rule.format(name, outputs, result.labels, seen);
+    const fields = { ...prediction.fields, ...(cut && { cut }), ...(undecoded && { undecoded }) };
+    yield { sample, prediction: { ...prediction, fields }, outputs, ...(seen && { seen }), cut, undecoded };
+  }
+}
+
+/** Returns a warning line for each time range of a video that could not be decoded. */
+export function undecodedWarnings(name: string, ranges: readonly UndecodedRange[] = []): string {
+  const lines = ranges.map(({ start, end, reason, concealed }) => {
+    const effect = concealed ? 'predictions there are from damaged frames' : 'actions there are missed';
+    const found = `${name} cannot be decoded from ${timeText(start)} to ${timeText(end)}`;
+    return `warning: ${plainText(`${found}, so ${effect}: ${reason}`)}\n`;
+  });
+  return lines.join('');
+}

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { link, readFile, symlink } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { mockMachine } from '@thaw/cli/processes/testing/mock-machine.ts';
+import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { predictionsFile } from './predictions-file.ts';
+
+test('an invalid path for the predictions file is rejected before inference starts', async (context) => {
+  const folder = await folderWith(context, {
+    'old.csv': 'what was there before, and is longer than the answers',
+    'file/x': '',
+  });
+  await assert.rejects(predictionsFile(path.join(folder, 'file')), { code: 'StorageFailed' });
+  await assert.rejects(predictionsFile(path.join(folder, 'old.csv', 'new.csv')), { code: 'StorageFailed' });
+  await symlink('old.csv', path.join(folder, 'link.csv'));
+  const write = await predictionsFile(path.join(folder, 'link.csv'));
+  assert.match(await readFile(path.join(folder, 'old.csv'), 'utf8'), /^what was there/);
+  await write([]);
+  const written = await readFile(path.join(folder, 'old.csv'), 'utf8');
+  assert.ok(!written.includes('before'));
+  const inNewFolder = path.join(folder, 'a/b/new.csv');
+  await (await predictionsFile(inNewFolder))([]);
+  assert.equal(await readFile(inNewFolder, 'utf8'), written);
+});
+
+test('an existing predictions file is replaced atomically', async (context) => {
+  const folder = await temporaryFolder(context);
+  const [file, held] = [path.join(folder, 'a.csv'), path.join(folder, 'held')];
+  await writeFiles('/', { [file]: 'before' });
+  await link(file, held);
+  await (await predictionsFile(file))([{ name: 'a', fields: {} }]);
+  assert.deepEqual([await readFile(file, 'utf8'), await readFile(held, 'utf8')], ['"file"\n"a"\n', 'before']);
+});
+
+for (const [what, readOnly, name] of [
+  ['a file', 'old.csv', 'old.csv'],
+  ['a new file in a folder', '', 'new.csv'],
+] as const) {
+  test(`${what} that is not writable is rejected before predicting`, async (context) => {
+    const folder = await folderWith(context, { 'old.csv': '' });
+    mockMachine(context, { readOnly: path.join(folder, readOnly) });
+    await assert.rejects(predictionsFile(path.join(folder, name)), { code: 'StorageFailed' });
+  });
+}

@@ -1,0 +1,167 @@
+// Evaluates a trained model on labeled samples, with the same partitioning and summation as a job.
+
+import { type PieceColumn, PieceList } from '@thaw/common/data/columns.ts';
+import { evaluationParts } from '@thaw/common/data/evaluation-parts.ts';
+import type { DataManifest, SampleColumns } from '@thaw/common/data/manifest.ts';
+import { addTotals } from '@thaw/common/evaluation/totals.ts';
+import type { TestViews } from '@thaw/common/modalities/test-views.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
+import type { LoadBlock } from '@thaw/trainer/cache/input-level.ts';
+import { programSource } from '@thaw/trainer/cache/program-source.ts';
+import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
+import { featuresOfWindows } from '@thaw/trainer/cache/window-features.ts';
+import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
+import { type LabeledData, labelsOf } from '@thaw/trainer/data/labels.ts';
+import { gpuLoader } from '@thaw/trainer/data/loader-pool.ts';
+import { createRowSource, type RowSourceOptions } from '@thaw/trainer/data/row-source.ts';
+import { evaluateParts } from '@thaw/trainer/train/step/evaluation.ts';
+import type { LabeledSamples, Notice } from './messages.ts';
+import { readSampleInput } from './read-sample-input.ts';
+import type { SizedModel, SizedModels } from './sized-models.ts';
+
+/** Memory budget for features that await evaluation; features that do not fit are recomputed. */
+const featureBytesMax = 256 * 1024 * 1024;
+
+interface EvaluateOptions extends Pick<LabeledData, 'job'> {
+  readonly views?: TestViews | undefined;
+  readonly gpus?: number;
+  readonly notify: (notice: Notice) => void;
+}
+
+/** Evaluates samples grouped by input size. The sums do not depend on the order. */
+export async function evaluateSamples(
+  models: SizedModels,
+  samples: LabeledSamples,
+  options: EvaluateOptions,
+): Promise<Evaluated__Output> {
+  const manifest = manifestOf(samples);
+  const all = samples.ids.map((_, index) => index);
+  if (!models.hasVariableSize)
+    return evaluate(
+      models.usual,
+      { manifest, indices: all, confidenceThreshold: samples.confidenceThreshold },
+      options,
+    );
+  const indicesByModel = new Map<SizedModel, number[]>();
+  let [truncated, maxTokensRead] = [0, 0];
+  for (const index of all) {
+    const [file, piece] = [samples.files[index] as string, samples.pieces?.[index]];
+    const row = await readSampleInput(models, piece ? { file, ...piece } : file);
+    // Unreadable samples are reported later, during evaluation.
+    const model = typeof row === 'string' ? models.usual : models.sized(row.bytes.length);
+    const sameSize = indicesByModel.get(model) ?? [];
+    indicesByModel.set(model, sameSize);
+    sameSize.push(index);
+    if (typeof row === 'string' || !row.cut) continue;
+    truncated += 1;
+    maxTokensRead = Math.max(maxTokensRead, row.cut.read);
+  }
+  if (truncated > 0) options.notify({ kind: 'textsCut', texts: truncated, of: all.length, read: maxTokensRead });
+  const evaluated: Evaluated__Output[] = [];
+  for (const [model, indices] of indicesByModel) evaluated.push(await evaluate(model, { manifest, indices }, options));
+  const counts = addTotals(evaluated.map(({ counts }) => ({ sums: {}, counts, kept: {} })));
+  return { parts: evaluated.flatMap(({ parts }) => parts), counts: counts.counts };
+}
+
+interface Chosen extends Pick<LabeledSamples, 'confidenceThreshold'> {
+  readonly manifest: DataManifest;
+  /** The samples' indices in the test set. */
+  readonly indices: readonly number[];
+}
+
+async function evaluate(
+  { program: programOf, reader, blockSize }: SizedModel,
+  { manifest, indices, confidenceThreshold }: Chosen,
+  { notify, job, views, gpus = 0 }: EvaluateOptions,
+): Promise<Evaluated__Output> {
+  const program = programOf();
+  const reading: Omit<RowSourceOptions, 'reader'> = {
+    manifest,
+    root: '/',
+    seed: 0,
+    blockSize,
+    onBad(samples) {
+      for (const { id, reason } of samples) notify({ kind: 'badSample', id, reason });
+    },
+  };
+  // Loader threads open the model's usual reader, whereas texts have a reader for each length.
+  const rows =
+    gpus > 0 && !modalityOf(job.task).canBeInline
+      ? gpuLoader({
+          ...reading,
+          task: job.task,
+          settings: job.model.preprocessing,
+          augment: [],
+          rowBytes: reader.rowBytes,
+        })
+      : createRowSource({ ...reading, reader });
+  const board = progressBoard(newBoardBuffer());
+  const checkCanceled = async (): Promise<void> => {
+    await new Promise((resolve) => setImmediate(resolve));
+    const phase = board.phase() === 'features' ? 'features' : 'evaluate';
+    const total = board.get('total');
+    notify({ kind: 'progress', phase, done: Math.min(board.get('done'), total), total });
+  };
+  const windowing = modalityOf(job.task).windows?.(job.model.preprocessing);
+  const source = programSource({
+    program,
+    memoryBytes: featureBytesMax,
+    blockSize,
+    ...rows,
+    loadBlock: reportingWindows(rows.loadBlock, manifest, notify),
+    board,
+    checkCanceled,
+  });
+  const features = windowing ? featuresOfWindows(source, windowsIn(manifest, windowing)) : source;
+  const indexBatches = evaluationParts(indices.length, blockSize).map((rows) =>
+    rows.map((row) => indices[row] as number),
+  );
+  const parts = new Map(indexBatches.entries());
+  return evaluateParts({
+    set: 'test',
+    parts,
+    samples: manifest.sets.test.ids.length,
+    labels: (refs) => labelsOf({ manifest, job }, refs),
+    temperatures: [],
+    confidenceThreshold,
+    videos: manifest.sets.test.videos,
+    views,
+    blockSize,
+    program,
+    features,
+    board,
+    checkCanceled,
+  });
+}
+
+/** The row source reports a long video only once, however many of its windows are bad. */
+function reportingWindows(load: LoadBlock, { sets }: DataManifest, notify: EvaluateOptions['notify']): LoadBlock {
+  return async (refs, ...rest) => {
+    const block = await load(refs, ...rest);
+    for (const [row, { index, window }] of refs.entries()) {
+      if (!window || block.present[row]) continue;
+      const { start, end = start } = window.timeRange;
+      notify({ kind: 'badWindow', id: sets.test.ids.at(index) as string, start, end });
+    }
+    return block;
+  };
+}
+
+function columnOfPieces(pieces: readonly Uint8Array[]): PieceColumn {
+  const list = new PieceList();
+  for (const piece of pieces) list.push(piece);
+  return list.packed();
+}
+
+function manifestOf({ ids, files, labels, timeRanges, pieces, regions, videos }: LabeledSamples): DataManifest {
+  const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
+  const test = {
+    ...{ ids, paths: files, labels, byteLengths: pieces?.map(({ bytes }) => bytes) ?? [] },
+    ...(videos && { videos }),
+    ...(timeRanges && { timeRanges }),
+    ...(pieces && { offsets: pieces.map(({ offset }) => offset) }),
+    ...(regions && { regions: columnOfPieces(regions) }),
+  };
+  return { classes: [], sets: { train: none, validation: none, test }, digest: '' };
+}

@@ -1,0 +1,154 @@
+// Computes the frozen-prefix features of a job's first stage for selected samples. It uses the trainers' feature cache
+// with the same keys, so features are shared with earlier and later runs.
+
+import { setImmediate as turn } from 'node:timers/promises';
+import { DurationCache } from '@thaw/common/data/duration-cache.ts';
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import type { Layer } from '@thaw/common/layers/layer.ts';
+import { blockSizeOf } from '@thaw/common/model/block-size.ts';
+import type { Graph, Partition } from '@thaw/common/model/graph.ts';
+import { stageGraph } from '@thaw/common/model/stages/feature-levels.ts';
+import { floatsOf } from '@thaw/common/model/stages/partition.ts';
+import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { storesFeatures } from '@thaw/common/model/stored-features.ts';
+import { noFeatureCounts, samplesComputed } from '@thaw/trainer/cache/feature-counts.ts';
+import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
+import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
+import type { EngineModel } from '@thaw/trainer/engine/engine.ts';
+import { programOptions } from '@thaw/trainer/train/stage/job-context.ts';
+import { loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
+import { stageFeatures } from '@thaw/trainer/train/stage/stage-features.ts';
+import { contextOfJob } from './measure-times.ts';
+import type { FeatureSubject, FrozenFeatures, ImagePoint, Notice } from './messages.ts';
+
+/** Memory budget for features, unless the job sets one. */
+const featureBytesDefault = 2 ** 28;
+/** Minimum number of timed blocks, because the first one includes compilation. */
+const timedBlocksMin = 2;
+
+/** Computes or reads the features, once in a process. Throws what a trainer throws. */
+export async function frozenFeatures(
+  subject: FeatureSubject,
+  notify: (notice: Notice) => void,
+): Promise<FrozenFeatures> {
+  const { job, refs, points, cacheDirectory } = subject;
+  const [stage] = job.stages;
+  invariant(stage !== undefined, 'a job has a stage');
+  const graph = stageGraph(subject.graph, stage);
+  const context = { ...contextOfJob(subject), graph };
+  const loaded = await loadJobModel(context, {
+    lengths: new DurationCache(cacheDirectory),
+    onBad(samples) {
+      for (const { id, reason } of samples) notify({ kind: 'badSample', id, reason });
+    },
+  });
+  const trainable = selectTrainable(graph, stage.select).tensors.map(({ name }) => name);
+  const blockSeconds: number[] = [];
+  const options = programOptions(context, { trainable, microBatch: stage.microBatch }, stage);
+  const model = timed(loaded.model, blockTimer(blockSeconds, job.trainers.gpus > 0));
+  const program = model.stageProgram(options);
+  const counts = noFeatureCounts();
+  const board = progressBoard(newBoardBuffer());
+  const log = { info: () => undefined, warn: () => undefined };
+  const store = openFeatureStore({ context, memoryBytes: featureBytesDefault, cacheDirectory, counts, log });
+  const { engineClass } = loaded.engine;
+  const checkCanceled = async (): Promise<void> => {
+    const done = refs.length - Math.max(0, board.get('total') - board.get('done'));
+    notify({ kind: 'progress', phase: 'features', done, total: refs.length });
+    await turn();
+  };
+  const factory = stageFeatures({ ...loaded, model, context, engineClass, store, counts, board, log });
+  const callbacks = { checkCanceled, onFull: () => undefined };
+  const source = job.model.search
+    ? factory.openSearch(callbacks).all
+    : factory.open({ index: 0, stages: [stage] }, { program, previousTask: null }, callbacks).source;
+  await source.fill(refs);
+  const blockSize = blockSizeOf(graph);
+  const rows: (Float32Array | null)[] = [];
+  for (let start = 0; start < refs.length; start += blockSize) {
+    const block = refs.slice(start, start + blockSize);
+    await source.prepare(block);
+    for (const ref of block) {
+      const { features, present } = source.rows([ref], 1);
+      const maps = featureMaps(features, graph, program.partition);
+      rows.push(present[0] ? Float32Array.from(points ? cellsAt(maps, points) : maps.flatMap(averagePooled)) : null);
+    }
+  }
+  if (blockSeconds.length < timedBlocksMin) {
+    const { input } = await loaded.loadBlock(refs.slice(0, blockSize));
+    while (blockSeconds.length < timedBlocksMin) program.features(input);
+  }
+  // The minimum is least affected by other load on the machine.
+  const sampleSeconds = blockSeconds.reduce((a, b) => Math.min(a, b)) / blockSize;
+  return { rows, computed: samplesComputed(counts), sampleSeconds };
+}
+
+type Timer = <T>(compute: () => T) => T;
+
+/**
+ * Appends each block's duration to `seconds`. On a CPU the duration is capped at this process's CPU time, so a busy
+ * machine does not make a model look slower.
+ */
+function blockTimer(seconds: number[], isOnGpu: boolean): Timer {
+  return (compute) => {
+    const [began, usedBefore] = [performance.now(), process.cpuUsage()];
+    const computed = compute();
+    const elapsedSeconds = (performance.now() - began) / 1000;
+    const { user, system } = process.cpuUsage(usedBefore);
+    seconds.push(isOnGpu ? elapsedSeconds : Math.min(elapsedSeconds, (user + system) / 1e6));
+    return computed;
+  };
+}
+
+/** Wraps a model so that it times every forward pass from the samples through the frozen prefix. */
+function timed(model: EngineModel, time: Timer): EngineModel {
+  const finished = (rows: Float32Array[]) => () => rows;
+  return {
+    ...model,
+    onGraph: (...graph) => timed(model.onGraph(...graph), time),
+    stageProgram(options) {
+      const program = model.stageProgram(options);
+      const features = (rows: Uint8Array): Float32Array => time(() => program.features(rows));
+      return { ...program, features, startFeatures: (rows) => finished([features(rows)]) };
+    },
+    prefixProgram(options) {
+      const program = model.prefixProgram(options);
+      // Only a head search is timed here. Short length buckets would understate a text model's time.
+      const isSearch = options.from === null && model.graph.layers.some(storesFeatures);
+      return isSearch ? { ...program, start: (rows) => finished(time(() => program.run(rows))) } : program;
+    },
+  };
+}
+
+interface FeatureMap {
+  readonly values: Float32Array;
+  readonly shape: readonly number[];
+}
+
+/** Splits one sample's row into the outputs of the boundary's layers. */
+function featureMaps(row: Float32Array, { layers }: Graph, { boundary }: Partition): FeatureMap[] {
+  let end = 0;
+  return boundary.map((path) => {
+    const layer = layers.find((one) => one.path === path) as Layer;
+    end += floatsOf(layer);
+    return { values: row.subarray(end - floatsOf(layer), end), shape: layer.outputShape };
+  });
+}
+
+/** Averages each channel over space and time. */
+function averagePooled({ values, shape }: FeatureMap): number[] {
+  const channels = shape.at(-1) ?? 1;
+  const sums = new Array<number>(channels).fill(0);
+  for (let i = 0; i < values.length; i++) sums[i % channels] = (sums[i % channels] as number) + (values[i] as number);
+  return sums.map((sum) => (sum * channels) / values.length);
+}
+
+/** Concatenates, for each point, the cell that contains it in every map of [height, width, channels]. */
+function cellsAt(maps: readonly FeatureMap[], points: readonly ImagePoint[]): number[] {
+  return points.flatMap(([x, y]) =>
+    maps.flatMap(({ values, shape: [height = 1, width = 1, channels = 1] }) => {
+      const start = (Math.floor(y * height) * width + Math.floor(x * width)) * channels;
+      return [...values.subarray(start, start + channels)];
+    }),
+  );
+}

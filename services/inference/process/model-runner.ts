@@ -1,0 +1,214 @@
+// Runs a trained model on files, outside a job. It uses the job's decoding, executor and batch shape, so on a CPU
+// outputs are bitwise identical to those of evaluation during training, except for the last digits of a text that is
+// shorter than the training length. There is no augmentation or dropout.
+
+import type { FullLengthRow, Windowing } from '@thaw/common/modalities/modality.ts';
+import { framingsOf, meanOutputs } from '@thaw/common/modalities/test-views.ts';
+import { textsPerBatch } from '@thaw/common/model/length-buckets.ts';
+import { atTemperature } from '@thaw/common/objectives/classification/temperature.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
+import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import type { EngineClass, StageProgram } from '@thaw/trainer/engine/engine.ts';
+import { predictWindows } from '@thaw/trainer/engine/sliding-windows.ts';
+import { withKvCache } from '@thaw/trainer/text-generation/kv-cache.ts';
+import { type GeneratedAnswer, type TopLogprobs, topLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
+import { type BatchShape, blocks, smallBatches } from './batches.ts';
+import { evaluateSamples } from './evaluate-samples.ts';
+import { textGenerator } from './generate-text.ts';
+import { predictLongSample } from './long-samples.ts';
+import type {
+  GeneratedText,
+  InferenceModel,
+  LabeledSamples,
+  Notice,
+  Prediction,
+  SampleInput,
+  TextRequest,
+} from './messages.ts';
+import { readViews, withContent } from './read-sample-input.ts';
+import { openSizedModels, type SizedModel, type SizedModels } from './sized-models.ts';
+
+/**
+ * Candidate batch sizes for low-latency mode, largest first. Each needs its own program, which costs seconds to compile
+ * and extra memory. A batch of 32 may halve a small model's time per sample. Large models gain nothing, nor do models
+ * for which a single sample fits in the CPU cache.
+ */
+const batchSizeCandidates = [32, 8];
+/** A model counts as large if a single sample takes at least this many milliseconds of CPU time. */
+const largeMilliseconds = 15;
+/** A batch size is worthwhile if its time per sample is at most this fraction of the unbatched time. */
+const batchedTimeRatioMax = 0.85;
+
+export interface ModelRunner {
+  readonly engineClass: EngineClass;
+  /**
+   * Returns predictions in order. Invalid samples are marked as unreadable instead of throwing. `isLowLatency` avoids padding
+   * the batch, which changes the last digits.
+   */
+  predict(
+    samples: readonly SampleInput[],
+    isLowLatency?: boolean,
+    notify?: (notice: Notice) => void,
+  ): Promise<Prediction[]>;
+  /**
+   * Warms up the low-latency mode, since a program's first run takes seconds longer. Returns the preferred batch size.
+   */
+  prepare(): Promise<number>;
+  /** Throws SourceNotFound for an unreadable file, and NonFinite if the model outputs NaN. */
+  evaluate(samples: LabeledSamples, notify: (notice: Notice) => void): Promise<Evaluated__Output>;
+  /** Returns the top log probabilities at each position of a given answer. */
+  likeliest(answer: GeneratedAnswer): TopLogprobs[];
+  /** Generates text; `isStopped` cancels it. Throws ModelInvalid if the model is not a language model. */
+  generate(request: TextRequest, notify: (notice: Notice) => void, isStopped: () => boolean): Promise<GeneratedText>;
+}
+
+/** Opens a model, once in a process. Throws SetupMissing or EngineUnavailable. */
+export async function openModel({ weights, ...model }: InferenceModel): Promise<ModelRunner> {
+  const { graph, preprocessing: settings, temperature, testViews, task, threads = 1, gpus = 0, isBrief } = model;
+  const engine = await createEngine({ kind: model.engine, threads, gpus, isBrief });
+  const loaded = engine.loadModel(graph, weights, modalityOf(task).toInput(settings));
+  const kvCachedModel = withKvCache(loaded, { isChat: false });
+  const models = await openSizedModels(loaded, model);
+  const { usual } = models;
+  const windowing = modalityOf(task).windows?.(settings);
+  const job = { task, model: { preprocessing: settings }, data: { augment: [] }, train: { seed: 0 } };
+  const framings = framingsOf(testViews);
+  let batchSizes: readonly number[] = [1];
+  return {
+    engineClass: engine.engineClass,
+    async prepare() {
+      if (windowing) return prepareLong(usual, windowing);
+      const run = (rows: number): void => {
+        compute(usual.program(rows), [], { rowBytes: usual.reader.rowBytes, rows });
+      };
+      const useful = gpus > 0 ? gpuBatchSizes(run, usual.blockSize) : usefulBatchSizes(run);
+      batchSizes = useful.filter((rows) => rows <= usual.blockSize);
+      for (const rowBytes of models.coarseSizes.filter((size) => size < usual.reader.rowBytes))
+        compute(models.sized(rowBytes).program(1), [], { rowBytes, rows: 1 });
+      return batchSizes[0] ?? 1;
+    },
+    async predict(samples, isLowLatency = false, notify = () => undefined) {
+      if (windowing) return predictLong(models, windowing, { samples, notify });
+      const readBatchSize = models.hasVariableSize ? textsPerBatch : usual.blockSize;
+      const viewPredictions: Prediction[] = [];
+      for await (const views of readViews(models, samples, { framings, batchSize: readBatchSize }))
+        viewPredictions.push(...predict(models, views, isLowLatency ? batchSizes : null));
+      const { length } = framings;
+      return samples.map((_, i) => meanPrediction(viewPredictions.slice(i * length, (i + 1) * length), temperature));
+    },
+    likeliest: (answer) => topLogprobs(kvCachedModel, answer),
+    evaluate: (samples, notify) => evaluateSamples(models, samples, { notify, job, views: testViews, gpus }),
+    generate: textGenerator(loaded, settings),
+  };
+}
+
+/** Warms up a model whose head takes several windows at once. Its samples are predicted one at a time. */
+export function prepareLong({ program, reader, blockSize }: SizedModel, { count }: Windowing): number {
+  const block = program().features(new Uint8Array(blockSize * reader.rowBytes));
+  predictWindows(program(), { features: [block.slice(0, block.length / blockSize)], blockSize, count });
+  return 1;
+}
+
+/** Warms up the low-latency batch sizes of a GPU, where batching always pays and CPU time says nothing about speed. */
+function gpuBatchSizes(compute: (rows: number) => void, rowsMax: number): readonly number[] {
+  const sizes = [rowsMax, ...batchSizeCandidates.filter((rows) => rows < rowsMax), 1];
+  for (const rows of sizes) compute(rows);
+  return sizes;
+}
+
+/** Measures which low-latency batch sizes speed up the model, and returns them followed by 1. */
+export function usefulBatchSizes(compute: (rows: number) => void): readonly number[] {
+  const millisecondsPerRow = (rows: number, times: number): number => {
+    const milliseconds = Array.from({ length: times }, () => {
+      const before = process.cpuUsage();
+      compute(rows);
+      const { user, system } = process.cpuUsage(before);
+      return (user + system) / 1000 / rows;
+    });
+    // The first run takes seconds longer, so it is never the minimum.
+    return Math.min(...milliseconds);
+  };
+  if (millisecondsPerRow(1, 2) >= largeMilliseconds) return [1];
+  const unbatchedMilliseconds = millisecondsPerRow(1, 4);
+  return [
+    ...batchSizeCandidates.filter((rows) => millisecondsPerRow(rows, 2) <= batchedTimeRatioMax * unbatchedMilliseconds),
+    1,
+  ];
+}
+
+interface LongSamples {
+  readonly samples: readonly SampleInput[];
+  readonly notify: (notice: Notice) => void;
+}
+
+/** Predicts samples that the model processes in temporal windows, one at a time. */
+export async function predictLong(
+  models: SizedModels,
+  windowing: Windowing,
+  { samples, notify }: LongSamples,
+): Promise<Prediction[]> {
+  const predictions: Prediction[] = [];
+  for (const sample of samples) {
+    const progress = (done: number, total: number): void =>
+      notify({ kind: 'progress', phase: 'features', done, total });
+    const found = await withContent(models, sample, (content) =>
+      predictLongSample(models.usual, windowing, { content, onProgress: progress }),
+    );
+    predictions.push(
+      typeof found === 'string' ? { kind: 'unreadable', reason: found } : { kind: 'predicted', ...found },
+    );
+  }
+  return predictions;
+}
+
+/**
+ * Computes outputs for views in order, batching views of equal size. `batchSizes` lists the low-latency batch sizes; null
+ * uses full blocks.
+ */
+function predict(
+  models: SizedModels,
+  found: readonly (FullLengthRow | string)[],
+  batchSizes: readonly number[] | null,
+): Prediction[] {
+  const outputs = new Map<FullLengthRow, Float32Array>();
+  const readable = found.filter((one) => typeof one !== 'string');
+  for (const { block, ...shape } of batchSizes
+    ? smallBatches(models, readable, batchSizes)
+    : blocks(models, readable)) {
+    const blockOutputs = compute(models.sized(shape.rowBytes).program(shape.rows), block, shape);
+    for (const [position, row] of block.entries()) outputs.set(row, blockOutputs[position] as Float32Array);
+  }
+  return found.map((row) => {
+    if (typeof row === 'string') return { kind: 'unreadable', reason: row };
+    return { kind: 'predicted', outputs: outputs.get(row) as Float32Array, ...(row.cut && { cut: row.cut }) };
+  });
+}
+
+/** Averages the predictions for a sample's views. The sample is unreadable if any view is. */
+function meanPrediction(viewPredictions: readonly Prediction[], temperature: number): Prediction {
+  const unreadable = viewPredictions.find(({ kind }) => kind === 'unreadable');
+  if (unreadable) return unreadable;
+  const predicted = viewPredictions.filter((one) => one.kind === 'predicted');
+  const outputs = calibrated(meanOutputs(predicted.map((one) => one.outputs)), temperature);
+  return { ...predicted[0], kind: 'predicted', outputs };
+}
+
+/** Computes the model's outputs for a block, padding it if necessary. The first call takes seconds longer. */
+function compute(
+  program: StageProgram,
+  block: readonly FullLengthRow[],
+  { rowBytes, rows }: BatchShape,
+): Float32Array[] {
+  const input = new Uint8Array(rows * rowBytes);
+  for (const [row, { bytes }] of block.entries())
+    input.fill(0xff, row * rowBytes + bytes.length, (row + 1) * rowBytes).set(bytes, row * rowBytes);
+  const blockOutputs = program.outputs(program.features(input));
+  const size = blockOutputs.length / rows;
+  return block.map((_, row) => blockOutputs.slice(row * size, (row + 1) * size));
+}
+
+/** Applies temperature scaling. A temperature of 1 leaves the probabilities bitwise unchanged. */
+function calibrated(probabilities: Float32Array, temperature: number): Float32Array {
+  return temperature === 1 ? probabilities : atTemperature(probabilities, temperature);
+}
