@@ -29,9 +29,11 @@ export interface S3Bucket {
   readonly server: S3Server;
 }
 
+export type WriteMethod = 'PUT' | 'POST' | 'DELETE';
+
 export interface S3Server extends FileServer {
-  /** A presigned URL for writing the object, valid for `seconds`. */
-  writable(url: URL, seconds: number): Promise<URL>;
+  /** A presigned URL for changing the object, valid for `seconds`. The default method is PUT. */
+  writable(url: URL, seconds: number, method?: WriteMethod): Promise<URL>;
 }
 
 /** Opens a bucket. Throws SettingInvalid for settings in the environment that are invalid, or NotSupported. */
@@ -178,7 +180,7 @@ function serverOf({ first, find, canRenew, outages }: BucketConnection): S3Serve
     },
     request,
     readable: (url, seconds) => urlFor('GET', url, seconds),
-    writable: (url, seconds) => urlFor('PUT', url, seconds),
+    writable: (url, seconds, method = 'PUT') => urlFor(method, url, seconds),
     async refusal(response) {
       const error = await readErrorResponse(response, secrets);
       // A proxy also returns 503 for a host that does not exist, but without an S3 error code.
@@ -192,7 +194,7 @@ function serverOf({ first, find, canRenew, outages }: BucketConnection): S3Serve
 }
 
 interface Signing {
-  readonly method: 'GET' | 'PUT';
+  readonly method: 'GET' | WriteMethod;
   readonly region: string;
   readonly keys: S3Keys;
   /** How long the URL is valid. */
