@@ -219,6 +219,12 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       options: { cases: 'images,texts' },
       load: async () => (await import('./inference/embeddings.ts')).benchEmbeddings,
     },
+    'bucket-predict': {
+      summary: 'thaw predict on a bucket: kills, memory, speed',
+      note: 'The bucket and the GPU are simulated.',
+      options: { cases: 'kills,gpu', images: '5000 for kills, 1000 for gpu' },
+      load: async () => (await import('./inference/bucket-predict.ts')).benchBucketPredict,
+    },
     search: {
       summary: 'thaw nearest vs. NumPy',
       load: async () => (await import('./inference/embeddings.ts')).benchSearch,

@@ -95,6 +95,11 @@ export class HostedJob {
     this.#jobs = connectJobs(this.#address, { certificates: null, token });
   }
 
+  /** The job's output folder. */
+  get out(): string {
+    return path.join(this.#folder, 'out');
+  }
+
   get seconds(): number {
     return (performance.now() - this.#started) / 1000;
   }
@@ -245,7 +250,7 @@ function limitedStore({ workspace, storeBytes }: HostedJobOptions): string[] {
   return ['unshare', '--mount', ...asRoot, 'sh', '-c', mount, path.join(workspace, featureFolder)];
 }
 
-function peakBytesOf(pid: number): number {
+export function peakBytesOf(pid: number): number {
   try {
     return 1024 * Number(/^VmHWM:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0);
   } catch {

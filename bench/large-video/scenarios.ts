@@ -104,6 +104,7 @@ export async function runJob(setup: Setup, options: RunOptions) {
       await options.linger?.();
       return {
         workspace,
+        out: job.out,
         events,
         measured: {
           clips,

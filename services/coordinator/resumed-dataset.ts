@@ -79,11 +79,12 @@ type Samples = Pick<IndexedDataset, 'manifest' | 'root' | 'remote'> & Pick<Prepa
 
 function storedDataset(
   { resolved: { task, data, model } }: SavedJob,
-  { remote: _, prompts, questions, ...facts }: SavedDataset,
+  { remote: _, prompts, questions, clipSeconds, ...facts }: SavedDataset,
   samples: Samples,
   warnings: string[],
 ): StoredDataset {
   return {
+    clipSeconds,
     data: {
       ...facts,
       ...samples,

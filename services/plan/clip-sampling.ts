@@ -75,15 +75,21 @@ export async function typicalSeconds({ manifest, root, remote }: IndexedDataset)
   return durations.sort((a, b) => a - b)[Math.floor(0.75 * durations.length)];
 }
 
+/** The typical duration of a new job's clips. A resumed run reads no videos for it. */
+export async function measuredSeconds({ task }: ResolvedJob, options: SamplingOptions): Promise<number | undefined> {
+  return modalityOf(task) === clipModality && !options.startedWith ? options.seconds?.() : undefined;
+}
+
 /** Warns if the job's settings see only a small part of its videos. */
 export async function samplingWarnings(
-  { task, model, data }: ResolvedJob,
+  job: ResolvedJob,
   source: ModelSource,
   options: SamplingOptions,
 ): Promise<string[]> {
-  if (modalityOf(task) !== clipModality || options.startedWith) return [];
-  const seconds = await options.seconds?.();
+  const { model, data } = job;
+  const seconds = await measuredSeconds(job, options);
+  if (!seconds) return [];
   const facts = { views: data.testViews?.clips, takesSegments: takesSegments(source) };
-  const warning = seconds && coverageWarning(model.preprocessing as ClipSettings, { ...facts, seconds });
+  const warning = coverageWarning(model.preprocessing as ClipSettings, { ...facts, seconds });
   return warning ? [warning] : [];
 }

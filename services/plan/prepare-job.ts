@@ -38,7 +38,7 @@ import { withAdapterWeights } from '@thaw/models/adapted-model.ts';
 import { defaultFormats } from '@thaw/models/require-formats.ts';
 import { pretrainedOutputs } from '@thaw/models/sources/pretrained-head.ts';
 import { buildTrainableModel, type TrainableModel } from './build-model.ts';
-import { type SamplingOptions, samplingWarnings, typicalSeconds } from './clip-sampling.ts';
+import { measuredSeconds, type SamplingOptions, samplingWarnings, typicalSeconds } from './clip-sampling.ts';
 import { centerCropOf, cropWarnings } from './crop-warnings.ts';
 import { withDetectionDefaults } from './detection-defaults.ts';
 import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
@@ -254,6 +254,7 @@ async function assemble(
     ...lossPositionsIn(job, manifest),
     ...(cut.questions && { questions: cut.questions }),
     labelForm,
+    clipSeconds: options.stored?.clipSeconds ?? (await measuredSeconds(job, sampling)),
     ...(remote && { remote }),
     stages,
     plan: planJob({

@@ -54,6 +54,8 @@ export interface PreparedJob {
   readonly questions?: readonly HeldOutQuestion[];
   /** Name of the annotation writer for the dataset's own format; absent if there is none. */
   readonly labelForm?: string | undefined;
+  /** Video clips only: the upper quartile of the durations of up to 16 training clips, in seconds. */
+  readonly clipSeconds?: number | undefined;
   /** IDs of listed samples whose files are missing. */
   readonly missing: readonly string[];
   /** Folder where trainers share features; absent if the job names none. */

@@ -5,11 +5,12 @@ import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 
 /** The results of reading a dataset, other than its manifest. */
 export interface DatasetFacts extends Pick<IndexedDataset, 'reading' | 'missing' | 'labelForm'> {
+  readonly clipSeconds?: number | undefined;
   readonly prompts?: ChunkedData['prompts'] | undefined;
   readonly questions?: ChunkedData['questions'] | undefined;
 }
 
-export interface StoredDataset extends Pick<DatasetFacts, 'prompts' | 'questions'> {
+export interface StoredDataset extends Pick<DatasetFacts, 'prompts' | 'questions' | 'clipSeconds'> {
   /** The manifest is the one that trainers receive: it is chunked, and includes the previous task's samples. */
   readonly data: IndexedDataset;
   /** The preprocessing settings that tokenization determined; absent for other modalities. */

@@ -1,6 +1,7 @@
 // Runs a trained model's exports in onnxruntime, TensorFlow and PyTorch, and converts their outputs to the format of
 // `thaw predict --json` for comparison.
 
+import assert from 'node:assert/strict';
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
@@ -108,6 +109,7 @@ async function prepare({ out, names, folder }: ExportQuery) {
 
 function contentOf(sample: SampleInput, { opensFiles }: Awaited<ReturnType<Modality['open']>>) {
   if (sample instanceof Uint8Array) return sample;
+  assert.ok(typeof sample === 'string' || 'file' in sample, 'exports are compared on whole files');
   if (typeof sample !== 'string') return readSampleFile({ ...sample, content: undefined });
   return opensFiles ? sample : readFile(sample);
 }

@@ -5,6 +5,7 @@ import { positiveInteger, setOption } from '@thaw/common/command/options.ts';
 import type { World } from '@thaw/common/command/world.ts';
 import { writeText } from '@thaw/common/terminal/write-text.ts';
 import type { EmbedOptions } from '@thaw/inference/embeddings/embed-samples.ts';
+import { partOption } from '@thaw/inference/inputs/input-parts.ts';
 import { inferenceGpusOption } from '@thaw/inference/model/device-choice.ts';
 import { engineOption } from '@thaw/inference/model/engine-choice.ts';
 import { Command } from 'commander';
@@ -15,8 +16,12 @@ export function embedCommand(world: World): Command {
   return new Command('embed')
     .description('compute embeddings of images, clips or texts')
     .argument('<model>', 'output folder of a finished run, or a pretrained model as in model.source: hf:OWNER/NAME')
-    .argument('<input...>', 'files, folders, CSV/JSONL files of texts, example:NAME, or - for stdin')
-    .requiredOption('--out <file>', 'NAME.parquet, or NAME.npy (also writes NAME.ids.jsonl and NAME.about.json)')
+    .argument('<input...>', 'files, folders, tables or tar shards, local or at s3://, example:NAME, or - for stdin')
+    .requiredOption(
+      '--out <file|url>',
+      'NAME.parquet, or NAME.npy (also writes NAME.ids.jsonl and NAME.about.json), local or at s3://',
+    )
+    .addOption(partOption())
     .option(
       '--processes <n>',
       'maximum number of worker processes (default: 1 on a GPU, else as many as fit on this machine)',
@@ -26,9 +31,9 @@ export function embedCommand(world: World): Command {
     .addOption(engineOption())
     .addOption(inferenceGpusOption())
     .action(async (model: string, names: string[], options: EmbedOptions) => {
-      const { withScratch } = await import('@thaw/inference/embeddings/named-samples.ts');
+      const { withInferenceContext } = await import('@thaw/inference/inference-context.ts');
       const { embedSamples } = await import('@thaw/inference/embeddings/embed-samples.ts');
-      if (await withScratch(world, (work) => embedSamples(work, model, names, options))) return;
+      if (await withInferenceContext(world, (context) => embedSamples(context, model, names, options))) return;
       writeText(world.stderr, '\nstopped; run the same command to resume from the embeddings computed so far\n');
     });
 }

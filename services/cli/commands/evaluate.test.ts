@@ -3,12 +3,13 @@ import { cp, readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { packAnnotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import { videoParts } from '@thaw/inference/evaluation/evaluate-data.ts';
 import type { Evaluation } from '@thaw/inference/evaluation/evaluation.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
-import { evaluateCommand, videoParts } from './evaluate.ts';
+import { evaluateCommand } from './evaluate.ts';
 import { predictCommand } from './predict.ts';
 
 const folder = await temporaryFolder({ after });

@@ -6,10 +6,11 @@ import path from 'node:path';
 import { before, describe, it } from 'node:test';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { listSamplesAt } from '@thaw/datasets/list-samples.ts';
+import { chosenWriter } from '@thaw/inference/labeling/label-inputs.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { jsonLines } from '../../../test/support/json-lines.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
-import { chosenWriter, labelCommand } from './label.ts';
+import { labelCommand } from './label.ts';
 import { predictCommand } from './predict.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'thaw-label-'));

@@ -10,8 +10,8 @@ import { Command } from 'commander';
 export function nearestCommand(world: World): Command {
   return new Command('nearest')
     .description('search embeddings for the nearest neighbors of a query')
-    .argument('<embeddings>', '.npy or .parquet file written by `thaw embed`')
-    .argument('<query...>', 'files, folders, IDs of embedded samples, texts, CSV/JSONL files of texts, or - for stdin')
+    .argument('<embeddings>', '.npy or .parquet file written by `thaw embed`, local or at s3://')
+    .argument('<query...>', 'IDs of embedded samples, texts, or any input of `thaw embed`')
     .option('--top <k>', 'number of neighbors per query', positiveInteger, 5)
     .option('--page <file>', 'write an HTML page that shows each query with its neighbors')
     .option('--json', 'print one JSON line per query', false)
@@ -19,8 +19,8 @@ export function nearestCommand(world: World): Command {
     .addOption(engineOption())
     .addOption(inferenceGpusOption())
     .action(async (embeddings: string, names: string[], options: NearestOptions) => {
-      const { withScratch } = await import('@thaw/inference/embeddings/named-samples.ts');
+      const { withInferenceContext } = await import('@thaw/inference/inference-context.ts');
       const { showNearest } = await import('@thaw/inference/embeddings/show-nearest.ts');
-      await withScratch(world, (work) => showNearest(work, embeddings, names, options));
+      await withInferenceContext(world, (context) => showNearest(context, embeddings, names, options));
     });
 }

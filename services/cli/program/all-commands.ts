@@ -33,6 +33,7 @@ import { statusCommand } from '../commands/status.ts';
 import { uploadCommand } from '../commands/upload.ts';
 import { validateCommand } from '../commands/validate.ts';
 import { workspaceCommand } from '../commands/workspace.ts';
+import { checkPaths } from './check-paths.ts';
 
 const groups: Readonly<Record<string, readonly ((world: World, program: Command) => Command)[]>> = {
   'Training:': [runCommand, initCommand, validateCommand, dataCommand, planCommand, lrFindCommand],
@@ -69,6 +70,7 @@ export function allCommands(world: World): Command {
     // Listing only the names leaves room for the descriptions in 80 columns.
     .configureHelp({ subcommandTerm: (command) => command.name() })
     .showHelpAfterError('(see thaw --help)')
+    .hook('preAction', (_, command) => checkPaths(world, command))
     .exitOverride();
   for (const [heading, commands] of Object.entries(groups)) {
     program.commandsGroup(heading);

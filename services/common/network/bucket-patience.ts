@@ -17,6 +17,8 @@ interface FailingRequest {
 export class BucketPatience {
   /** How long a request is retried without progress. */
   retrySeconds = bucketRetrySecondsDefault;
+  /** The advice in the error at the time limit. */
+  remedy = 'check the server and the network, or raise spec.bucket.retrySeconds';
   readonly #onChange: (problem: string | null) => void;
   readonly #clock: Pick<Clock, 'monotonic'>;
   readonly #failingSince = new Map<FailingRequest, number>();
@@ -54,8 +56,7 @@ export class BucketPatience {
     const leftMilliseconds = since + this.retrySeconds * 1000 - now;
     if (leftMilliseconds <= 0) {
       const found = `${request.shown} has been unavailable for ${this.retrySeconds} s: ${reason}`;
-      const remedy = 'check the server and the network, or raise spec.bucket.retrySeconds';
-      throw new ThawError('BucketUnavailable', `${found}; ${remedy}`);
+      throw new ThawError('BucketUnavailable', `${found}; ${this.remedy}`);
     }
     this.#failingSince.set(request, since);
     this.#retries += 1;

@@ -116,6 +116,8 @@ export interface Report {
   readonly columns?: ColumnNames;
   /** The default output format of `thaw label`: the dataset's own annotation format. */
   readonly labelForm?: string;
+  /** Video clips only: the upper quartile of the durations of up to 16 training clips, in seconds. */
+  readonly clipSeconds?: number;
   /** Why the model may be useless; absent if it clearly beats the trivial baseline. */
   readonly concerns?: readonly Concern[];
   /** The change most likely to improve the model, based on the run's metrics; absent if they suggest none. */

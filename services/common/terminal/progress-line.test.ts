@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { it } from 'node:test';
-import { progressLine } from './progress-line.ts';
+import { loggedProgress, progressLine } from './progress-line.ts';
 
 /** What a progress line writes at these moments, in milliseconds, each with 10 more of 100 done. */
 function drawn(isTTY: boolean, moments: readonly number[]): string {
@@ -40,4 +40,16 @@ it('the progress line shows no remaining time until some progress has been made'
     '\rsent 1 MB of 206 MB, 0:20 left\u001b[K',
     '\r\u001b[K',
   ]);
+});
+
+it('a long command logs its progress to a pipe every ten seconds, at the speed since its first result', () => {
+  const written: string[] = [];
+  let now = 0;
+  const stderr = { write: (text: string) => written.push(text) } as unknown as NodeJS.WriteStream;
+  const progress = loggedProgress(stderr, { monotonic: () => now, wall: () => 0 }, 900);
+  for (const [i, seconds] of [0, 60, 65, 70, 75].entries()) {
+    now = 1000 * seconds;
+    progress.show('predicted', 10 * i, 100);
+  }
+  assert.deepEqual(written, ['predicted 930 of 1000, 0:35 left\n']);
 });

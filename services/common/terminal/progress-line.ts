@@ -37,3 +37,28 @@ export function progressLine(
     },
   };
 }
+
+const logMilliseconds = 10_000;
+
+/**
+ * The indicator of a command that may run for hours. As in training, a pipe gets a line every ten seconds. The estimate
+ * leaves out the `resumed` items of an earlier attempt.
+ */
+export function loggedProgress(stderr: NodeJS.WriteStream, clock: Clock, resumed = 0): ProgressLine {
+  if (stderr.isTTY) return progressLine(stderr, clock, (amount) => String(resumed + amount));
+  // Measuring from the first result on leaves out the time to compile the model.
+  let first: { readonly what: string; readonly done: number; readonly at: number } | undefined;
+  let loggedAt = 0;
+  return {
+    show(what, done, total) {
+      const now = clock.monotonic();
+      if (first?.what !== what || first.done === 0 || done < first.done)
+        [first, loggedAt] = [{ what, done, at: now }, now];
+      if (now - loggedAt < logMilliseconds || done === first.done || done === total) return;
+      loggedAt = now;
+      const left = durationText(((now - first.at) / (done - first.done) / 1000) * (total - done));
+      stderr.write(`${plainText(what)} ${resumed + done} of ${resumed + total}, ${left} left\n`);
+    },
+    clear: () => undefined,
+  };
+}

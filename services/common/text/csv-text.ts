@@ -4,7 +4,12 @@ export type Cell = string | number | boolean | null | undefined;
 
 /** Writes a table. The names of the columns come first; every line ends with a line break. */
 export function csvText(columns: readonly string[], rows: readonly (readonly Cell[])[]): string {
-  return [columns, ...rows].map((row) => `${row.map(cellText).join(',')}\n`).join('');
+  return csvLines([columns, ...rows]);
+}
+
+/** Writes some rows of a table. */
+export function csvLines(rows: readonly (readonly Cell[])[]): string {
+  return rows.map((row) => `${row.map(cellText).join(',')}\n`).join('');
 }
 
 /** A string that starts like a formula, ignoring leading apostrophes. */

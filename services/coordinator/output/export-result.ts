@@ -169,13 +169,14 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   return { weightsDigest: facts.weightsDigest };
 }
 
-function datasetFields({ job, labelForm }: PreparedJob) {
+function datasetFields({ job, labelForm, clipSeconds }: PreparedJob) {
   const { columns, ignore, testViews } = job.data;
   return {
     ...(testViews && { testViews }),
     ...(columns && { columns }),
     ...(ignore && { ignore }),
     ...(labelForm !== undefined && { labelForm }),
+    ...(clipSeconds !== undefined && { clipSeconds }),
   };
 }
 

@@ -25,10 +25,18 @@ export interface SavedDataset extends DatasetFacts {
 }
 
 /** Returns the facts of a prepared job's dataset that its manifest does not contain. */
-export function datasetOf({ plan, missing, labelForm, questions, remote, dataRoot }: PreparedJob): SavedDataset {
+export function datasetOf({
+  plan,
+  missing,
+  labelForm,
+  clipSeconds,
+  questions,
+  remote,
+  dataRoot,
+}: PreparedJob): SavedDataset {
   const { reading = { unused: [] }, prompts } = plan;
   const location = remote && { root: dataRoot, hasEtags: remote.hasEtags };
-  return { reading, missing, labelForm, prompts, questions, remote: location };
+  return { reading, missing, labelForm, clipSeconds, prompts, questions, remote: location };
 }
 
 /** Saves the dataset's facts and extracted samples once, and again if its bucket has moved. Throws StorageFailed. */

@@ -2,6 +2,7 @@
 // scratch. Each writer is next to its format's reader, and written labels round-trip through that reader.
 
 import path from 'node:path';
+import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
@@ -46,6 +47,8 @@ export interface SuggestedSample extends Suggestion {
   readonly size?: SampleSize | undefined;
   /** The content of a text or text pair sample. */
   readonly texts?: readonly [text: string, pair?: string] | undefined;
+  /** The part of a video that the label refers to. Only the CSV format stores it. */
+  readonly timeRange?: TimeRange | undefined;
 }
 
 export interface WrittenFile {

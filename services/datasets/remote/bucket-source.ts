@@ -31,10 +31,10 @@ export function isInBucket(source: string): boolean {
 }
 
 /** Throws NotSupported for annotations of images, because reading those requires the header of every image. */
-export function requireBucketLabels(source: string, labels: LabelKind | undefined): void {
+export function requireBucketLabels(source: string, labels: LabelKind | undefined, field = 'spec.data.source'): void {
   if (!labelRules(labels).imageAnnotation) return;
   const found = `${source} is in a bucket, but annotations of images can only be read locally`;
-  throw new ThawError('NotSupported', `spec.data.source: ${found}; download the data and use file:PATH`);
+  throw new ThawError('NotSupported', `${field}: ${found}; download the data and use file:PATH`);
 }
 
 /** Calls `work` with the path of the source. Throws JobInvalid, SourceNotFound or SettingInvalid. */
@@ -51,7 +51,8 @@ export async function withBucketSource<T>(
   return withMount(bucket.location, bucket, () => work(location, bucket));
 }
 
-async function listedBucket(source: string, options: MountOptions): Promise<BucketFolder> {
+/** Lists the folder that contains a source's samples. */
+export async function listedBucket(source: string, options: MountOptions): Promise<BucketFolder> {
   const open = (folder: string) => new BucketFolder(bucketRoot(folder, options.field, options.s3 ?? {}), options);
   const parentOf = (address: string) => /^(s3:\/\/.+)\/[^/]+$/.exec(address)?.[1];
   const pattern = expandPath(source);

@@ -12,7 +12,8 @@ type Remote = Pick<RemoteFiles, 'read'>;
 /** Copies a byte range of the sample to the same position of the file, and returns it. */
 type Copy = (position: number, length: number) => Promise<Buffer>;
 
-const pieceBytes = 2 ** 24;
+/** A copy holds this much of a sample in memory. */
+export const pieceBytes = 2 ** 24;
 /** The start of a video, which has the first frames that a decoder probes. */
 const headBytes = 2 ** 20;
 

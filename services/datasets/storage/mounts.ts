@@ -15,6 +15,15 @@ export function mountedPath(address: string): string {
   return mountPoint + address.slice('s3://'.length).replace(/\/+/g, '/').replace(/\/$/, '');
 }
 
+export function isMountedPath(location: string): boolean {
+  return location.startsWith(mountPoint);
+}
+
+/** The inverse of mountedPath(). Any other path is returned unchanged. */
+export function mountedAddress(location: string): string {
+  return isMountedPath(location) ? `s3://${location.slice(mountPoint.length)}` : location;
+}
+
 /** Runs `work` with `storage` at the path `root`. Its errors name addresses instead of paths. */
 export async function withMount<T>(root: string, storage: Storage, work: () => Promise<T>): Promise<T> {
   const mount = { root, storage };

@@ -9,14 +9,16 @@ import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import type { NamedFile } from '../inputs/list-files.ts';
+import type { NamedFile } from '../inputs/named-file.ts';
+import { sampleInputOf } from '../inputs/named-file.ts';
 import { type DeviceChoice, prepareDevice } from '../model/device-choice.ts';
 import { modelProcesses } from '../model/model-processes.ts';
+import type { Lending } from '../process/borrowed-files.ts';
 import { type Embed, withEmbedder } from '../process/inference-process.ts';
 import type { Embedded } from '../process/messages.ts';
 import type { Embedder } from './embedder.ts';
 
-export interface EmbeddingRunOptions extends DeviceChoice {
+export interface EmbeddingRunOptions extends DeviceChoice, Lending {
   readonly network: Embedder;
   /** Maximum number of processes. The default is 1 on a GPU, and otherwise depends on CPU cores and memory. */
   readonly processesMax?: number | undefined;
@@ -43,7 +45,7 @@ const liveActivations = 3;
 export async function computeEmbeddings(
   world: World,
   samples: readonly NamedFile[],
-  { network, processesMax: given, isUnbatched = false, ending, ...choice }: EmbeddingRunOptions,
+  { network, processesMax: given, isUnbatched = false, ending, lend, ...choice }: EmbeddingRunOptions,
   onChunk: ChunkHandler,
 ): Promise<void> {
   const { engine, gpus, env } = await prepareDevice(choice, world);
@@ -61,6 +63,7 @@ export async function computeEmbeddings(
     engine,
     gpus,
     cacheDirectory,
+    lend,
     origin: uniqueOrigin(),
   };
   const blockSize = blockSizeOf(graph);
@@ -98,7 +101,7 @@ export function inOrder(
     while (next < samples.length) {
       const chunk = samples.slice(next, next + chunkSize);
       next += chunkSize;
-      const computing = embed(chunk.map(({ file, piece }) => (piece ? { file, ...piece } : file)));
+      const computing = embed(chunk.map(sampleInputOf));
       delivered = Promise.all([computing, delivered]).then(([embedded]) => onChunk(chunk, embedded));
       await delivered;
     }

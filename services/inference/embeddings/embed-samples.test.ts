@@ -10,9 +10,9 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
+import { withInferenceContext } from '../inference-context.ts';
 import { embedSamples } from './embed-samples.ts';
 import { openEmbeddingSet } from './embedding-files.ts';
-import { withScratch } from './named-samples.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -25,7 +25,7 @@ it('thaw embed records the model and its settings in the metadata of the embeddi
   const set = ['model.input.tokens=8'];
   const embed = async (out: string, ...names: string[]) => {
     const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
-    await withScratch(world, (work) => embedSamples(work, 'bert', names, { out, set, engine: 'cpu' }));
+    await withInferenceContext(world, (work) => embedSamples(work, 'bert', names, { out, set, engine: 'cpu' }));
     const { digest: _digest, ...about } = (await openEmbeddingSet(cwd, out)).about;
     return { about, said: (world.stdoutText() + world.stderrText()).split('\n').slice(0, -1) };
   };
@@ -47,7 +47,9 @@ async function embeddedBy(context: TestContext, embed: NonNullable<ModelScript['
   const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
   Object.assign(world.stderr, { isTTY: true });
   const options = { out: 'sets/a.npy', set: [], engine: 'cpu' } as const;
-  await withScratch(world, (work) => embedSamples(work, 'bert', ['a.txt', 'b.txt'], options)).catch(() => undefined);
+  await withInferenceContext(world, (work) => embedSamples(work, 'bert', ['a.txt', 'b.txt'], options)).catch(
+    () => undefined,
+  );
   return { files: readdirSync(path.join(cwd, 'sets')), shown: world.stderrText() };
 }
 

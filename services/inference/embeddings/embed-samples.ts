@@ -2,51 +2,62 @@
 // are still written.
 
 import path from 'node:path';
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { Modality } from '@thaw/common/modalities/modality.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { progressLine } from '@thaw/common/terminal/progress-line.ts';
+import { loggedProgress } from '@thaw/common/terminal/progress-line.ts';
 import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
-import type { NamedFile } from '../inputs/list-files.ts';
+import type { InferenceContext } from '../inference-context.ts';
+import type { InputPart } from '../inputs/input-parts.ts';
+import { nameOfPart, samplesInPart } from '../inputs/input-parts.ts';
+import { listInputs } from '../inputs/list-inputs.ts';
+import { watchVideoLengths } from '../inputs/long-videos.ts';
+import type { NamedFile } from '../inputs/named-file.ts';
 import type { DeviceChoice } from '../model/device-choice.ts';
+import { ResultJournal } from '../outputs/result-journal.ts';
 import { computeEmbeddings, type EmbeddingRunOptions } from './compute-embeddings.ts';
 import { openEmbedder } from './embedder.ts';
-import { embeddingWriter, isNpy, requireOutputPath } from './embedding-files.ts';
-import { type EmbeddingMetadata, type EmbeddingWriter, embeddingsVersion } from './embedding-set.ts';
-import { areClips, type EmbeddingContext, entryFields, entryOf, listSamples } from './named-samples.ts';
+import { embeddingFileNames, embeddingWriter, isNpy, openEmbeddingOutput } from './embedding-files.ts';
+import { type EmbeddingMetadata, embeddingsVersion } from './embedding-set.ts';
+import { areClips, entryFields, entryOf } from './named-samples.ts';
 import { npySidecars } from './npy-embeddings.ts';
+import type { SampleNotes } from './sample-notes.ts';
 import { sampleNotes } from './sample-notes.ts';
 
 export interface EmbedOptions extends DeviceChoice {
   readonly out: string;
   readonly set: readonly string[];
   readonly processes?: number;
+  readonly part?: InputPart;
 }
 
+/** The journal stores each embedding's bytes in base64. */
+type EmbeddingJournal = ResultJournal<string>;
+
 export async function embedSamples(
-  work: EmbeddingContext,
+  work: InferenceContext,
   model: string,
   names: readonly string[],
   options: EmbedOptions,
 ) {
-  const { world, ending } = work;
-  const { out, set, engine, gpus, processes } = options;
-  await requireOutputPath(world.cwd, out);
+  const { world, ending, downloads } = work;
+  const { set, engine, gpus, processes, part } = options;
+  const out = nameOfPart(options.out, part);
+  const output = await openEmbeddingOutput(work, out);
   const modelOptions = { folder: world.cwd, set, areClips: () => areClips(work, names) };
   const embedder = await openEmbedder(world, model, modelOptions);
   const modality = modalityOf(embedder.task);
-  const { files, unreadable } = await listSamples(work, names, { of: modality, columns: embedder.columns });
-  const samples = deduplicated(files);
-  const notes = sampleNotes(world);
-  for (const { name, reason } of unreadable) notes.refuse(name, reason);
+  const { files, unreadable } = await listInputs(work, new Set(names), { of: modality, columns: embedder.columns });
+  const samples = samplesInPart(deduplicated(files), part);
+  const notes = sampleNotes(world, unreadable);
   const noSamplesError = new ThawError('DataInvalid', `found no readable ${modality.noun}, so ${out} was not written`);
-  if (samples.length === 0) throw noSamplesError;
-  const file = path.resolve(world.cwd, out);
+  if (files.length === 0) throw noSamplesError;
   const about: EmbeddingMetadata = {
     version: embeddingsVersion,
     model,
@@ -55,32 +66,42 @@ export async function embedSamples(
     digest: embedder.digest,
     samples: sampleKindOf(modality),
     width: embedder.width,
-    folder: path.relative(path.dirname(file), world.cwd) || '.',
+    folder: output.folder === null ? world.cwd : path.relative(output.folder, world.cwd) || '.',
   };
-  const writer = await embeddingWriter(file, about, entryFields(work, samples, modality));
-  ending.addEventListener('abort', writer.discard);
-  try {
-    const computing = { network: embedder, engine, gpus, processesMax: processes, ending };
-    const { written, kept } = await writeAll(work, samples, { computing, writer, notes });
-    if (written === 0) throw noSamplesError;
-    ending.removeEventListener('abort', writer.discard);
-    await writer.finish(notes.unreadable);
-    notes.end(samples.length + unreadable.length);
-    const ids = isNpy(out) ? `, their ids in ${plainText(npySidecars(out).ids)}` : '';
-    const summary = `${plural(written, 'embedding')} of dimension ${embedder.width}`;
-    writeText(
-      world.stdout,
-      `${summary} in ${plainText(out)}${written === 1 ? ids.replace('their ids', 'its id') : ids}\n`,
-    );
-    if (kept > 0) writeText(world.stderr, `${kept} of them ${kept === 1 ? 'was' : 'were'} in the feature cache\n`);
-    const query = modality.canBeInline ? '"TEXT"' : 'FILE';
-    writeText(
-      world.stderr,
-      `next: ${world.command} nearest ${plainText(shellWord(out))} ${query} --page nearest.html\n`,
-    );
-  } finally {
-    writer.discard();
-  }
+  downloads.expect(samples);
+  const journal: EmbeddingJournal = await ResultJournal.open(work, output.partial, samples, {
+    embedder: embedder.digest,
+  });
+  const computing = { network: embedder, engine, gpus, processesMax: processes, ending, lend: downloads.lend };
+  const kept = await embedRemaining(work, journal, computing, notes);
+  const written = journal.count;
+  if (written === 0 && !part) throw noSamplesError;
+  const writeSet = async (folder: string): Promise<void> => {
+    const writer = await embeddingWriter(path.join(folder, output.name), about, entryFields(work, files, modality));
+    try {
+      for await (const saved of journal.results()) {
+        const entries = await Promise.all(saved.map(([sample]) => entryOf(work, sample, modality)));
+        writer.add(
+          entries,
+          saved.map(([, text]) => new Float32Array(new Uint8Array(Buffer.from(text, 'base64')).buffer)),
+        );
+      }
+      await writer.finish(notes.unreadable);
+    } finally {
+      writer.discard();
+    }
+  };
+  await journal.finish(() => output.writeStaged(embeddingFileNames(output.name), writeSet));
+  notes.end(samples.length + unreadable.length, part);
+  const ids = isNpy(out) ? `, their ids in ${plainText(npySidecars(out).ids)}` : '';
+  const summary = `${plural(written, 'embedding')} of dimension ${embedder.width}`;
+  writeText(
+    world.stdout,
+    `${summary} in ${plainText(out)}${written === 1 ? ids.replace('their ids', 'its id') : ids}\n`,
+  );
+  if (kept > 0) writeText(world.stderr, `${kept} of them ${kept === 1 ? 'was' : 'were'} in the feature cache\n`);
+  const query = modality.canBeInline ? '"TEXT"' : 'FILE';
+  writeText(world.stderr, `next: ${world.command} nearest ${plainText(shellWord(out))} ${query} --page nearest.html\n`);
 }
 
 /** Removes duplicate samples. Throws DataInvalid if two different samples share an id. */
@@ -103,35 +124,28 @@ function sampleKindOf(modality: Modality): EmbeddingMetadata['samples'] {
   return modality === clipModality ? 'clip' : 'picture';
 }
 
-interface WriteContext {
-  readonly computing: EmbeddingRunOptions;
-  readonly writer: EmbeddingWriter;
-  readonly notes: ReturnType<typeof sampleNotes>;
-}
-
-/** Returns how many embeddings were written, and how many of them came from the cache. */
-async function writeAll(
-  work: EmbeddingContext,
-  samples: readonly NamedFile[],
-  { computing, writer, notes }: WriteContext,
-) {
-  const modality = modalityOf(computing.network.task);
-  const progress = progressLine(work.world.stderr, systemClock);
-  let [done, written, kept] = [0, 0, 0];
+/** Adds the missing embeddings to the journal. Returns how many of them came from the feature cache. */
+async function embedRemaining(
+  work: InferenceContext,
+  journal: EmbeddingJournal,
+  computing: EmbeddingRunOptions,
+  notes: SampleNotes,
+): Promise<number> {
+  const samples = journal.remaining();
+  if (samples.length === 0) return 0;
+  work.downloads.expect(samples);
+  await watchVideoLengths(work, samples, computing.network);
+  const progress = loggedProgress(work.world.stderr, systemClock, journal.count);
+  work.ending.addEventListener('abort', progress.clear);
+  let [done, kept] = [0, 0];
   progress.show('embedded', 0, samples.length);
-  await computeEmbeddings(work.world, samples, computing, async (part, embedded) => {
+  await computeEmbeddings(work.world, samples, computing, async (chunk, embedded) => {
     if (embedded.some(({ kind }) => kind === 'unreadable')) progress.clear();
-    const good = notes.readable(part, embedded);
-    const entries = await Promise.all(good.map(({ sample }) => entryOf(work, sample, modality)));
-    work.ending.throwIfAborted();
-    writer.add(
-      entries,
-      good.map(({ vector }) => vector),
-    );
-    done += part.length;
-    written += good.length;
+    const good = notes.readable(chunk, embedded);
+    await journal.add(good.map(({ sample, vector }) => [sample, Buffer.from(viewBytes(vector)).toString('base64')]));
+    done += chunk.length;
     kept += good.filter(({ isKept }) => isKept).length;
     progress.show('embedded', done, samples.length);
-  }).finally(() => progress.clear());
-  return { written, kept };
+  }).finally(progress.clear);
+  return kept;
 }

@@ -18,10 +18,11 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { digestOfModel } from '@thaw/models/sources/model-digest.ts';
+import type { TrainedModel } from '../model/open-trained-model.ts';
 import { openTrainedModel, readsPairs } from '../model/open-trained-model.ts';
 import { type EmbedderOptions, type OpenedEmbedder, openPretrainedEmbedder } from './pretrained-embedder.ts';
 
-export interface Embedder extends OpenedEmbedder {
+export interface Embedder extends OpenedEmbedder, Pick<TrainedModel, 'clipSeconds'> {
   /** The embedding dimension. */
   readonly width: number;
   readonly digest: Digest;
@@ -68,7 +69,7 @@ interface NamedResult {
 async function openTrainedEmbedder(
   world: World,
   { model, out, set: [field] }: NamedResult,
-): Promise<OpenedEmbedder & Pick<Embedder, 'columns'>> {
+): Promise<OpenedEmbedder & Pick<Embedder, 'columns' | 'clipSeconds'>> {
   if (field !== undefined) {
     const found = `${model} is a trained model, whose preprocessing is fixed`;
     throw new ThawError('NotSupported', `--set ${field}: ${found}; remove --set, or use a pretrained model`);
@@ -95,6 +96,7 @@ async function openTrainedEmbedder(
     preprocessing,
     loss,
     columns,
+    clipSeconds: result.clipSeconds,
     embedding: { layer, pooling: 'mean', isNormalised: false },
   };
 }

@@ -3,10 +3,17 @@
 import { constants, existsSync } from 'node:fs';
 import { access, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { requireWritableFile } from '@thaw/common/command/local-paths.ts';
 import { suggestSimilarFile } from '@thaw/common/command/similar-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { makeFolder } from '@thaw/common/system/write-file.ts';
+import { makeFolder, writeFileAtomic } from '@thaw/common/system/write-file.ts';
+import { mountedPath } from '@thaw/datasets/storage/mounts.ts';
+import type { InferenceContext } from '../inference-context.ts';
+import { isBucketAddress } from '../inputs/input-buckets.ts';
+import { copyObject } from '../inputs/input-downloads.ts';
+import { openOutput } from '../outputs/open-output.ts';
+import type { OutputFile } from '../outputs/output-file.ts';
 import type { EmbeddingMetadata, EmbeddingSet, EmbeddingWriter, EntryField } from './embedding-set.ts';
 import { npySidecars, npyWriter, openNpy } from './npy-embeddings.ts';
 
@@ -18,6 +25,37 @@ export function isNpy(name: string): boolean {
 
 function isParquet(name: string): boolean {
   return /\.parquet$/i.test(name);
+}
+
+/** The files of a set, with the metadata first. */
+export function embeddingFileNames(name: string): string[] {
+  return isNpy(name) ? [npySidecars(name).about, npySidecars(name).ids, name] : [name];
+}
+
+/**
+ * Returns the folder from which `name` resolves to a set's files. Those in a bucket are downloaded first, except that
+ * files other than `needed` are left empty.
+ */
+export async function embeddingsBase(
+  { world, scratch, buckets }: InferenceContext,
+  name: string,
+  needed = embeddingFileNames(name),
+): Promise<string> {
+  if (!isBucketAddress(name)) return world.cwd;
+  await buckets.include(name);
+  for (const address of embeddingFileNames(name)) {
+    const [object, file] = [buckets.objectOf({ file: mountedPath(address) }), path.resolve(scratch, address)];
+    if (!object || !file.startsWith(scratch + path.sep)) continue;
+    await writeFileAtomic(file, '', `downloading ${address}`);
+    if (needed.includes(address) && (isNpy(name) || isParquet(name))) await copyObject(object, file);
+  }
+  return scratch;
+}
+
+/** Opens the destination of `thaw embed`. Throws NotSupported, OutputConflict, StorageFailed or the errors of a bucket. */
+export async function openEmbeddingOutput(context: InferenceContext, name: string): Promise<OutputFile> {
+  await requireOutputPath(await embeddingsBase(context, name, embeddingFileNames(name).slice(0, 1)), name);
+  return openOutput(context, { target: name, option: '--out', activity });
 }
 
 /** Opens an embeddings file. Throws SourceNotFound, DataInvalid or VersionUnknown. */
@@ -53,11 +91,7 @@ export async function requireOutputPath(cwd: string, name: string): Promise<void
     const found = `${existing} exists and was not written by \`thaw embed\``;
     throw new ThawError('OutputConflict', `--out: ${found}; choose another name, or remove the file first`);
   }
-  let folder = path.dirname(path.resolve(cwd, name));
-  while (!existsSync(folder)) folder = path.dirname(folder);
-  await access(path.join(folder, path.sep), constants.W_OK).catch((thrown: unknown) => {
-    throw storageFailed(thrown, name, activity);
-  });
+  await requireWritableFile(path.resolve(cwd, name), activity);
 }
 
 /** Whether the path contains Thaw embeddings. Damaged files count too if their metadata sidecar exists. */

@@ -34,6 +34,9 @@ export const entrySchema = z.object({
   /** The sample's byte range in that file, such as a tar archive. */
   offset: z.int().nonnegative().nullish(),
   bytes: z.int().nonnegative().nullish(),
+  /** The sample's time range in its video, in seconds. */
+  start: z.number().nullish(),
+  end: z.number().nullish(),
 });
 export type Entry = Readonly<z.infer<typeof entrySchema>>;
 export type EntryField = keyof Entry;

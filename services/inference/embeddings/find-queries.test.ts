@@ -7,11 +7,11 @@ import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
+import { withInferenceContext } from '../inference-context.ts';
 import { openEmbedder } from './embedder.ts';
 import { openEmbeddingSet } from './embedding-files.ts';
 import type { EmbeddingMetadata, Entry } from './embedding-set.ts';
 import { findQueries } from './find-queries.ts';
-import { withScratch } from './named-samples.ts';
 import { writeEmbeddings } from './testing/stored-embeddings.ts';
 
 const golden = goldenFile(import.meta.url);
@@ -32,7 +32,7 @@ async function aSet(context: TestContext, entries: readonly Entry[], file = 'a.n
   ) => {
     const set = { ...opened, about: { ...opened.about, ...about }, name: file, folder: cwd };
     const found: unknown[] = [];
-    await withScratch(world, async (work) => {
+    await withInferenceContext(world, async (work) => {
       const queries = await findQueries(work, set, names, { engine: 'cpu', ...options });
       found.push(...queries.map(({ entry, vector }) => [entry.id, vector[0]]));
     });

@@ -4,7 +4,6 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { suggestSimilarFile } from '@thaw/common/command/similar-file.ts';
-import { resolveSample } from '@thaw/common/data/frames/frame-folder.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import { imageModality } from '@thaw/common/modalities/images/images.ts';
@@ -12,23 +11,21 @@ import type { Modality } from '@thaw/common/modalities/modality.ts';
 import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { anySample } from '@thaw/common/tasks.ts';
-import { progressLine } from '@thaw/common/terminal/progress-line.ts';
+import { loggedProgress } from '@thaw/common/terminal/progress-line.ts';
 import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
-import { fromStdin, type NamedFile, tableExtensions } from '../inputs/list-files.ts';
+import type { InferenceContext } from '../inference-context.ts';
+import { isBucketAddress } from '../inputs/input-buckets.ts';
+import { tableExtensions } from '../inputs/list-files.ts';
+import { isExample, listInputs, scratchSample } from '../inputs/list-inputs.ts';
+import { watchVideoLengths } from '../inputs/long-videos.ts';
+import type { NamedFile } from '../inputs/named-file.ts';
+import { fromStdin } from '../inputs/named-file.ts';
 import type { DeviceChoice } from '../model/device-choice.ts';
 import { computeEmbeddings } from './compute-embeddings.ts';
 import { type Embedder, openEmbedder } from './embedder.ts';
 import type { EmbeddingMetadata, EmbeddingSet, Entry } from './embedding-set.ts';
-import {
-  type EmbeddingContext,
-  entryOf,
-  entryWithoutText,
-  hasOwnText,
-  isExample,
-  listSamples,
-  scratchSample,
-} from './named-samples.ts';
+import { entryLocation, entryOf, entryWithoutText, hasOwnText } from './named-samples.ts';
 import type { Query } from './nearest-rows.ts';
 import { type SampleNotes, sampleNotes } from './sample-notes.ts';
 
@@ -64,12 +61,12 @@ export function modalityOfSet({ samples }: EmbeddingMetadata): Modality {
 
 /** Makes the file path of an entry absolute. An entry that contains its text is returned unchanged. */
 export function located(entry: Entry, folder: string): LocatedEntry {
-  return typeof entry.text === 'string' ? entry : { ...entry, file: resolveSample(folder, entry.file ?? entry.id) };
+  return typeof entry.text === 'string' ? entry : { ...entry, file: entryLocation(folder, entry.file ?? entry.id) };
 }
 
 /** Returns the readable queries in order and reports the rest. Throws if the model has changed. */
 export async function findQueries(
-  work: EmbeddingContext,
+  work: InferenceContext,
   set: NamedSet,
   names: readonly string[],
   options: QueryOptions,
@@ -81,7 +78,7 @@ export async function findQueries(
   const samples = pending.flatMap((one) => ('row' in one ? [] : one));
   const computed = new Map<NamedFile, FoundQuery>();
   if (samples.length > 0) {
-    const { world, ending } = work;
+    const { world, ending, downloads } = work;
     const embedder = await modelOfSet(work, set, options.model);
     const computing = {
       network: embedder,
@@ -89,8 +86,11 @@ export async function findQueries(
       gpus: options.gpus,
       isUnbatched: samples.length <= fewSamplesMax,
       ending,
+      lend: downloads.lend,
     };
-    const progress = progressLine(world.stderr, systemClock);
+    downloads.expect(samples);
+    await watchVideoLengths(work, samples, embedder);
+    const progress = loggedProgress(world.stderr, systemClock);
     await computeEmbeddings(world, samples, computing, async (part, embedded) => {
       if (embedded.some(({ kind }) => kind === 'unreadable')) progress.clear();
       for (const { sample, vector } of notes.readable(part, embedded)) {
@@ -113,7 +113,7 @@ interface QueryArguments {
 }
 
 /** Resolves each name as a file or folder, then as an id in the set, then as literal text if the set contains texts. */
-async function listQueries(work: EmbeddingContext, set: NamedSet, { names, notes }: QueryArguments) {
+async function listQueries(work: InferenceContext, set: NamedSet, { names, notes }: QueryArguments) {
   const { cwd } = work.world;
   const modality = modalityOfSet(set.about);
   const typed: (string | { readonly sample: NamedFile; readonly key: string })[] = [];
@@ -122,11 +122,21 @@ async function listQueries(work: EmbeddingContext, set: NamedSet, { names, notes
     refused += 1;
     notes.refuse(name, reason);
   };
+  // The id of an object, or of a member of a tar in a bucket, needs no request.
+  const addresses = new Set(names.filter(isBucketAddress).map(idKey));
+  const stored = addresses.size > 0 ? await membersOf(set, addresses) : null;
   for (const name of new Set(names)) {
     const file = path.resolve(cwd, name);
     if (
       name === '' ||
-      !(name === fromStdin || isExample(name) || existsSync(file) || (namesTars(file) && name.includes('{')))
+      stored?.has(idKey(name)) ||
+      !(
+        name === fromStdin ||
+        isExample(name) ||
+        isBucketAddress(name) ||
+        existsSync(file) ||
+        (namesTars(file) && name.includes('{'))
+      )
     ) {
       typed.push(name);
       continue;
@@ -135,7 +145,7 @@ async function listQueries(work: EmbeddingContext, set: NamedSet, { names, notes
       refuse(name, `is not a text; ${set.name} contains texts and needs a text query`);
       continue;
     }
-    const { files, unreadable } = await listSamples(work, [name], { of: modality });
+    const { files, unreadable } = await listInputs(work, [name], { of: modality });
     for (const one of unreadable) refuse(one.name, one.reason);
     for (const sample of files) {
       const isListed = sample.piece !== undefined && hasOwnText(work, sample, modality);
@@ -155,7 +165,7 @@ async function listQueries(work: EmbeddingContext, set: NamedSet, { names, notes
   return { pending, refused };
 }
 
-function typedText({ scratch }: EmbeddingContext, text: string): Promise<NamedFile> {
+function typedText({ scratch }: InferenceContext, text: string): Promise<NamedFile> {
   return scratchSample(scratch, text, Buffer.from(text));
 }
 
@@ -165,7 +175,7 @@ function looksLikeFile(name: string): boolean {
   return !/\s/.test(name) && (anySample.extensions.has(extension) || tableExtensions.has(extension));
 }
 
-async function queryHint({ world }: EmbeddingContext, { about }: NamedSet, name: string): Promise<string> {
+async function queryHint({ world }: InferenceContext, { about }: NamedSet, name: string): Promise<string> {
   const isText = about.samples !== 'text' && path.extname(name) === '' && !name.includes(path.sep);
   const folder = name.slice(0, name.lastIndexOf(path.sep) + 1);
   const suggestion = await suggestSimilarFile(path.resolve(world.cwd, name), folder);
@@ -176,9 +186,9 @@ function idKey(id: string): string {
   return JSON.stringify([id]);
 }
 
-/** Identifies a sample by file and offset, or by id and text. */
-function keyOf({ id, text, file, offset }: LocatedEntry): string {
-  return JSON.stringify(typeof text === 'string' ? [id, text] : [file, offset ?? -1]);
+/** Identifies a sample by file, offset and time range, or by id and text. */
+function keyOf({ id, text, file, offset, start, end }: LocatedEntry): string {
+  return JSON.stringify(typeof text === 'string' ? [id, text] : [file, offset ?? -1, start, end]);
 }
 
 /** Finds the rows that match one of the keys, by id or by file location. */
@@ -196,7 +206,7 @@ async function membersOf(set: NamedSet, keys: ReadonlySet<string>): Promise<Map<
 }
 
 /** Opens the model that produced the set. Throws SourceNotFound if it is missing and ModelInvalid if it has changed. */
-async function modelOfSet({ world }: EmbeddingContext, set: NamedSet, given: string | undefined): Promise<Embedder> {
+async function modelOfSet({ world }: InferenceContext, set: NamedSet, given: string | undefined): Promise<Embedder> {
   const { model, set: fields, commit, digest, samples } = set.about;
   const modelOptions = { folder: set.folder, set: fields, areClips: async () => samples === 'clip' };
   const recordedEmbedder = async (): Promise<Embedder> => {

@@ -28,6 +28,8 @@ const entryColumns: Readonly<Record<EntryField, Omit<SchemaElement, 'name'>>> = 
   file: { ...text, repetition_type: 'OPTIONAL' },
   offset: { type: 'INT64', repetition_type: 'OPTIONAL' },
   bytes: { type: 'INT64', repetition_type: 'OPTIONAL' },
+  start: { type: 'DOUBLE', repetition_type: 'OPTIONAL' },
+  end: { type: 'DOUBLE', repetition_type: 'OPTIONAL' },
 };
 const vectorColumn: readonly SchemaElement[] = [
   { name: 'vector', repetition_type: 'REQUIRED', converted_type: 'LIST', num_children: 1 },
@@ -46,7 +48,7 @@ export function parquetWriter(file: string, about: EmbeddingMetadata, fields: re
   let group: { entry: Entry; vector: Float32Array }[] = [];
   let size = 0;
   const writeGroup = (): void => {
-    const columns = fields.map((name) => ({ name, data: group.map(({ entry }) => stored(entry[name])) }));
+    const columns = fields.map((name) => ({ name, data: group.map(({ entry }) => stored(entry, name)) }));
     const data = group.map(({ vector }) => Array.from(vector));
     // Compression, dictionary encoding and statistics do not help with dense floats.
     const vectors = { name: 'vector', data, codec: 'UNCOMPRESSED', encoding: 'PLAIN', statistics: false } as const;
@@ -75,8 +77,9 @@ export function parquetWriter(file: string, about: EmbeddingMetadata, fields: re
   };
 }
 
-function stored(value: Entry[EntryField]): string | bigint | null {
-  return typeof value === 'number' ? BigInt(value) : (value ?? null);
+function stored(entry: Entry, field: EntryField): string | number | bigint | null {
+  const value = entry[field];
+  return typeof value === 'number' && entryColumns[field].type === 'INT64' ? BigInt(value) : (value ?? null);
 }
 
 /** Opens the embeddings. `shown` is the file name for messages. Throws DataInvalid or VersionUnknown. */

@@ -5,7 +5,10 @@ import { plainText } from '@thaw/common/terminal/display-width.ts';
 import { elideEnd } from '@thaw/common/terminal/text-columns.ts';
 import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import type { NamedFile } from '../inputs/list-files.ts';
+import type { InputPart } from '../inputs/input-parts.ts';
+import type { UnreadableName } from '../inputs/list-files.ts';
+import type { NamedFile } from '../inputs/named-file.ts';
+import { UnreadableSamples } from '../inputs/unreadable-samples.ts';
 import type { Embedded } from '../process/messages.ts';
 import type { UnreadableEntry } from './embedding-set.ts';
 
@@ -19,25 +22,26 @@ export interface SampleNotes {
   /** Returns the samples that have an embedding and reports the rest. */
   readable(samples: readonly NamedFile[], embedded: readonly Embedded[]): EmbeddedSample[];
   /** Prints the counts and sets the exit status to 1 if any of the `total` samples was unreadable. */
-  end(total: number): void;
+  end(total: number, part?: InputPart): void;
 }
 
 /** Maximum display width of a name in the truncation note. A literal text is its own name. */
 const nameWidthMax = 60;
 
-export function sampleNotes(world: World): SampleNotes {
-  const unreadable: UnreadableEntry[] = [];
+/** `names` are the arguments that have no samples. */
+export function sampleNotes(world: World, names: readonly UnreadableName[] = []): SampleNotes {
+  const reworded = (reason: string): string => reason.replace('thaw predict OUT', 'thaw embed MODEL -');
+  const unreadable = new UnreadableSamples(
+    world,
+    names.map(({ name, reason }) => ({ name, reason: reworded(reason) })),
+  );
+  const refuse = (name: string, reason: string): void => unreadable.refuse(name, reworded(reason));
   let [cutTexts, firstCut] = [0, ''];
-  const refuse = (name: string, reason: string): void => {
-    unreadable.push({ id: name, error: reason });
-    writeText(
-      world.stderr,
-      `${plainText(name)} ${plainText(reason).replace('thaw predict OUT', 'thaw embed MODEL -')}\n`,
-    );
-  };
   return {
     refuse,
-    unreadable,
+    get unreadable() {
+      return unreadable.all.map(({ name, reason }) => ({ id: name, error: reason }));
+    },
     readable: (samples, embedded) =>
       embedded.flatMap((one, i) => {
         const sample = samples[i] as NamedFile;
@@ -52,13 +56,11 @@ export function sampleNotes(world: World): SampleNotes {
         }
         return [{ ...one, sample }];
       }),
-    end(total) {
+    end(total, part) {
       const more =
         cutTexts > 1 ? `; ${plural(cutTexts - 1, 'more text')} ${cutTexts === 2 ? 'was' : 'were'} truncated` : '';
       if (cutTexts > 0) writeText(world.stderr, `${firstCut}${more}\n`);
-      if (unreadable.length === 0) return;
-      writeText(world.stderr, `${unreadable.length} of ${total} could not be read\n`);
-      world.exitWith(1);
+      unreadable.end(total, part);
     },
   };
 }

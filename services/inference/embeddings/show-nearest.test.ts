@@ -4,7 +4,7 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { withScratch } from './named-samples.ts';
+import { withInferenceContext } from '../inference-context.ts';
 import { showNearest } from './show-nearest.ts';
 import { writeEmbeddings } from './testing/stored-embeddings.ts';
 
@@ -18,7 +18,9 @@ it('thaw nearest does not print a text twice when the text and its ID are identi
   await writeFiles(cwd, { 'mine.html': '<main>' });
   const show = async (page: string, json: boolean) => {
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
-    await withScratch(world, (work) => showNearest(work, 'a.npy', ['One.'], { engine: 'cpu', top: 1, json, page }));
+    await withInferenceContext(world, (work) =>
+      showNearest(work, 'a.npy', ['One.'], { engine: 'cpu', top: 1, json, page }),
+    );
     return world.stdoutText();
   };
   assert.match(await show('near.html', false), /^One\.\n {3}0\.000 {2}b {2}🦊/);
@@ -40,7 +42,7 @@ it('thaw nearest finds neighbors across all row groups of a Parquet file', async
   ]);
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   const options = { engine: 'cpu', top: 2, json: false, page: 'near.html' } as const;
-  await withScratch(world, (work) => showNearest(work, 'a.parquet', ['One.'], options));
+  await withInferenceContext(world, (work) => showNearest(work, 'a.parquet', ['One.'], options));
   assert.equal(world.stdoutText(), `One.\n   0.800  b  ${wide}\n   0.000  a  ${long.slice(0, 2000)}\n`);
   assert.match(world.stderrText(), /^.* near\.html\n$/);
   const page = await readFile(path.join(cwd, 'near.html'), 'utf8');

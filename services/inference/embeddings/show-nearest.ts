@@ -4,16 +4,23 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { readSampleFile } from '@thaw/common/data/sample-file.ts';
+import type { World } from '@thaw/common/command/world.ts';
+import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { padToWidth, plainText } from '@thaw/common/terminal/display-width.ts';
 import { defaultColumns, elideEnd, elideStart, widest } from '@thaw/common/terminal/text-columns.ts';
 import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { filesOf } from '@thaw/datasets/remote/remote-files.ts';
+import { isMountedPath, mountedAddress } from '@thaw/datasets/storage/mounts.ts';
+import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { nearestPage, type ShownSample } from '@thaw/pages/nearest-page.ts';
 import { makeThumbnails, type Thumbnail } from '@thaw/pages/report/page/thumbnails.ts';
-import { openEmbeddingSet } from './embedding-files.ts';
+import type { InferenceContext } from '../inference-context.ts';
+import { isBucketAddress } from '../inputs/input-buckets.ts';
+import { sampleBytes } from '../inputs/named-file.ts';
+import { embeddingsBase, openEmbeddingSet } from './embedding-files.ts';
 import {
   findQueries,
   type LocatedEntry,
@@ -22,7 +29,6 @@ import {
   type NamedSet,
   type QueryOptions,
 } from './find-queries.ts';
-import type { EmbeddingContext } from './named-samples.ts';
 import { nearestRows } from './nearest-rows.ts';
 
 export interface NearestOptions extends QueryOptions {
@@ -42,15 +48,19 @@ const pageSamplesMax = 2000;
 const quotedCharactersMax = 2000;
 
 export async function showNearest(
-  work: EmbeddingContext,
+  work: InferenceContext,
   name: string,
   names: readonly string[],
   options: NearestOptions,
 ) {
   const { world } = work;
   if (options.page !== undefined) await requirePage(world.cwd, options.page);
-  const opened = await openEmbeddingSet(world.cwd, name);
-  const set = { ...opened, name, folder: path.resolve(world.cwd, path.dirname(name), opened.about.folder) };
+  const opened = await openEmbeddingSet(await embeddingsBase(work, name), name);
+  const set = {
+    ...opened,
+    name,
+    folder: path.resolve(world.cwd, isBucketAddress(name) ? '' : path.dirname(name), opened.about.folder),
+  };
   let errorLines = '';
   const queries = await findQueries(work, set, names, {
     ...options,
@@ -129,14 +139,15 @@ interface SearchResults {
 }
 
 async function writePage(
-  { world, ending }: EmbeddingContext,
+  { world, ending }: InferenceContext,
   page: string,
   { set, results }: SearchResults,
 ): Promise<void> {
+  const remote = objectReader(world);
   const thumbnails = new Map<LocatedEntry, Thumbnail>();
   const show = async (entry: LocatedEntry): Promise<ShownSample> => {
     ending.throwIfAborted();
-    const thumbnail = thumbnails.get(entry) ?? (await thumbnailOf(entry, set));
+    const thumbnail = thumbnails.get(entry) ?? (await thumbnailOf(entry, set, remote));
     thumbnails.set(entry, thumbnail);
     return { id: entry.text === entry.id ? null : entry.id, thumbnail };
   };
@@ -154,7 +165,9 @@ async function writePage(
   const html = nearestPage({ name: set.name, model, noun, count: set.count, queries, queryCount: results.length });
   await writeFileAtomic(path.resolve(world.cwd, page), html, 'writing the page');
   const part = queries.length < results.length ? `, with the first ${queries.length} of ${results.length} queries` : '';
-  const [missingEntry] = [...thumbnails.keys()].filter(({ file }) => typeof file === 'string' && !existsSync(file));
+  const [missingEntry] = [...thumbnails.keys()].filter(
+    ({ file }) => typeof file === 'string' && !isMountedPath(file) && !existsSync(file),
+  );
   if (missingEntry) {
     const remedy = `paths are relative to the folder of ${set.name}, so move that file together with its samples`;
     writeText(
@@ -165,17 +178,37 @@ async function writePage(
   writeText(world.stderr, `wrote ${plainText(page)}${part}\n`);
 }
 
-async function thumbnailOf({ text, file, offset, bytes }: LocatedEntry, { about }: NamedSet): Promise<Thumbnail> {
+type ObjectReader = Pick<RemoteFiles, 'read'>;
+
+/** Reads objects by their mounted paths. A page shows too few of them to list their folders. */
+function objectReader({ s3 }: World): ObjectReader {
+  const buckets = new Map<string, RemoteFiles>();
+  return {
+    async read(sample, options) {
+      const [, root = '', key = ''] = /^(s3:\/\/[^/]+)\/(.*)$/s.exec(mountedAddress(sample.path)) ?? [];
+      const bucket = buckets.get(root) ?? filesOf(bucketRoot(root, '--page', s3), false);
+      buckets.set(root, bucket);
+      return bucket.read({ ...sample, path: key }, options);
+    },
+  };
+}
+
+async function thumbnailOf(entry: LocatedEntry, { about }: NamedSet, objects: ObjectReader): Promise<Thumbnail> {
+  const { text, offset, bytes, start, end } = entry;
+  const file = entry.file ?? '';
+  const remote = isMountedPath(file) ? objects : undefined;
+  const timeRange = typeof start === 'number' ? { start, ...(typeof end === 'number' && { end }) } : undefined;
   const piece = typeof offset === 'number' ? { offset, bytes: bytes ?? 0 } : undefined;
   if (about.samples !== 'text') {
-    const [thumbnail] = await makeThumbnails([{ path: file ?? '', piece }], {
+    const [thumbnail] = await makeThumbnails([{ path: file, piece, timeRange }], {
+      remote,
       root: '/',
       modality: modalityOfSet(about),
     });
     return thumbnail as Thumbnail;
   }
   const fileText = (): Promise<string> =>
-    readSampleFile({ file: file ?? '', bytes: undefined, content: undefined, ...piece })
+    (remote?.read({ path: file, ...piece }, { isPreview: true }) ?? sampleBytes({ file, piece }))
       .then((read) => readText(read))
       .catch(() => '(its file can no longer be read)');
   const characters = [...(text ?? (await fileText())).slice(0, 2 * quotedCharactersMax + 2)];

@@ -1,6 +1,7 @@
 // Reads the DATA argument of `thaw evaluate`: a folder, CSV/JSONL file or example dataset that contains only the
 // model's classes. Every sample is used; a split column is ignored.
 
+import { asSource } from '@thaw/common/command/options.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
@@ -15,17 +16,19 @@ import { indexByName } from '@thaw/common/text/same-name.ts';
 import { InputLedger } from '@thaw/datasets/formats/accounting/input-ledger.ts';
 import { remapClasses } from '@thaw/datasets/formats/annotations/classes/remap-classes.ts';
 import { requireSameKeypoints } from '@thaw/datasets/formats/annotations/keypoints/resolve-skeleton.ts';
+import { expandPath } from '@thaw/datasets/formats/brace-expansion.ts';
 import { misplacedWarnings, missingWarnings } from '@thaw/datasets/formats/tables/missing.ts';
 import { readNumbers } from '@thaw/datasets/formats/tables/numbers/number-labels.ts';
 import { type LabelColumn, timeRangesOf } from '@thaw/datasets/sample-list.ts';
+import { kindOf } from '@thaw/datasets/storage/mounts.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import type { LabeledSamples } from '../process/messages.ts';
+import { isBucketAddress } from './input-buckets.ts';
+import type { ListingResources } from './list-pieces.ts';
 import { listPieces } from './list-pieces.ts';
 
-export interface DataOptions extends WithDownloadListener {
+export interface DataOptions extends WithDownloadListener, ListingResources {
   readonly cwd: string;
-  /** Folder in which examples are written. */
-  readonly cacheDirectory: string;
   readonly task: TaskName;
   /** The model's classes; empty for regression. */
   readonly labels: readonly string[];
@@ -50,12 +53,32 @@ export interface LabeledData extends LabeledSamples {
   readonly areParts?: true;
 }
 
-/** Reads the data: file:PATH, example:NAME or a plain path. Throws SourceNotFound, NotSupported or DataInvalid. */
+/** Reads the data: a path, an s3:// address or example:NAME. Throws SourceNotFound, NotSupported or DataInvalid. */
 export async function readLabeledData(data: string, options: DataOptions): Promise<LabeledData> {
+  const {
+    cwd: baseDirectory,
+    indexDirectory: cacheDirectory = options.cacheDirectory,
+    fetching,
+    buckets,
+    task,
+  } = options;
+  if (buckets && isBucketAddress(data)) {
+    (await import('@thaw/datasets/remote/bucket-source.ts')).requireBucketLabels(
+      data,
+      objectiveOf(task).labels,
+      'DATA',
+    );
+    return buckets.mount(data, modalityOf(task), (location) => {
+      if (kindOf(location) || expandPath(location)) return labeledDataAt(location, options);
+      throw new ThawError('SourceNotFound', `DATA: ${data} does not exist`);
+    });
+  }
   const { locate } = await import('@thaw/datasets/locate-source.ts');
-  const source = /^[a-z][a-z0-9]+:/.test(data) ? data : `file:${data}`;
-  const { cwd: baseDirectory, cacheDirectory, fetching, labels, warn } = options;
-  const location = await locate(source, 'DATA', { baseDirectory, cacheDirectory, fetching });
+  return labeledDataAt(await locate(asSource(data), 'DATA', { baseDirectory, cacheDirectory, fetching }), options);
+}
+
+async function labeledDataAt(location: string, options: DataOptions): Promise<LabeledData> {
+  const { cacheDirectory, indexDirectory = cacheDirectory, buckets, labels, warn } = options;
   const { labels: kind } = objectiveOf(options.task);
   const { columns, ignore, endMark, hasPairs } = options;
   const reading = {
@@ -63,6 +86,8 @@ export async function readLabeledData(data: string, options: DataOptions): Promi
     endMark,
     hasPairs: hasPairs === true,
     cacheDirectory,
+    indexDirectory,
+    buckets,
     ledger: new InputLedger({ ignore }),
   };
   const sampleOptions = { labels: kind, of: modalityOf(options.task), modelClasses: labels, ...reading };

@@ -105,7 +105,7 @@ it('inference ignores tar archives in an input folder that also contains image f
   );
 });
 
-it('CSV, TSV and JSON inputs are expanded into one sample per row only for text models', async () => {
+it('CSV, TSV and JSON inputs are expanded into one sample per row, and an image model reports a table of texts', async () => {
   const line = '{"text": "one"}\n';
   const lists = {
     'A.CSV': 'text\none\n',
@@ -121,9 +121,9 @@ it('CSV, TSV and JSON inputs are expanded into one sample per row only for text 
     files.map(({ piece }) => piece?.bytes),
     [3, 3, 3, 3, 3],
   );
-  assert.deepEqual((await listFiles(['A.CSV'], place, imageModality)).files, [
-    { name: 'A.CSV', file: path.join(folder, 'A.CSV') },
-  ]);
+  const forImages = await listFiles(['A.CSV'], place, imageModality);
+  assert.deepEqual(forImages.files, []);
+  assert.match(forImages.unreadable[0]?.reason ?? '', /table of images: .*"path"/);
 });
 
 it('the error for a sentence given as a file name suggests piping the text to thaw predict', async () => {

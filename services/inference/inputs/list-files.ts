@@ -1,31 +1,23 @@
-// Expands the arguments of `thaw predict`, in order, into samples: files, the contents of folders, and the texts in
-// CSV/JSONL files. Missing files are reported, never silently dropped.
+// Expands paths and s3:// addresses, in order, into samples: files, the contents of folders and tar shards, and the rows
+// of tables. Missing files are reported, never silently dropped.
 
-import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { framesAmong } from '@thaw/common/data/frames/frame-names.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import { InputLedger } from '@thaw/datasets/formats/accounting/input-ledger.ts';
+import { unusedWarnings } from '@thaw/datasets/formats/accounting/unused-warnings.ts';
 import { DataPath, isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { animatedClips } from '@thaw/datasets/formats/folders/animations.ts';
 import { withFrameFolders } from '@thaw/datasets/formats/folders/frame-folders.ts';
 import { isTar, namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
-import type { Piece } from '../process/messages.ts';
-import type { BucketAccess, DownloadableFile } from './bucket-files.ts';
+import { isMountedPath, kindOf, mountedAddress, withAddresses } from '@thaw/datasets/storage/mounts.ts';
+import { isBucketAddress } from './input-buckets.ts';
+import type { ListingResources } from './list-pieces.ts';
 import { listPieces, type PieceOptions } from './list-pieces.ts';
-
-/** The argument for stdin, also used as the name of the sample read from it. */
-export const fromStdin = '-';
-
-export interface NamedFile extends Pick<DownloadableFile, 'download'> {
-  /** The file's name as the user would write it. */
-  readonly name: string;
-  /** The file's path; absolute. */
-  readonly file: string;
-  /** The sample's byte range, if it comes from a table or tar archive. */
-  readonly piece?: Piece;
-}
+import type { NamedFile } from './named-file.ts';
 
 export interface UnreadableName {
   readonly name: string;
@@ -38,15 +30,14 @@ export interface ListedFiles {
   readonly unreadable: readonly UnreadableName[];
 }
 
-export interface ListFilesOptions {
+export interface ListFilesOptions extends ListingResources {
   readonly cwd: string;
-  readonly cacheDirectory: string;
   /** Column names accepted in addition to the defaults. */
   readonly columns?: ColumnNames | undefined;
   /** Whether each row contains a text pair. */
   readonly hasPairs?: boolean | undefined;
-  /** Set by callers that download samples from s3:// addresses. */
-  readonly bucket?: BucketAccess;
+  /** Called with each warning about a table's time ranges. */
+  readonly warn?: (warning: string) => void;
 }
 
 /** Lists the files. Throws DataInvalid for an unreadable CSV/JSONL file. */
@@ -66,30 +57,49 @@ export async function listFiles(
 }
 
 /** Returns the samples that one argument names, or the reason why there are none. */
-async function samplesNamed(
-  name: string,
-  { bucket, ...options }: ListFilesOptions,
-  of: SampleFiles,
-): Promise<NamedFile[] | string> {
-  // Imported lazily, so that local files are read sooner.
-  if (bucket && name.startsWith('s3://')) return (await import('./bucket-files.ts')).filesInBucket(name, of, bucket);
-  if (bucket && name.startsWith('gs://'))
+async function samplesNamed(name: string, options: ListFilesOptions, of: SampleFiles): Promise<NamedFile[] | string> {
+  if (name.startsWith('gs://'))
     return `cannot be read; ${(await import('@thaw/common/schema/fields.ts')).googleStorageRemedy(name)}`;
-  const file = path.resolve(options.cwd, name);
-  const isTable =
-    (of.canBeInline || /\.parquet$/i.test(name)) &&
-    tableExtensions.has(path.extname(name).toLowerCase()) &&
-    existsSync(file);
-  if (isTable) return samplesIn(file, name, { labels: 'none', of, ...options });
-  return namesTars(file) ? samplesInTars(file, name, { of, ...options }) : filesAt(name, file, { of, ...options });
+  const { buckets, cwd } = options;
+  if (!buckets || !isBucketAddress(name)) return samplesAt(name, path.resolve(cwd, name), { ...options, of });
+  const found = await buckets.mount(name, of, (location) => samplesAt(location, location, { ...options, of }));
+  return typeof found === 'string'
+    ? withAddresses(found)
+    : found.map((one) => ({ ...one, name: mountedAddress(one.name) }));
+}
+
+type TableOptions = PieceOptions & Pick<ListFilesOptions, 'warn'>;
+
+async function samplesAt(name: string, file: string, options: TableOptions): Promise<NamedFile[] | string> {
+  const { of } = options;
+  const [extension, kind] = [path.extname(name).toLowerCase(), kindOf(file)];
+  const readTable = () => samplesIn(file, name, { labels: 'none', ...options });
+  if (kind && tableExtensions.has(extension) && (of.canBeInline || extension === '.parquet')) return readTable();
+  if (kind === 'file' && !of.canBeInline && (tableExtensions.has(extension) || extension === '.txt')) {
+    // A pattern such as photos/* also matches unrelated files, which must not stop the others.
+    return readTable().catch((thrown: unknown) => {
+      if (!(thrown instanceof ThawError) || thrown.code !== 'DataInvalid') throw thrown;
+      return `cannot be read as a table of ${of.noun}s: ${thrown.message.replace(`${file}: `, '')}`;
+    });
+  }
+  return namesTars(file) ? samplesInTars(file, name, options) : filesAt(name, file, options);
 }
 
 export const tableExtensions: ReadonlySet<string> = new Set(['.csv', '.tsv', '.json', '.jsonl', '.ndjson', '.parquet']);
 
 /** Returns the samples that a table contains or references. Throws DataInvalid. */
-export async function samplesIn(file: string, name: string, options: PieceOptions): Promise<NamedFile[]> {
-  const { samples } = await listPieces(file, name, options);
-  return samples.map(({ id, file, piece }) => ({ name: id, file, ...(piece && { piece }) }));
+export async function samplesIn(file: string, name: string, options: TableOptions): Promise<NamedFile[]> {
+  const ledger = new InputLedger();
+  const { samples, warnings } = await listPieces(file, name, { ...options, ledger });
+  // Labels are unused on purpose.
+  const unused = new Set(withAddresses(unusedWarnings(ledger)));
+  if (options.of.hasTimeRanges) for (const warning of warnings) if (!unused.has(warning)) options.warn?.(warning);
+  return samples.map(({ id, file, piece, timeRange }) => ({
+    name: id,
+    file,
+    ...(piece && { piece }),
+    ...(timeRange && { timeRange }),
+  }));
 }
 
 /**
@@ -107,18 +117,20 @@ async function samplesInTars(file: string, name: string, options: PieceOptions):
 async function filesAt(name: string, file: string, options: PieceOptions): Promise<NamedFile[] | string> {
   const { of } = options;
   try {
-    const found = await stat(file);
-    if (found.isFile()) return [{ name, file }];
-    if (!found.isDirectory()) return 'is neither a file nor a folder';
+    const kind = isMountedPath(file) ? kindOf(file) : await kindOnDisk(file);
+    if (kind === 'file') return [{ name, file }];
+    if (kind === null) return isMountedPath(file) ? 'does not exist' : 'is neither a file nor a folder';
     const listing = await new DataPath(file, { field: name, isFile: false, keepsLost: true }).listing();
     const all = withFrameFolders(listing, of).files;
     const animations = new Set(await animatedClips(file, all, of));
     const files = Array.from(all).filter((entry) => isSampleFile(of, entry) || animations.has(entry));
-    if (files.length === 0 && of.readsFrameFolders && framesAmong(all).length > 0) return [{ name, file: `${file}/` }];
+    if (files.length === 0 && of.readsFrameFolders && framesAmong(all).length > 0)
+      return [{ name: isMountedPath(file) ? `${name}/` : name, file: `${file}/` }];
     if (files.length === 0 && Array.from(all).some(isTar)) return await samplesInTars(file, name, options);
     if (files.length === 0) return `contains no ${of.noun} (${[...of.extensions].join(' ')})`;
     return files.map((entry) => ({ name: path.join(name, entry), file: path.join(file, entry) }));
   } catch (thrown) {
+    if (isMountedPath(file) && !(thrown instanceof ThawError && thrown.code === 'DataInvalid')) throw thrown;
     const { code, message } = thrown as NodeJS.ErrnoException;
     if (code !== 'ENOENT' && code !== 'ENOTDIR' && code !== 'ENAMETOOLONG')
       return `cannot be read: ${message.replace(`${name}: `, '')}`;
@@ -126,4 +138,10 @@ async function filesAt(name: string, file: string, options: PieceOptions): Promi
     const isText = of.canBeInline && /\s/.test(name);
     return isText ? 'does not exist; to pass literal text, use a pipe: echo "…" | thaw predict OUT' : 'does not exist';
   }
+}
+
+/** Returns null for a pipe or a device. Throws I/O errors. */
+async function kindOnDisk(file: string): Promise<'file' | 'folder' | null> {
+  const found = await stat(file);
+  return found.isFile() ? 'file' : found.isDirectory() ? 'folder' : null;
 }

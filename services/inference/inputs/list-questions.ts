@@ -1,24 +1,20 @@
 // Lists the question-answering inputs of `thaw predict`: files of questions, or one question about several contexts. As
 // in training, each sample is a question with its context.
 
-import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
 import { readOriginalText } from '@thaw/common/modalities/texts/read-text.ts';
-import {
-  fromStdin,
-  type ListedFiles,
-  listFiles,
-  type NamedFile,
-  samplesIn,
-  tableExtensions,
-  type UnreadableName,
-} from './list-files.ts';
+import { kindOf, readFile } from '@thaw/datasets/storage/mounts.ts';
+import { isUnavailable } from '@thaw/trainer/data/row-source.ts';
+import { isBucketAddress } from './input-buckets.ts';
+import type { InputDownloads } from './input-downloads.ts';
+import type { ListFilesOptions } from './list-files.ts';
+import { type ListedFiles, listFiles, samplesIn, tableExtensions, type UnreadableName } from './list-files.ts';
+import type { NamedFile } from './named-file.ts';
+import { fromStdin, sampleBytes } from './named-file.ts';
 
 export interface QuestionOptions {
   /** A question to ask about each context; absent if the files contain the questions. */
@@ -27,10 +23,8 @@ export interface QuestionOptions {
   readonly context?: string | undefined;
 }
 
-interface QuestionListing {
-  readonly cwd: string;
-  /** Folder in which samples are written. */
-  readonly cacheDirectory: string;
+interface QuestionListing extends ListFilesOptions {
+  readonly downloads?: InputDownloads;
   /** The kind of sample files to look for. */
   readonly of: SampleFiles;
 }
@@ -51,17 +45,19 @@ export async function listQuestions(
 
 async function questionsInTables(
   given: readonly NamedFile[],
-  { of, cacheDirectory }: QuestionListing,
+  { of, cacheDirectory, buckets }: QuestionListing,
 ): Promise<ListedFiles> {
   const files: NamedFile[] = [];
   const unreadable: UnreadableName[] = [];
   for (const { name, file } of given) {
-    if (!existsSync(file)) unreadable.push({ name, reason: 'does not exist' });
-    else {
-      await requireTable(file, name);
-      const questions = await samplesIn(file, name, { labels: 'answers', isUnlabeled: true, of, cacheDirectory });
-      for (const one of questions) files.push(one);
-    }
+    const read = async (location: string): Promise<NamedFile[] | null> => {
+      if (!kindOf(location)) return null;
+      await requireTable(location, name);
+      return samplesIn(location, name, { labels: 'answers', isUnlabeled: true, of, cacheDirectory });
+    };
+    const questions = await (buckets && isBucketAddress(name) ? buckets.mount(name, of, read) : read(file));
+    if (!questions) unreadable.push({ name, reason: 'does not exist' });
+    for (const one of questions ?? []) files.push(one);
   }
   return { files, unreadable };
 }
@@ -69,7 +65,7 @@ async function questionsInTables(
 /** Throws DataInvalid for a plain text file, which contains no question. */
 async function requireTable(location: string, name: string): Promise<void> {
   if (tableExtensions.has(path.extname(location).toLowerCase())) return;
-  const mayBeJson = await readFile(location, 'utf8').then((text) => /^\s*[[{]/.test(text), () => true); // biome-ignore format: one question
+  const mayBeJson = await readFile(location).then((text) => /^\s*[[{]/.test(String(text)), () => true); // biome-ignore format: one question
   if (mayBeJson) return;
   const expected = 'expected --question "…", or a file of questions with their contexts';
   throw new ThawError('DataInvalid', `${name}: found a text without a question; ${expected}`);
@@ -89,16 +85,17 @@ async function questionForContexts(
   const piped = given.filter(({ name }) => name === fromStdin);
   const names = typed.map(({ name }) => name);
   const { files, unreadable } = await listFiles(names, listing, listing.of);
+  listing.downloads?.expect(files);
   const refused = [...unreadable];
   const { samples } = await listWriting(listing.cacheDirectory, 'questions', async (written) => {
     const samples =
       context === undefined ? [] : [{ name: '--context', ...written.add(joinQuestion(question, context)) }];
     for (const { name, file, piece } of [...files, ...piped]) {
       try {
-        const bytes = await readSampleFile({ file, content: undefined, bytes: undefined, ...piece });
+        const bytes = await sampleBytes({ file, piece }, listing.downloads);
         samples.push({ name, ...written.add(joinQuestion(question, readOriginalText(bytes))) });
       } catch (thrown) {
-        if (!(thrown instanceof BadSample)) throw thrown;
+        if (!(thrown instanceof BadSample) && !isUnavailable(thrown)) throw thrown;
         refused.push({ name, reason: `cannot be read: ${thrown.message}` });
       }
     }

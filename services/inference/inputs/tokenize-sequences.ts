@@ -4,17 +4,19 @@
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { isUnavailable } from '@thaw/trainer/data/row-source.ts';
 import type { BadSample as SkippedSample } from '../evaluation/evaluation.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { LabeledSamples } from '../process/messages.ts';
 import type { LabeledData } from './labeled-data.ts';
+import type { SampleAccess } from './named-file.ts';
+import { sampleBytes } from './named-file.ts';
 
 export interface TokenizedSequences {
   readonly samples: LabeledSamples;
@@ -27,6 +29,7 @@ export interface SequenceOptions {
   readonly result: Pick<TrainedModel, 'task' | 'graph' | 'preprocessing'>;
   /** An existing folder to write the sequences to. */
   readonly folder: string;
+  readonly access?: SampleAccess;
   /** Progress callback, counted in texts. */
   readonly onProgress: (done: number, total: number) => void;
 }
@@ -51,7 +54,7 @@ async function rulesOf(tokenizer: TokenizerFiles): Promise<EarlierRules | undefi
 /** Tokenizes the texts. Returns no sequences if the readable texts are too short to fill one. */
 export async function tokenizeSequences(
   data: LabeledData,
-  { result, folder, onProgress }: SequenceOptions,
+  { result, folder, access, onProgress }: SequenceOptions,
 ): Promise<TokenizedSequences> {
   const { tokenizer } = result.preprocessing as TextSettings;
   const preprocessing = pretokenizedSettings(result);
@@ -82,7 +85,7 @@ export async function tokenizeSequences(
     for (const [index, id] of data.ids.entries()) {
       onProgress(index, data.ids.length);
       try {
-        const text = await readSampleFile({ ...pieceAt(data, index), content: undefined });
+        const text = await sampleBytes({ file: data.files[index] as string, piece: data.pieces?.[index] }, access);
         const rows = toSequences(id, text, data.regions?.[index]);
         for (const row of rows) {
           ids.push(row.id);
@@ -90,7 +93,7 @@ export async function tokenizeSequences(
         }
         await handle.write(Buffer.concat(rows.map(({ bytes }) => bytes)));
       } catch (thrown) {
-        if (!(thrown instanceof BadSample)) throw thrown;
+        if (!(thrown instanceof BadSample) && !isUnavailable(thrown)) throw thrown;
         badSamples.push({ id, reason: thrown.message });
       }
     }
@@ -106,10 +109,6 @@ export async function tokenizeSequences(
     ...(regions.length > 0 && { regions }),
   };
   return { samples, preprocessing, badSamples };
-}
-
-function pieceAt({ files, pieces }: LabeledData, index: number) {
-  return { file: files[index] as string, bytes: undefined, ...pieces?.[index] };
 }
 
 /** Throws DataInvalid if there is no full sequence to evaluate. */

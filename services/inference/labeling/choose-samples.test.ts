@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { truncate } from 'node:fs/promises';
 import { test } from 'node:test';
-import { relativeNames } from '@thaw/cli/commands/label.ts';
 import { viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { chooseSamples } from './choose-samples.ts';
+import { relativeNames } from './label-inputs.ts';
 
 const label = { kind: 'classes', name: 'a', score: 0.5 } as const;
 

@@ -3,13 +3,15 @@
 
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { statSample } from '@thaw/common/data/frames/frame-folder.ts';
-import { readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import { viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import { hashedWords } from '@thaw/common/modalities/texts/fingerprint.ts';
 import { readText } from '@thaw/common/modalities/texts/read-text.ts';
 import type { Suggestion } from '@thaw/common/objectives/suggestion.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import type { NamedFile } from '../inputs/list-files.ts';
+import type { NamedFile, SampleAccess } from '../inputs/named-file.ts';
+import { localAccess, sampleBytes } from '../inputs/named-file.ts';
+import type { SampleLocation } from '../process/messages.ts';
 
 export interface Chosen<T> {
   readonly chosen: readonly T[];
@@ -21,11 +23,12 @@ interface SelectionOptions {
   /** Maximum number of samples; all by default. */
   readonly limit: number | undefined;
   readonly task: TaskName;
+  readonly access?: SampleAccess;
 }
 
 export async function chooseSamples<T extends NamedFile & Suggestion>(
   samples: readonly T[],
-  { limit, task }: SelectionOptions,
+  { limit, task, access = localAccess }: SelectionOptions,
 ): Promise<Chosen<T>> {
   const ordered = samples.toSorted((a, b) => b.doubt - a.doubt);
   if (limit === undefined) return { chosen: ordered, copies: 0 };
@@ -37,7 +40,8 @@ export async function chooseSamples<T extends NamedFile & Suggestion>(
   let copies = 0;
   for (const sample of ordered) {
     if (chosen.length === limit) break;
-    const bytes = await readForFingerprint(sample);
+    // The time ranges of a video all have its fingerprint.
+    const bytes = sample.timeRange ? null : await access.withLocal(sample, readForFingerprint);
     const digest = bytes && digestOf(bytes);
     const fingerprintInput = bytes && modality.canBeInline ? hashedWords(readText(bytes)) : bytes;
     const fingerprint = fingerprintInput && (await fingerprintOf(fingerprintInput).catch(() => null));
@@ -56,7 +60,7 @@ export async function chooseSamples<T extends NamedFile & Suggestion>(
 }
 
 /** Reads a sample, or returns null if the file is too large to fingerprint. */
-async function readForFingerprint({ file, piece }: NamedFile): Promise<Buffer | null> {
+async function readForFingerprint({ file, piece }: SampleLocation): Promise<Buffer | null> {
   if (!piece && (await statSample(file)).size > viewedBytesMax) return null;
-  return readSampleFile({ file, content: undefined, bytes: undefined, ...piece });
+  return sampleBytes({ file, piece });
 }

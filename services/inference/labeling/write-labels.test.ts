@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { chosenWriter } from '@thaw/cli/commands/label.ts';
 import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
 import { folderWith, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
+import { chosenWriter } from './label-inputs.ts';
 import { type SuggestedFile, writeLabels } from './write-labels.ts';
 
 /** Labels the middle of a file of texts as a cat, in a form. */

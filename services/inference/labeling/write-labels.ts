@@ -4,7 +4,6 @@
 import { constants } from 'node:fs';
 import { cp, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { splitPair } from '@thaw/common/modalities/texts/question-text.ts';
@@ -14,7 +13,10 @@ import { typesIn } from '@thaw/common/objectives/token-classification/bio-tags.t
 import { temporaryName, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
 import type { LabelWriter, ModelLabelInfo, SuggestedSample } from '@thaw/datasets/formats/label-writer.ts';
-import type { NamedFile } from '../inputs/list-files.ts';
+import { isTar } from '@thaw/datasets/formats/tars/tar-names.ts';
+import { isMountedPath, mountedAddress } from '@thaw/datasets/storage/mounts.ts';
+import type { NamedFile, SampleAccess } from '../inputs/named-file.ts';
+import { localAccess, sampleBytes } from '../inputs/named-file.ts';
 import { readsPairs, type TrainedModel } from '../model/open-trained-model.ts';
 import { doing } from './destination.ts';
 
@@ -27,19 +29,27 @@ export interface SuggestedFile extends NamedFile, Suggestion {
 interface Target {
   readonly result: TrainedModel;
   readonly writer: LabelWriter;
+  readonly access?: SampleAccess;
   /** Absolute path of the new folder or file. */
   readonly destination: string;
 }
 
 export async function writeLabels(
   files: readonly SuggestedFile[],
-  { result, writer, destination }: Target,
+  { result, writer, destination, access = localAccess }: Target,
 ): Promise<void> {
   const samples: SuggestedSample[] = [];
   const from = writer.extension === undefined ? destination : path.dirname(destination);
   for (const { doubt, label, size, below, ...sample } of files) {
-    const name = (writer.copyTo ? below : path.relative(from, sample.file)).replaceAll(path.sep, '/');
-    samples.push({ doubt, label, size, name, texts: await textsOf(sample, result) });
+    const name = (writer.copyTo ? below : referenceTo(sample, from)).replaceAll(path.sep, '/');
+    samples.push({
+      doubt,
+      label,
+      size,
+      name,
+      timeRange: sample.timeRange,
+      texts: await textsOf(sample, result, access),
+    });
   }
   const written = writer.write(samples, modelInfoOf(result));
   if (writer.extension !== undefined) {
@@ -54,11 +64,14 @@ export async function writeLabels(
   };
   try {
     await mkdir(temporaryFolder);
-    for (const [i, { file, piece }] of files.entries()) {
+    for (const [i, sample] of files.entries()) {
       const name = writer.copyTo?.(samples[i] as SuggestedSample);
       if (name === undefined) break;
-      if (piece) await writeFile(await pathOf(name), await readSampleFile({ file, content: undefined, ...piece }));
-      else await cp(file, await pathOf(name), { recursive: true, dereference: true, mode: constants.COPYFILE_FICLONE });
+      await access.withLocal(sample, async ({ file, piece }) => {
+        if (piece) await writeFile(await pathOf(name), await sampleBytes({ file, piece }));
+        else
+          await cp(file, await pathOf(name), { recursive: true, dereference: true, mode: constants.COPYFILE_FICLONE });
+      });
     }
     for (const { path: name, content } of written) await writeFile(await pathOf(name), await content);
     await rename(temporaryFolder, destination);
@@ -68,14 +81,24 @@ export async function writeLabels(
   }
 }
 
+/** The name under which a file in `folder` refers to a sample that is not copied. */
+function referenceTo({ name, file, piece }: NamedFile, folder: string): string {
+  if (piece && isTar(file)) return name;
+  return isMountedPath(file) ? mountedAddress(file) : path.relative(folder, file);
+}
+
 function modelInfoOf({ name: model, task, labels, columns }: TrainedModel): ModelLabelInfo {
   // The classes of an NER model are B- and I- tags, two per entity type.
   return { model, classes: labelRulesOf(task).textLayout === 'words' ? typesIn(labels) : labels, columns };
 }
 
 /** Returns a sample's text or text pair; undefined for other modalities. */
-async function textsOf({ file, piece }: NamedFile, result: TrainedModel): Promise<SuggestedSample['texts']> {
+async function textsOf(
+  sample: NamedFile,
+  result: TrainedModel,
+  access: SampleAccess,
+): Promise<SuggestedSample['texts']> {
   if (!modalityOf(result.task).canBeInline) return undefined;
-  const text = readOriginalText(await readSampleFile({ file, content: undefined, bytes: undefined, ...piece }));
+  const text = readOriginalText(await sampleBytes(sample, access));
   return readsPairs(result) ? splitPair(text) : [text];
 }

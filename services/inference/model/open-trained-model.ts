@@ -40,6 +40,7 @@ export interface TrainedModel {
   readonly name: string;
   readonly graph: Graph;
   readonly weights: Weights;
+  readonly weightsDigest: string;
   readonly task: TaskName;
   /** Class names in output order; empty for regression. */
   readonly labels: readonly string[];
@@ -53,6 +54,8 @@ export interface TrainedModel {
   readonly ignore?: readonly string[] | undefined;
   /** Label format of the training data. Absent if Thaw cannot write that format, and for models from older releases. */
   readonly labelForm?: string | undefined;
+  /** The typical duration of the training clips; absent for other samples, and for models from older releases. */
+  readonly clipSeconds?: number | undefined;
   /** Test-time views whose predictions are averaged; absent for a single view. */
   readonly testViews?: TestViews | undefined;
   /** The temperature of a calibrated model; 1 otherwise. */
@@ -72,6 +75,7 @@ const reportSchema = z.object({
   ignore: z.array(z.string()).optional(),
   columns: z.record(z.string(), z.union([z.string(), z.array(z.string())])).optional(),
   labelForm: z.string().optional(),
+  clipSeconds: z.number().optional(),
   testViews: testViewsSchema.optional(),
 });
 const labelsSchema = z.array(z.string());
@@ -100,11 +104,11 @@ export async function openTrainedModel(
   requireMatchingShapes({ files, graph, labels, task: report.task, inputShape: modality.inputShape(preprocessing) });
   const { weights, file } = await readWeights(files, graph);
   const found = weightsDigest(weights, weightDigestCache(cache));
-  const { name, task, columns, ignore, labelForm, testViews } = report;
+  const { name, task, columns, ignore, labelForm, clipSeconds, testViews } = report;
   const loss = storedLoss(report, files.report);
-  const inference = { preprocessing, testViews, temperature, thresholds, confidenceThreshold };
+  const inference = { preprocessing, clipSeconds, testViews, temperature, thresholds, confidenceThreshold };
   if (found === report.weightsDigest)
-    return { name, task, graph, weights, labels, ...inference, loss, columns, ignore, labelForm };
+    return { name, task, graph, weights, weightsDigest: found, labels, ...inference, loss, columns, ignore, labelForm };
   throw new ThawError(
     'ModelInvalid',
     `${file}: found weights with digest ${found}; expected ${report.weightsDigest} (weightsDigest in ${files.report}). ` +

@@ -3,8 +3,10 @@ import { type TestContext, test } from 'node:test';
 import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
 import { engineClass, scriptedModels } from '@thaw/cli/testing/scripted-processes.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
+import { withInferenceContext } from '../inference-context.ts';
 import type { UnreadableName } from '../inputs/list-files.ts';
-import { withInferenceSession } from './inference-session.ts';
+import { UnreadableSamples } from '../inputs/unreadable-samples.ts';
+import { runInferenceSession } from './inference-session.ts';
 
 /** Predicts this many files. `haste` records the flags for low-latency, unbatched inference. */
 async function ask(context: TestContext, task: TaskName, count: number, unreadable: UnreadableName[] = []) {
@@ -14,21 +16,18 @@ async function ask(context: TestContext, task: TaskName, count: number, unreadab
       haste.push(model.isBrief, !model.isExact);
       return { engineClass };
     },
-    predict({ isSoon }) {
+    predict({ isSoon, samples }) {
       haste.push(isSoon);
-      return { predictions: [] };
+      return { predictions: samples.map(() => ({ kind: 'unreadable', reason: 'is torn' })) };
     },
   });
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   const result = { task, graph: { layers: [] }, weights: new Map(), preprocessing: {} } as never;
   const files = Array.from({ length: count }, (_, i) => ({ name: `${i}`, file: `/${i}` }));
-  await withInferenceSession(
-    world,
-    { result, engine: 'cpu', files, unreadable, folder: '/' },
-    async ({ inference }) => {
-      await inference.predict([]);
-    },
-  );
+  const refused = new UnreadableSamples(world, unreadable);
+  const session = { result, device: { engine: 'cpu' }, regions: null, files, unreadable: refused } as const;
+  await withInferenceContext(world, (work) => runInferenceSession(work, session, { onPrediction: () => undefined }));
+  refused.end(count + unreadable.length);
   return { haste, world };
 }
 
@@ -39,7 +38,7 @@ for (const [task, count, isSoon] of [
 ] as const) {
   test(`${task} inference on ${count} input(s) is computed ${isSoon ? 'unbatched' : 'exactly as in training'}`, async (context) => {
     const { haste, world } = await ask(context, task, count);
-    assert.deepEqual([haste, world.status()], [[isSoon, isSoon, isSoon], 0]);
+    assert.deepEqual([haste, world.stderrText().match(/is torn/g)?.length], [[isSoon, isSoon, isSoon], count]);
   });
 }
 

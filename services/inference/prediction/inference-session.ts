@@ -1,30 +1,41 @@
-// Loads a trained model for inference on the user's files. Unreadable files are reported and set the exit status to 1;
+// Runs a trained model on a command's samples, for `thaw predict` and `thaw label`. Unreadable samples are reported, and
 // the rest are still processed.
 
-import type { World } from '@thaw/common/command/world.ts';
+import { systemClock } from '@thaw/common/system/clock.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
+import { loggedProgress } from '@thaw/common/terminal/progress-line.ts';
 import { writeText } from '@thaw/common/terminal/write-text.ts';
-import type { ListedFiles } from '../inputs/list-files.ts';
+import type { InferenceContext } from '../inference-context.ts';
+import { watchVideoLengths } from '../inputs/long-videos.ts';
+import type { NamedFile } from '../inputs/named-file.ts';
+import type { UnreadableSamples } from '../inputs/unreadable-samples.ts';
 import { type DeviceChoice, prepareDevice } from '../model/device-choice.ts';
 import { threadsOf } from '../model/model-processes.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import { type Inference, withInference } from '../process/inference-process.ts';
-import { type InputSample, prepareInputs } from './model-inputs.ts';
-
-export interface InferenceInputs extends ListedFiles, DeviceChoice {
-  readonly result: TrainedModel;
-  /** Folder for temporary files. */
-  readonly folder: string;
-  /** Whether stdout also gets a JSON line for each unreadable file, after the predictions. */
-  readonly json?: boolean;
-}
+import type { Localizer } from './localizer.ts';
+import { prepareInputs } from './model-inputs.ts';
+import type { SamplePrediction } from './predict-samples.ts';
+import { inputsPerRequest, predictSamples, undecodedWarnings } from './predict-samples.ts';
 
 export interface InferenceSession {
-  readonly inference: Inference;
-  readonly samples: readonly InputSample[];
-  /** Reports a sample that turns out to be unreadable. The reason is printed after its name. */
-  readonly refuse: (name: string, reason: string) => void;
+  readonly result: TrainedModel;
+  readonly device: DeviceChoice;
+  readonly regions: Localizer | null;
+  readonly files: readonly NamedFile[];
+  readonly unreadable: UnreadableSamples;
+  /** The number of samples that an earlier attempt has finished. */
+  readonly resumed?: number;
+  /** The number of samples in all attempts and parts, which must all compute in the same way. */
+  readonly total?: number;
+}
+
+export type PredictedSample = Exclude<SamplePrediction, { readonly prediction: null }>;
+
+export interface PredictionHandler {
+  onPrediction(file: NamedFile, predicted: PredictedSample): Promise<void> | void;
+  /** Called after the predictions that were computed together. */
+  onBatchEnd?(): Promise<void>;
 }
 
 /**
@@ -33,34 +44,50 @@ export interface InferenceSession {
  */
 const fewRowsMax = 4;
 
-/** Calls `work` with the open model, unless no file can be read. */
-export async function withInferenceSession(
-  world: World,
-  { result, files, unreadable, folder, json, ...choice }: InferenceInputs,
-  work: (session: InferenceSession) => Promise<void>,
+/** Passes the predictions to `handler` in order. The model is not loaded if no file can be read. */
+export async function runInferenceSession(
+  context: InferenceContext,
+  session: InferenceSession,
+  handler: PredictionHandler,
 ): Promise<void> {
-  const refused: { readonly file: string; readonly error: string }[] = [];
-  const refuse = (name: string, reason: string): void => {
-    refused.push({ file: name, error: reason });
-    writeText(world.stderr, `${plainText(name)} ${plainText(reason)}\n`);
+  const { world, scratch, downloads, ending } = context;
+  const { result, files, regions, unreadable, resumed, total = files.length } = session;
+  const { samples, preprocessing, unreadable: untokenizable } = await prepareInputs(files, result, scratch);
+  for (const { name, reason } of untokenizable) unreadable.refuse(name, reason);
+  if (samples.length === 0) return;
+  const { task, graph, weights, temperature, testViews, loss } = result;
+  const { engine, gpus, env } = await prepareDevice(session.device, world);
+  downloads.expect(samples);
+  await watchVideoLengths(context, samples, result);
+  const inputs = samples.reduce((sum, { rows }) => sum + rows.length, total - files.length);
+  const isUnbatched = !modalityOf(task).windows && inputs <= fewRowsMax;
+  const threads = isUnbatched && gpus === 0 ? threadsOf(0, engine, result) : 1;
+  const model = { task, graph, weights, preprocessing, temperature, testViews, loss, engine, gpus, threads };
+  const progress = loggedProgress(world.stderr, systemClock, resumed);
+  ending.addEventListener('abort', progress.clear);
+  // A single long video shows the progress of its windows.
+  const onWindows = (done: number, all: number): void => {
+    if (total === 1) progress.show('predicted', done, all);
   };
-  for (const { name, reason } of unreadable) refuse(name, reason);
-  const { samples, preprocessing, unreadable: untokenizable } = await prepareInputs(files, result, folder);
-  for (const { name, reason } of untokenizable) refuse(name, reason);
-  if (samples.length > 0) {
-    const { task, graph, weights, temperature, testViews, loss } = result;
-    const { engine, gpus, env } = await prepareDevice(choice, world);
-    const isUnbatched = !modalityOf(task).windows && samples.flatMap(({ rows }) => rows).length <= fewRowsMax;
-    const threads = isUnbatched && gpus === 0 ? threadsOf(0, engine, result) : 1;
-    const model = { task, graph, weights, preprocessing, temperature, testViews, loss, engine, gpus, threads };
-    await withInference({ ...model, isBrief: isUnbatched, isExact: !isUnbatched }, env, (opened) => {
-      const predict: Inference['predict'] = (rows, _isUnbatched, onNotice) =>
-        opened.predict(rows, isUnbatched, onNotice);
-      return work({ inference: { ...opened, predict }, samples, refuse });
-    });
-  }
-  if (refused.length === 0) return;
-  if (json) writeText(world.stdout, refused.map((one) => `${JSON.stringify(one)}\n`).join(''));
-  writeText(world.stderr, `${refused.length} of ${files.length + unreadable.length} could not be read\n`);
-  world.exitWith(1);
+  const work = async (opened: Inference): Promise<void> => {
+    const predict: Inference['predict'] = (rows, _isUnbatched, onNotice) => opened.predict(rows, isUnbatched, onNotice);
+    const predicting = { result, inference: { ...opened, predict }, regions, access: downloads };
+    let done = 0;
+    for await (const found of predictSamples(samples, predicting, onWindows)) {
+      ending.throwIfAborted();
+      const { name, index = 0 } = found.sample;
+      if (!found.prediction || found.undecoded) progress.clear();
+      if (!found.prediction) unreadable.refuse(name, found.reason);
+      else {
+        if (found.undecoded) writeText(world.stderr, undecodedWarnings(name, found.undecoded));
+        await handler.onPrediction(files[index] as NamedFile, found);
+      }
+      if (++done % inputsPerRequest(result) !== 0 && done < samples.length) continue;
+      await handler.onBatchEnd?.();
+      if (done < samples.length) progress.show('predicted', done, samples.length);
+    }
+  };
+  ending.throwIfAborted();
+  const lending = { ...model, isBrief: isUnbatched, isExact: !isUnbatched, lend: downloads.lend };
+  await withInference(lending, env, work, ending).finally(progress.clear);
 }

@@ -1,8 +1,9 @@
 // Maps detection and segmentation outputs to the coordinates of the original image or video, and writes annotated
 // images and masks.
 
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { requireWritableFile } from '@thaw/common/command/local-paths.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabelRules } from '@thaw/common/labels/label-kinds.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
@@ -10,8 +11,10 @@ import { instanceIdMap } from '@thaw/common/objectives/instance-segmentation/ins
 import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
 import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import type { NamedFile } from '../inputs/list-files.ts';
+import type { NamedFile } from '../inputs/named-file.ts';
+import { fileOrRange, localAccess, sampleBytes } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
+import type { SampleLocation } from '../process/messages.ts';
 import { timeContext } from './time-context.ts';
 
 export interface LocalizationOptions {
@@ -26,6 +29,8 @@ export interface LocalizationOptions {
 export interface Localizer {
   /** Returns the context needed to map these outputs to the sample's coordinates. */
   seen(file: NamedFile, outputs: Float32Array): Promise<PredictionContext>;
+  /** Keeps later samples from overwriting the images that an earlier attempt wrote for this one. */
+  reserveName?(file: NamedFile): void;
   /** Writes the requested images and masks. */
   write(file: NamedFile, outputs: Float32Array, seen: PredictionContext): Promise<void>;
 }
@@ -37,6 +42,7 @@ export async function createLocalizer(
   result: TrainedModel,
   options: LocalizationOptions,
   cwd: string,
+  access = localAccess,
 ): Promise<Localizer | null> {
   const { predictions } = objectiveOf(result.task);
   const modality = modalityOf(result.task);
@@ -46,12 +52,18 @@ export async function createLocalizer(
     const expected = 'use separate folders, because the file names would collide';
     throw new ThawError('OutputConflict', `--masks: same folder as --draw; ${expected}`);
   }
-  for (const folder of Object.values(folders)) if (folder) await mkdir(path.resolve(cwd, folder), { recursive: true });
+  for (const folder of Object.values(folders)) {
+    if (!folder) continue;
+    await requireWritableFile(path.resolve(cwd, folder, 'image.png'), 'writing the predictions');
+    await mkdir(path.resolve(cwd, folder), { recursive: true });
+  }
   const scoreMin = options.score ?? result.confidenceThreshold;
   const windowing = modality.windows?.(result.preprocessing);
   if (windowing) {
-    const seen: Localizer['seen'] = ({ file }, outputs) =>
-      timeContext({ ...result, windowing }, { file, outputs, scoreMin });
+    const seen: Localizer['seen'] = (sample, outputs) =>
+      access.withLocal(sample, (local) =>
+        timeContext({ ...result, windowing }, { file: fileOrRange(local), outputs, scoreMin }),
+      );
     return { seen, write: async () => undefined };
   }
   if (!predictions.found || !modality.coordinateTransformer || !modality.sizeOf) return null;
@@ -60,10 +72,12 @@ export async function createLocalizer(
   const model = modelOutput(result.graph);
   const nameOf = uniqueNames();
   return {
-    async seen({ file }) {
-      const size = (await sizeOf(file)) ?? { width: 1, height: 1 };
+    async seen(sample) {
+      const measure = async (local: SampleLocation) => sizeOf(local.piece ? await sampleBytes(local) : local.file);
+      const size = (await access.withLocal(sample, measure)) ?? { width: 1, height: 1 };
       return { ...model, size, placement: placementOf(size, null), scoreMin };
     },
+    reserveName: (sample) => void nameOf(sample.name),
     async write(sample, outputs, seen) {
       if (!folders.draw && !folders.masks) return;
       const regions = predictions.found?.(outputs, seen);
@@ -71,7 +85,7 @@ export async function createLocalizer(
       const name = nameOf(sample.name);
       if (folders.draw && modality.drawOverlays) {
         const drawn = await modality.drawOverlays(
-          await readFile(sample.file),
+          await sampleBytes(sample, access),
           [{ regions, skeleton: model.skeleton }],
           result.labels,
         );

@@ -8,7 +8,8 @@ import { blockSize } from '@thaw/common/model/block-size.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { labelRulesOf } from '@thaw/common/tasks.ts';
-import type { NamedFile } from '../inputs/list-files.ts';
+import type { NamedFile } from '../inputs/named-file.ts';
+import { sampleInputOf } from '../inputs/named-file.ts';
 import { pretokenizedSettings, tokenizeSequences } from '../inputs/tokenize-sequences.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { Inference } from '../process/inference-process.ts';
@@ -16,6 +17,8 @@ import type { Prediction, SampleInput, UndecodedRange } from '../process/message
 import { identityPlacement } from './word-context.ts';
 
 export interface InputSample extends NamedFile {
+  /** The sample's position among the files that prepareInputs() received. */
+  readonly index?: number;
   /** The sample's model inputs: one per window of a question's context, otherwise exactly one. */
   readonly rows: readonly SampleInput[];
   /** The windows of a question's context, one per input sequence. */
@@ -41,7 +44,7 @@ export async function prepareInputs(
   folder: string,
 ): Promise<ModelInputs> {
   if (labelRulesOf(result.task).textLayout !== 'question') {
-    const samples = files.map((one) => ({ ...one, rows: [one.piece ? { file: one.file, ...one.piece } : one.file] }));
+    const samples = files.map((one, index) => ({ ...one, index, rows: [sampleInputOf(one)] }));
     return { samples, preprocessing: result.preprocessing, unreadable: [] };
   }
   const data = {
@@ -66,7 +69,11 @@ export async function prepareInputs(
   }
   const nameOf = (id: string): string => (files[Number(id)] as NamedFile).name;
   return {
-    samples: Array.from(found, ([id, sampleInputs]) => ({ ...(files[Number(id)] as NamedFile), ...sampleInputs })),
+    samples: Array.from(found, ([id, sampleInputs]) => ({
+      ...(files[Number(id)] as NamedFile),
+      index: Number(id),
+      ...sampleInputs,
+    })),
     preprocessing,
     unreadable: badSamples.map(({ id, reason }) => ({ name: nameOf(id), reason: `cannot be read: ${reason}` })),
   };

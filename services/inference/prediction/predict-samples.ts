@@ -1,12 +1,14 @@
 // Runs a trained model on samples and applies the task's postprocessing. Shared by `thaw predict` and `thaw serve`.
 
 import type { CutText } from '@thaw/common/modalities/modality.ts';
+import { blockSize } from '@thaw/common/model/block-size.ts';
 import { textsPerBatch } from '@thaw/common/model/length-buckets.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import type { FormattedPrediction, PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { plainText } from '@thaw/common/terminal/display-width.ts';
 import { timeText } from '@thaw/common/text/number-text.ts';
+import type { SampleAccess } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { UndecodedRange } from '../process/messages.ts';
 import type { Localizer } from './localizer.ts';
@@ -18,6 +20,7 @@ export interface Answering {
   readonly inference: Predicting;
   /** Maps outputs to image or video coordinates. Null for models with one prediction per sample. */
   readonly regions: Localizer | null;
+  readonly access?: SampleAccess;
 }
 
 /** Returns the postprocessing context of a multi-label model, or undefined for other models. */
@@ -39,21 +42,24 @@ export type SamplePrediction =
   /** The sample is unreadable. The reason is printed after its name. */
   | { readonly sample: InputSample; readonly prediction: null; readonly reason: string };
 
+/** A long video's prediction is yielded as soon as it is ready. Texts need large requests to fill their buckets. */
+export function inputsPerRequest({ task }: TrainedModel): number {
+  const { windows, canBeInline } = modalityOf(task);
+  return windows ? 1 : canBeInline ? textsPerBatch : blockSize;
+}
+
 /** Yields the predictions in sample order. */
 export async function* predictSamples(
   samples: readonly InputSample[],
-  { result, inference, regions }: Answering,
+  { result, inference, regions, access }: Answering,
   onProgress: (done: number, total: number) => void = () => undefined,
 ): AsyncGenerator<SamplePrediction> {
   const { predictions: rule } = objectiveOf(result.task);
-  const { windows: hasWindows, canBeInline } = modalityOf(result.task);
-  // A long video's prediction is yielded as soon as it is ready. Texts need large requests to fill their buckets.
-  const inputsPerRequest = hasWindows ? 1 : canBeInline ? textsPerBatch : undefined;
   for await (const { sample, outputs, reason, cut, undecoded } of computeOutputs(
     samples,
     inference,
     onProgress,
-    inputsPerRequest,
+    inputsPerRequest(result),
   )) {
     const { name, windows } = sample;
     if (!outputs) {
@@ -62,7 +68,9 @@ export async function* predictSamples(
     }
     const seen = windows
       ? windowContext(result, windows)
-      : ((await regions?.seen(sample, outputs)) ?? (await wordContext(result, sample)) ?? thresholdContext(result));
+      : ((await regions?.seen(sample, outputs)) ??
+        (await wordContext(result, sample, access)) ??
+        thresholdContext(result));
     const prediction = rule.format(name, outputs, result.labels, seen);
     const fields = { ...prediction.fields, ...(cut && { cut }), ...(undecoded && { undecoded }) };
     yield { sample, prediction: { ...prediction, fields }, outputs, ...(seen && { seen }), cut, undecoded };

@@ -1,8 +1,8 @@
 // Formats predictions as CSV: one row per sample, or per detected object or action segment.
 
-import { type Cell, csvText } from '@thaw/common/text/csv-text.ts';
+import { type Cell, csvLines } from '@thaw/common/text/csv-text.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
-import { segmentsCsv, type VideoPrediction } from './segments-csv.ts';
+import { segmentColumns, segmentRows, type VideoPrediction } from './segments-csv.ts';
 
 export interface NamedPrediction {
   readonly name: string;
@@ -17,19 +17,31 @@ export interface NamedPrediction {
 /** Column names of a bounding box, in COCO order. */
 const boxColumns = ['x', 'y', 'width', 'height'];
 
-/** Returns the CSV text. `folder` is where the file will be written. */
-export function predictionsCsv(predictions: readonly NamedPrediction[], folder: string): string {
-  const videos = predictions.flatMap(({ video }) => video ?? []);
-  if (videos.length > 0) return segmentsCsv(videos, folder);
-  const rows = predictions.flatMap(({ name, text, fields }) => {
-    const sampleCells: [string, Cell][] = text === undefined ? [] : [['text', text]];
-    return rowsOf(fields).map((row) => new Map<string, Cell>([['file', name], ...sampleCells, ...row]));
-  });
-  const columns = [...new Set(rows.flatMap((row) => [...row.keys()]))];
-  return csvText(
-    columns,
-    rows.map((row) => columns.map((column) => row.get(column))),
-  );
+type Batches = Iterable<readonly NamedPrediction[]> | AsyncIterable<readonly NamedPrediction[]>;
+
+/**
+ * Yields the CSV text. It reads the predictions twice, because any of them may add a column. `folder` is where the file
+ * will be written; null in a bucket.
+ */
+export async function* predictionsCsv(read: () => Batches, folder: string | null): AsyncGenerator<string> {
+  const found = new Set<string>();
+  for await (const batch of read()) {
+    for (const row of batch.flatMap((one) => tableRows(one, folder)))
+      for (const column of row.keys()) found.add(column);
+  }
+  const columns = [...found];
+  yield csvLines([columns]);
+  for await (const batch of read())
+    yield csvLines(
+      batch.flatMap((one) => tableRows(one, folder)).map((row) => columns.map((column) => row.get(column))),
+    );
+}
+
+function tableRows({ name, text, fields, video }: NamedPrediction, folder: string | null): Map<string, Cell>[] {
+  if (video)
+    return segmentRows([video], folder).map((row) => new Map(segmentColumns.map((column, i) => [column, row[i]])));
+  const sampleCells: [string, Cell][] = text === undefined ? [] : [['text', text]];
+  return rowsOf(fields).map((row) => new Map<string, Cell>([['file', name], ...sampleCells, ...row]));
 }
 
 /** Returns the rows of one prediction. A sample without detections still gets a row. */

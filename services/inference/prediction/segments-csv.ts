@@ -4,27 +4,33 @@
 import path from 'node:path';
 import type { PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
 import { type Cell, csvText, formulaSafePath } from '@thaw/common/text/csv-text.ts';
-import { fromStdin, type NamedFile } from '../inputs/list-files.ts';
+import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
+import type { NamedFile } from '../inputs/named-file.ts';
+import { fromStdin } from '../inputs/named-file.ts';
 
-export interface VideoPrediction extends Pick<NamedFile, 'name' | 'file'> {
+export interface VideoPrediction extends NamedFile {
   readonly moments: readonly PredictedSegment[];
 }
 
-const columns = ['path', 'start', 'end', 'label', 'score'] as const;
+export const segmentColumns = ['path', 'start', 'end', 'label', 'score'] as const;
 
 /** Returns the CSV text. Paths are relative to `folder`, where the file will be written. */
 export function segmentsCsv(videos: readonly VideoPrediction[], folder: string): string {
-  const rows = videos.flatMap((video): Cell[][] => {
-    const file = formulaSafePath(pathFrom(folder, video) ?? video.name);
-    if (video.moments.length === 0) return [[file, ...columns.slice(1).map(() => null)]];
-    return video.moments.map((one) => [file, ...timesOf(one), one.class, rounded(one.score, 4)]);
-  });
-  return csvText(columns, rows);
+  return csvText(segmentColumns, segmentRows(videos, folder));
 }
 
-/** Returns the video's path relative to a folder, or null if it was read from stdin or a bucket. */
-export function pathFrom(folder: string, { name, file }: Pick<NamedFile, 'name' | 'file'>): string | null {
-  return name === fromStdin || name.startsWith('s3://') ? null : path.relative(folder, file);
+/** `folder` is null for a file in a bucket. */
+export function segmentRows(videos: readonly VideoPrediction[], folder: string | null): Cell[][] {
+  return videos.flatMap((video): Cell[][] => {
+    const file = formulaSafePath((folder && pathFrom(folder, video)) ?? video.name);
+    if (video.moments.length === 0) return [[file, ...segmentColumns.slice(1).map(() => null)]];
+    return video.moments.map((one) => [file, ...timesOf(one), one.class, rounded(one.score, 4)]);
+  });
+}
+
+/** Returns the video's path relative to a folder, or null if it was read from stdin, a tar archive or a bucket. */
+export function pathFrom(folder: string, { name, file, piece }: NamedFile): string | null {
+  return name === fromStdin || piece || isMountedPath(file) ? null : path.relative(folder, file);
 }
 
 /** Rounds start and end to 0.01 s and keeps them distinct, because datasets may not contain empty time ranges. */

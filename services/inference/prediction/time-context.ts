@@ -1,14 +1,15 @@
 // Builds the context that maps a long video's outputs to times: the number of time steps and their duration.
 
+import type { FileRange } from '@thaw/common/data/sample-file.ts';
 import { identityAffine } from '@thaw/common/labels/affine.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import type { NamedFile } from '../inputs/list-files.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 
-export interface VideoOutputs extends Pick<NamedFile, 'file'> {
+export interface VideoOutputs {
+  readonly file: string | FileRange;
   readonly outputs: Float32Array;
   /** Confidence threshold. */
   readonly scoreMin?: number | undefined;

@@ -1,11 +1,10 @@
 // Builds the context that maps NER outputs to the words of a text.
 
-import { readFile } from 'node:fs/promises';
-import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { modelOutput } from '@thaw/common/model/model-output.ts';
 import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
-import type { NamedFile } from '../inputs/list-files.ts';
+import type { NamedFile, SampleAccess } from '../inputs/named-file.ts';
+import { sampleBytes } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 
 /** Identity placement, for predictions without image coordinates. */
@@ -14,10 +13,11 @@ export const identityPlacement = { width: 1, height: 1, map: { xx: 1, xy: 0, yx:
 /** Returns the postprocessing context with the text's words, or undefined for tasks other than NER. */
 export async function wordContext(
   { task, graph, preprocessing }: Pick<TrainedModel, 'task' | 'graph' | 'preprocessing'>,
-  { file, piece }: NamedFile,
+  sample: NamedFile,
+  access?: SampleAccess,
 ): Promise<PredictionContext | undefined> {
   if (labelRulesOf(task).textLayout !== 'words') return undefined;
-  const bytes = piece ? await readSampleFile({ file, content: undefined, ...piece }) : await readFile(file);
+  const bytes = await sampleBytes(sample, access);
   const words = (await modalityOf(task).wordsOf?.(bytes, preprocessing, graph)) ?? [];
   return { ...modelOutput(graph), size: identityPlacement, placement: identityPlacement, words };
 }

@@ -1,15 +1,21 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { loadSegments } from '@thaw/datasets/formats/actions/testing/load-segments.ts';
 import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import type { NamedPrediction } from './predictions-csv.ts';
 import { predictionsCsv } from './predictions-csv.ts';
+import { segmentsCsv } from './segments-csv.ts';
 import { writeSegments } from './write-segments.ts';
 
 const jump = { class: 'high jump', score: 0.912345, start: 0.256, end: 1.5 };
 const blink = { class: '=<b>', score: 0.5, start: 1.001, end: 1.002 };
+
+const csvOf = async (predictions: readonly NamedPrediction[], folder: string) =>
+  String(await buffer(predictionsCsv(() => predictions.map((one) => [one]), folder)));
 
 test('predicted action segments are written to an HTML page and to a CSV file that loads as training data', async (context) => {
   const folder = await temporaryFolder(context);
@@ -31,12 +37,12 @@ test('predicted action segments are written to an HTML page and to a CSV file th
   assert.deepEqual(lines, [`${name} high jump 0.26-1.5`, `${name} =<b> 1-1.01`]);
   assert.equal(samples[0]?.file, file);
   const answers = videos.map((video) => ({ name: video.name, fields: {}, video }));
-  assert.equal(predictionsCsv(answers, out), await readFile(list, 'utf8'));
+  assert.equal(await csvOf(answers, out), await readFile(list, 'utf8'));
 });
 
 test('the action segment CSV uses relative paths and escapes spreadsheet formulas', () => {
   const listed = (name: string, file: string, moments = [jump]): string | undefined =>
-    predictionsCsv([{ name, fields: {}, video: { name, file, moments } }], '/a').split('\n')[1];
+    segmentsCsv([{ name, file, moments }], '/a').split('\n')[1];
   assert.equal(listed('x', '/a/-1.mp4'), '"./-1.mp4",0.26,1.5,"high jump",0.9123');
   assert.equal(listed('x', '/b/1.mp4', [{ ...jump, class: '=1+1' }]), `"../b/1.mp4",0.26,1.5,"'=1+1",0.9123`);
   assert.equal(listed('x', '/a/1.mp4', []), '"1.mp4",,,,');

@@ -3,7 +3,9 @@
 import path from 'node:path';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
+import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
 import { segmentsPage } from '@thaw/pages/actions/segments-page.ts';
+import { fileOrRange } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import { pathFrom, segmentsCsv, type VideoPrediction } from './segments-csv.ts';
 
@@ -18,7 +20,7 @@ export async function writeSegments(
   const { secondsOf } = modalityOf(task);
   const shown = await Promise.all(
     videos.map(async (video) => {
-      const seconds = (await secondsOf?.(video.file)) ?? null;
+      const seconds = isMountedPath(video.file) ? null : ((await secondsOf?.(fileOrRange(video))) ?? null);
       return { video: { name: video.name, path: pathFrom(folder, video), seconds }, moments: video.moments };
     }),
   );

@@ -142,7 +142,7 @@ test("a video embedding's cache key is a hash of the video's content, unless the
   const [file, archive] = [path.join(folder, 'video'), path.join(folder, 'archive')];
   const key = await keyOf(Buffer.from('abc'));
   const contents = [file, { file: archive, offset: 2, bytes: 3 }, { file, offset: 0, bytes: viewedBytesMax + 1 }];
-  assert.deepEqual(await Promise.all(contents.map(keyOf)), [key, key, null]);
+  assert.deepEqual(await Promise.all(contents.map((one) => keyOf(one))), [key, key, null]);
   assert.notEqual(await keyOf(archive), key);
 });
 

@@ -4,6 +4,7 @@
 // therefore takes the same position in its block as in a job (cache/block-positions.ts).
 
 import { setImmediate as turn } from 'node:timers/promises';
+import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { contentOf, readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import { loaderCoresMax } from '@thaw/common/modalities/loader-layout.ts';
 import type { Content, FullLengthRow } from '@thaw/common/modalities/modality.ts';
@@ -114,7 +115,9 @@ export function levelOf(model: EmbeddingModel, engineClass: EngineClass, blockSi
 async function embed(runner: Runner, samples: readonly SampleInput[]): Promise<Embedded[]> {
   const { models, embedding, cache } = runner;
   const found = await Promise.all(
-    samples.map((one) => runner.withFile(1, () => withContent(models, one, (content) => find(runner, content)))),
+    samples.map((one) =>
+      runner.withFile(1, () => withContent(models, one, (content, timeRange) => find(runner, content, timeRange))),
+    ),
   );
   const missing = found.filter((one) => typeof one !== 'string').filter(({ vector }) => !vector);
   const computed = await compute(runner, missing);
@@ -137,11 +140,15 @@ async function embed(runner: Runner, samples: readonly SampleInput[]): Promise<E
 }
 
 /** Looks a sample up in the cache, and reads it if it is not there. Throws BadSample. */
-async function find({ models, embedding, areTexts, cache }: Runner, content: Content): Promise<Found> {
+async function find(
+  { models, embedding, areTexts, cache }: Runner,
+  content: Content,
+  timeRange?: TimeRange,
+): Promise<Found> {
   const tokens = areTexts ? await models.read({ bytes: normalizedText(content as Uint8Array, embedding) }) : undefined;
-  const key = cache && (await keyOf(tokens?.bytes ?? content));
+  const key = cache && (await keyOf(tokens?.bytes ?? content, timeRange));
   const vector = cache?.has(key) ? await cache.read(key) : undefined;
-  return { key, vector, row: tokens ?? (vector ? undefined : await models.read({ bytes: content })) };
+  return { key, vector, row: tokens ?? (vector ? undefined : await models.read({ bytes: content, timeRange })) };
 }
 
 function normalizedText(bytes: Uint8Array, { texts }: EmbeddingSpec): Uint8Array {
@@ -151,10 +158,10 @@ function normalizedText(bytes: Uint8Array, { texts }: EmbeddingSpec): Uint8Array
 }
 
 /** The sample's cache key; null for a video that is too large to hash. */
-export async function keyOf(content: Content): Promise<string | null> {
-  if (content instanceof Uint8Array) return plainSampleKey(contentOf(content));
+export async function keyOf(content: Content, timeRange?: TimeRange): Promise<string | null> {
+  if (content instanceof Uint8Array) return plainSampleKey(contentOf(content), timeRange);
   const piece = typeof content === 'string' ? { file: content, bytes: await lengthOf(content) } : content;
-  return piece.bytes > viewedBytesMax ? null : keyOf(await readSampleFile({ ...piece, content: undefined }));
+  return piece.bytes > viewedBytesMax ? null : keyOf(await readSampleFile({ ...piece, content: undefined }), timeRange);
 }
 
 /** Duplicates are computed once. With fixed positions, each of them would need a block of its own. */

@@ -3,9 +3,12 @@
 import { type PieceColumn, PieceList } from '@thaw/common/data/columns.ts';
 import { evaluationParts } from '@thaw/common/data/evaluation-parts.ts';
 import type { DataManifest, SampleColumns } from '@thaw/common/data/manifest.ts';
+import type { SamplePosition } from '@thaw/common/data/sample-file.ts';
+import { sampleFile } from '@thaw/common/data/sample-file.ts';
 import { addTotals } from '@thaw/common/evaluation/totals.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
+import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { LoadBlock } from '@thaw/trainer/cache/input-level.ts';
 import { programSource } from '@thaw/trainer/cache/program-source.ts';
@@ -13,9 +16,12 @@ import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
 import { featuresOfWindows } from '@thaw/trainer/cache/window-features.ts';
 import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
 import { type LabeledData, labelsOf } from '@thaw/trainer/data/labels.ts';
+import type { RequestDownloads, SampleLease } from '@thaw/trainer/data/lease-channel.ts';
+import { downloadRequester, lend } from '@thaw/trainer/data/lease-channel.ts';
 import { gpuLoader } from '@thaw/trainer/data/loader-pool.ts';
 import { createRowSource, type RowSourceOptions } from '@thaw/trainer/data/row-source.ts';
 import { evaluateParts } from '@thaw/trainer/train/step/evaluation.ts';
+import { borrowFile } from './borrowed-files.ts';
 import type { LabeledSamples, Notice } from './messages.ts';
 import { readSampleInput } from './read-sample-input.ts';
 import type { SizedModel, SizedModels } from './sized-models.ts';
@@ -81,6 +87,7 @@ async function evaluate(
     root: '/',
     seed: 0,
     blockSize,
+    requestDownloads: borrowedDownloads(manifest),
     onBad(samples) {
       for (const { id, reason } of samples) notify({ kind: 'badSample', id, reason });
     },
@@ -132,6 +139,18 @@ async function evaluate(
     features,
     board,
     checkCanceled,
+  });
+}
+
+/** Passes the files that the parent lends on to the loader; undefined if all samples are on this machine. */
+function borrowedDownloads(manifest: DataManifest): RequestDownloads | undefined {
+  if (!Array.from(manifest.sets.test.paths).some(isMountedPath)) return undefined;
+  const borrow = (position: SamplePosition): SampleLease => {
+    const { file, offset, bytes = 0 } = sampleFile(manifest, '/', position);
+    return borrowFile({ file, piece: offset === undefined ? undefined : { offset, bytes } });
+  };
+  return downloadRequester(({ groups }) => {
+    for (const { port, positions } of groups) lend(port, positions.map(borrow));
   });
 }
 

@@ -14,6 +14,8 @@ import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EngineClass } from '@thaw/trainer/engine/engine.ts';
 import type { GeneratedAnswer, TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
+import type { Lending } from './borrowed-files.ts';
+import { fileLender } from './borrowed-files.ts';
 import type { TimedJob } from './measure-times.ts';
 import type {
   DescribedEngine,
@@ -25,6 +27,7 @@ import type {
   GeneratedText,
   InferenceModel,
   LabeledSamples,
+  LeaseRequest,
   Notice,
   Prediction,
   RangeResult,
@@ -74,7 +77,7 @@ export interface EngineDescription extends DescribedEngine {
  * terminates it immediately, even while the model is loading.
  */
 export function withInference<T>(
-  { weights, ...model }: InferenceModel,
+  { weights, lend, ...model }: InferenceModel & Lending,
   env: NodeJS.ProcessEnv,
   work: (inference: Inference) => Promise<T>,
   abortSignal?: AbortSignal,
@@ -97,7 +100,7 @@ export function withInference<T>(
       },
     });
   };
-  return withProcess({ env, weights, abortSignal }, use);
+  return withProcess({ env, weights, abortSignal, lend }, use);
 }
 
 /** Returns the samples' embeddings in order. Calls may overlap. */
@@ -105,12 +108,12 @@ export type Embed = (samples: readonly SampleInput[]) => Promise<readonly Embedd
 
 /** Opens a model for embeddings, as withInference() does for predictions. */
 export function withEmbedder<T>(
-  { weights, ...model }: EmbeddingModel,
+  { weights, lend, ...model }: EmbeddingModel & Lending,
   env: NodeJS.ProcessEnv,
   work: (embed: Embed) => Promise<T>,
   abortSignal?: AbortSignal,
 ): Promise<T> {
-  return withProcess({ env, weights, abortSignal }, async ({ call }) => {
+  return withProcess({ env, weights, abortSignal, lend }, async ({ call }) => {
     await call({ kind: 'openVectors', model }, 'opened');
     return work(async (samples) => (await call({ kind: 'embed', samples }, 'embedded')).embedded);
   });
@@ -169,7 +172,7 @@ interface ProcessClient {
   stderr(): string;
 }
 
-interface ProcessOptions {
+interface ProcessOptions extends Lending {
   readonly env: NodeJS.ProcessEnv;
   /** The weights that belong to the first request. */
   readonly weights: Weights;
@@ -177,7 +180,7 @@ interface ProcessOptions {
 }
 
 async function withProcess<T>(
-  { env, weights, abortSignal }: ProcessOptions,
+  { env, weights, abortSignal, lend }: ProcessOptions,
   work: (processClient: ProcessClient) => Promise<T>,
 ): Promise<T> {
   const descriptors = descriptorsOf(weights);
@@ -190,7 +193,7 @@ async function withProcess<T>(
   const kill = (): void => void child.kill('SIGKILL'); // it holds nothing that would be lost
   abortSignal?.addEventListener('abort', kill);
   try {
-    const client = processClient(child);
+    const client = processClient(child, { lend });
     for (const [name, tensor] of weights) {
       const message: ToInference = { kind: 'weight', name, tensor: asSent(tensor, descriptors) };
       await Promise.race([new Promise((resolve) => child.send(message, resolve)), client.ended]);
@@ -203,12 +206,15 @@ async function withProcess<T>(
   }
 }
 
-function processClient(child: ChildProcess): ProcessClient {
+function processClient(child: ChildProcess, lending: Lending): ProcessClient {
   const memoryWasShort = watchOomKills();
   const pending = new Map<number, PendingRequest>();
   let number = 0;
   let stderr = '';
-  child.on('message', (message: FromInference | ProcessWarning) => {
+  let exit: ThawError | undefined;
+  const handleLease = fileLender(lending, (reply) => child.send(reply, () => undefined));
+  child.on('message', (message: FromInference | ProcessWarning | LeaseRequest) => {
+    if (message.kind === 'borrow' || message.kind === 'release') return handleLease(message);
     if (message.kind === 'warning') return printWarning(message);
     const one = pending.get(message.number);
     if (message.kind === 'notice') return one?.notify?.(message.notice);
@@ -218,6 +224,7 @@ function processClient(child: ChildProcess): ProcessClient {
   });
   const replyTo = (request: Request, notify: PendingRequest['notify']): Promise<Reply> =>
     new Promise((resolve, reject) => {
+      if (exit) return reject(exit);
       number += 1;
       pending.set(number, { resolve, reject, notify });
       // Sending fails only if the process has exited, which `ended` reports.
@@ -232,13 +239,17 @@ function processClient(child: ChildProcess): ProcessClient {
     );
     child.once('close', (code, signal) => reject(exitError({ code, signal, stderr, memoryWasShort })));
   });
-  ended.catch(() => undefined);
+  // Racing each reply against `ended` would keep all replies in memory until the process exits.
+  ended.catch((error: ThawError) => {
+    exit = error;
+    for (const { reject } of pending.values()) reject(error);
+  });
   return {
     ended,
     stderr: () => stderr,
     stop: () => void child.send({ kind: 'stop' } satisfies ToInference, () => undefined),
     async call(request, expected, notify) {
-      const reply = await Promise.race([replyTo(request, notify), ended]);
+      const reply = await replyTo(request, notify);
       invariant(reply.kind === expected, `unexpected reply ${reply.kind} to request ${request.kind}`);
       return reply as Extract<Reply, { readonly kind: typeof expected }>;
     },

@@ -2,7 +2,8 @@
 // can overlap: the next request's samples are read while one is computed. Messages are structured clones, so they can
 // contain typed arrays and maps.
 
-import type { ChunkedVideo } from '@thaw/common/data/manifest.ts';
+import type { ChunkedVideo, TimeRange } from '@thaw/common/data/manifest.ts';
+import type { FileRange } from '@thaw/common/data/sample-file.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import type { PackOrigin } from '@thaw/common/features/pack.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
@@ -56,8 +57,29 @@ export interface InferenceModel {
   readonly isBrief?: boolean;
 }
 
-/** A sample given as an absolute path, a byte range of a file, or its raw bytes. */
-export type SampleInput = string | (Piece & { readonly file: string }) | Uint8Array;
+/** A sample given as an absolute path, a byte range of a file, its raw bytes, or a time range of a video. */
+export type SampleInput =
+  | string
+  | FileRange
+  | Uint8Array
+  | { readonly video: string | FileRange; readonly timeRange: TimeRange };
+
+export interface SampleLocation {
+  /** An absolute path, which is a mounted one for an object in a bucket. */
+  readonly file: string;
+  /** The sample's byte range, if it comes from a table or tar archive. */
+  readonly piece?: Piece | undefined;
+}
+
+/** The inference process borrows a sample's downloaded file from its parent, and releases it after decoding. */
+export type LeaseRequest =
+  | { readonly kind: 'borrow'; readonly lease: number; readonly sample: SampleLocation }
+  | { readonly kind: 'release'; readonly lease: number };
+
+export type LeaseReply = { readonly kind: 'lent'; readonly lease: number } & (
+  | { readonly path: string }
+  | { readonly code: string; readonly message: string }
+);
 
 /** A time range of a video that could not be decoded, in seconds. */
 export interface UndecodedRange {
@@ -172,6 +194,7 @@ export type Request =
 export type SentTensor = Tensor | { readonly type: FloatType; readonly location: TensorLocation };
 
 export type ToInference =
+  | LeaseReply
   | { readonly kind: 'request'; readonly number: number; readonly request: Request }
   /** One weight of the next request's model. A large model would not fit in a single message. */
   | { readonly kind: 'weight'; readonly name: string; readonly tensor: SentTensor }

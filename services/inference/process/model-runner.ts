@@ -14,6 +14,7 @@ import { predictWindows } from '@thaw/trainer/engine/sliding-windows.ts';
 import { withKvCache } from '@thaw/trainer/text-generation/kv-cache.ts';
 import { type GeneratedAnswer, type TopLogprobs, topLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
 import { type BatchShape, blocks, smallBatches } from './batches.ts';
+import { decodingPool } from './decoding-pool.ts';
 import { evaluateSamples } from './evaluate-samples.ts';
 import { textGenerator } from './generate-text.ts';
 import { predictLongSample } from './long-samples.ts';
@@ -74,6 +75,8 @@ export async function openModel({ weights, ...model }: InferenceModel): Promise<
   const windowing = modalityOf(task).windows?.(settings);
   const job = { task, model: { preprocessing: settings }, data: { augment: [] }, train: { seed: 0 } };
   const framings = framingsOf(testViews);
+  const feedsGpu = gpus > 0 && !modalityOf(task).canBeInline;
+  const enqueue = feedsGpu ? decodingPool({ task, preprocessing: settings, framings }, usual) : null;
   let batchSizes: readonly number[] = [1];
   return {
     engineClass: engine.engineClass,
@@ -92,7 +95,8 @@ export async function openModel({ weights, ...model }: InferenceModel): Promise<
       if (windowing) return predictLong(models, windowing, { samples, notify });
       const readBatchSize = models.hasVariableSize ? textsPerBatch : usual.blockSize;
       const viewPredictions: Prediction[] = [];
-      for await (const views of readViews(models, samples, { framings, batchSize: readBatchSize }))
+      const queue = isLowLatency ? undefined : enqueue?.(samples);
+      for await (const views of readViews(models, samples, { framings, batchSize: readBatchSize, queue }))
         viewPredictions.push(...predict(models, views, isLowLatency ? batchSizes : null));
       const { length } = framings;
       return samples.map((_, i) => meanPrediction(viewPredictions.slice(i * length, (i + 1) * length), temperature));

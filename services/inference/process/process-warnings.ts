@@ -1,5 +1,7 @@
 // Forwards warnings from an inference process, whose stderr is captured, to its parent, which prints them.
 
+import { writeText } from '@thaw/common/terminal/write-text.ts';
+
 export interface ProcessWarning {
   readonly kind: 'warning';
   readonly text: string;
@@ -14,6 +16,6 @@ const printed = new Set<string>();
 
 /** Prints a warning in the parent only once, because all of a server's processes report the same warnings. */
 export function printWarning({ text }: ProcessWarning): void {
-  if (!printed.has(text)) process.stderr.write(`warning: ${text}\n`);
+  if (!printed.has(text)) writeText(process.stderr, `warning: ${text}\n`);
   printed.add(text);
 }

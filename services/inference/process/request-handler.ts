@@ -1,6 +1,7 @@
 // Handles the requests that the inference process receives from its parent. The process holds one model.
 
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { receiveLease } from './borrowed-files.ts';
 import { describeEngine } from './describe-engine.ts';
 import { type EmbeddingRunner, openEmbedder } from './embedding-runner.ts';
 import { frozenFeatures } from './frozen-features.ts';
@@ -75,6 +76,7 @@ export function requestHandler({ send, lost }: Parent, loaded = loadedWeights())
   }
 
   return (message) => {
+    if (message.kind === 'lent') return receiveLease(message);
     if (message.kind === 'weight') {
       loaded.add(message.name, asReceived(message.tensor));
       return;

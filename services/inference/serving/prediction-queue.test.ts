@@ -28,6 +28,7 @@ before(async () => {
   const { task, model } = job;
   const loss = plainCrossEntropy;
   const result: TrainedModel = {
+    weightsDigest: '',
     ...{ name: 'tiny', graph, weights, task, labels: manifest.classes, loss, temperature: 1 },
     preprocessing: model.preprocessing,
   };

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isSampleLevel } from '@thaw/common/labels/label-kinds.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import type { NamedFile } from '../inputs/list-files.ts';
+import type { NamedFile } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import { createLocalizer, type Localizer } from '../prediction/localizer.ts';
 import { type ModelInputs, prepareInputs } from '../prediction/model-inputs.ts';

@@ -5,7 +5,7 @@ import { embeddingCache } from './embedding-cache.ts';
 import { plainSampleKey } from './sample-key.ts';
 
 const level = { key: 'a'.repeat(64), name: 'pooled', rowBytes: 8 };
-const [one, other, third] = ['1', '2', '3'].map(plainSampleKey) as [string, string, string];
+const [one, other, third] = ['1', '2', '3'].map((content) => plainSampleKey(content)) as [string, string, string];
 
 it("another process's cached embeddings are trusted only after recomputing one of them gives an exact match", async (context) => {
   const folder = await temporaryFolder(context);

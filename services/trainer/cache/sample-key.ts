@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '@thaw/common/data/digest.ts';
+import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { columnsOf, type DataManifest, identityOf, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { sampleKeyBytes } from '@thaw/common/features/pack.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
@@ -37,9 +38,9 @@ export function sampleKeys({ manifest, data: { augment }, seed }: SampleKeyInput
   };
 }
 
-/** The key of a whole, unaugmented sample. `content` is the digest of its bytes, as listed in manifests. */
-export function plainSampleKey(content: string): string {
-  return keyOf([content, null]);
+/** The key of an unaugmented sample. `content` is the digest of its bytes, as listed in manifests. */
+export function plainSampleKey(content: string, timeRange?: TimeRange): string {
+  return keyOf([content, null, ...(timeRange ? [timeRange] : [])]);
 }
 
 function keyOf(facts: readonly unknown[]): string {

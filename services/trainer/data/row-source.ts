@@ -211,7 +211,7 @@ async function loadViews(
   }
 }
 
-function isUnavailable(thrown: unknown): thrown is ThawError {
+export function isUnavailable(thrown: unknown): thrown is ThawError {
   return thrown instanceof ThawError && thrown.code === 'SampleUnavailable';
 }
 

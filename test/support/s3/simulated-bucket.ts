@@ -41,6 +41,8 @@ export interface SimulatedBucket {
   readonly counts: Record<'downloads' | 'refused' | 'stalled' | 'uploads' | 'uploadedBytes' | 'featureBytes', number>;
   /** The keys that were requested with presigned URLs, as trainers do. */
   readonly presigned: Set<string>;
+  /** A clip's number, or the bytes of an uploaded object. */
+  readonly objects: ReadonlyMap<string, number | Buffer>;
   delete(key: string): void;
   faults: BucketFaults;
   latencyMilliseconds: number;
@@ -49,7 +51,6 @@ export interface SimulatedBucket {
 
 export async function startSimulatedBucket(options: BucketOptions): Promise<SimulatedBucket> {
   const { clips, classes, clipBytes, keyOf = (i) => `clips/class${i % classes}/${i}.mp4` } = options;
-  /** A clip's number, or the bytes of an uploaded object. */
   const objects = new Map<string, number | Buffer>(Array.from({ length: clips }, (_, i) => [keyOf(i), i]));
   const counts = { downloads: 0, refused: 0, stalled: 0, uploads: 0, uploadedBytes: 0, featureBytes: 0 };
   let [keys, requests] = [[...objects.keys()].sort(), 0];
@@ -84,6 +85,10 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
       keys = [...objects.set(key, body).keys()].sort();
       return response.writeHead(200, { etag: etagOf(key) }).end();
     }
+    if (request.method === 'DELETE') {
+      bucket.delete(key);
+      return response.writeHead(204).end();
+    }
     const object = objects.get(key);
     if (object === undefined) return refuse(404, 'NoSuchKey');
     const part = writeHead(response, key, typeof object === 'number' ? clipOf(object, options) : object);
@@ -105,6 +110,7 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
       AWS_EC2_METADATA_DISABLED: 'true',
     },
     counts,
+    objects,
     presigned: new Set(),
     delete(key) {
       objects.delete(key);

@@ -17,11 +17,15 @@ export const csvWriter: LabelWriter = {
     const names = areTexts
       ? [named.text ?? 'text', ...(arePairs ? [named.textPair ?? 'text_pair'] : [])]
       : [named.path ?? 'path'];
+    const times = samples.some(({ timeRange }) => timeRange) ? [named.start ?? 'start', named.end ?? 'end'] : [];
     const rows = samples.map((sample) => {
       const { name, score } = labelOf(sample, 'classes');
-      return [...(sample.texts ?? [formulaSafePath(sample.name)]), name, Number(score.toFixed(decimals))];
+      const range = times.length > 0 ? [sample.timeRange?.start ?? 0, sample.timeRange?.end] : [];
+      return [...(sample.texts ?? [formulaSafePath(sample.name)]), ...range, name, Number(score.toFixed(decimals))];
     });
-    return [{ path: 'labels.csv', content: csvText([...names, named.label ?? 'label', 'probability'], rows) }];
+    return [
+      { path: 'labels.csv', content: csvText([...names, ...times, named.label ?? 'label', 'probability'], rows) },
+    ];
   },
 };
 

@@ -1,10 +1,16 @@
 import assert from 'node:assert/strict';
-import { link, readFile, symlink } from 'node:fs/promises';
+import { link, readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { mockMachine } from '@thaw/cli/processes/testing/mock-machine.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { predictionsFile } from './predictions-file.ts';
+import type { InferenceContext } from '../inference-context.ts';
+import { openOutput } from './open-output.ts';
+
+async function predictionsFile(target: string) {
+  const context = { world: { cwd: '/' }, scratch: '/' } as InferenceContext;
+  return (await openOutput(context, { target, option: '--csv', activity: 'writing' })).write;
+}
 
 test('an invalid path for the predictions file is rejected before inference starts', async (context) => {
   const folder = await folderWith(context, {
@@ -29,7 +35,7 @@ test('an existing predictions file is replaced atomically', async (context) => {
   const [file, held] = [path.join(folder, 'a.csv'), path.join(folder, 'held')];
   await writeFiles('/', { [file]: 'before' });
   await link(file, held);
-  await (await predictionsFile(file))([{ name: 'a', fields: {} }]);
+  await (await predictionsFile(file))(['"file"\n', '"a"\n']);
   assert.deepEqual([await readFile(file, 'utf8'), await readFile(held, 'utf8')], ['"file"\n"a"\n', 'before']);
 });
 
@@ -43,3 +49,13 @@ for (const [what, readOnly, name] of [
     await assert.rejects(predictionsFile(path.join(folder, name)), { code: 'StorageFailed' });
   });
 }
+
+test('a write that fails halfway keeps the earlier file, and leaves nothing else', async (context) => {
+  const folder = await folderWith(context, { 'a.csv': 'before' });
+  function* chunks() {
+    yield 'half';
+    throw new Error('interrupted');
+  }
+  await assert.rejects((await predictionsFile(path.join(folder, 'a.csv')))(chunks()), { code: 'StorageFailed' });
+  assert.deepEqual([await readdir(folder), await readFile(path.join(folder, 'a.csv'), 'utf8')], [['a.csv'], 'before']);
+});

@@ -1,0 +1,70 @@
+// An output file in a bucket. Its partial results are objects too, so another machine can continue the command.
+
+import { createReadStream } from 'node:fs';
+import { mkdtemp } from 'node:fs/promises';
+import path from 'node:path';
+import { sampleBytesMax } from '@thaw/common/data/sample-file.ts';
+import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { listFolder } from '@thaw/fetching/list-folder.ts';
+import { listPage } from '@thaw/fetching/list-objects.ts';
+import { readRemote } from '@thaw/fetching/read-remote.ts';
+import { bucketRoot } from '@thaw/fetching/remote-root.ts';
+import { deleteObject, writeObject } from '@thaw/fetching/write-object.ts';
+import { pMapIterable } from 'p-map';
+import type { InferenceContext } from '../inference-context.ts';
+import type { OutputFile, OutputRequest, PartialFolder } from './output-file.ts';
+import { partialSuffix } from './output-file.ts';
+
+const concurrentDeletions = 16;
+const probeName = 'access-test';
+
+/** Tests the permissions that the command needs at its end. Throws StorageFailed, or the errors of a bucket. */
+export async function bucketOutput(
+  { world, scratch, onUnfinished }: InferenceContext,
+  { target, option }: OutputRequest,
+): Promise<OutputFile> {
+  const [, parent, ownName] = /^(s3:\/\/.+)\/(?!\.\.?$)([^/]+)$/s.exec(target) ?? [];
+  if (parent === undefined || ownName === undefined)
+    throw new ThawError(
+      'StorageFailed',
+      `${option}: found the folder ${target}; expected s3://BUCKET/KEY with a file name`,
+    );
+  const root = bucketRoot(parent, option, world.s3);
+  const prefix = `${ownName}${partialSuffix}/`;
+  const partial: PartialFolder = {
+    shown: target + partialSuffix,
+    async list() {
+      const names: string[] = [];
+      await listFolder(root, prefix, { field: option, isFlat: true }, ({ objects }) => {
+        for (const object of objects) names.push(object.path.slice(prefix.length));
+      });
+      return names;
+    },
+    read: async (name) => (await readRemote(root.fileAt(prefix + name), option, { bytesMax: sampleBytesMax })).bytes,
+    write: (name, text) => writeObject(root, prefix + name, [text], option),
+    async remove(names) {
+      const remove = (name: string) => deleteObject(root, prefix + name, option);
+      for await (const _ of pMapIterable([...names, probeName], remove, { concurrency: concurrentDeletions }));
+    },
+  };
+  await listPage(root, prefix, { field: option, isFlat: true });
+  await partial.write(probeName, 'Thaw writes this object to test its access.\n');
+  onUnfinished(() => partial.remove([]));
+  await partial.read(probeName).catch((thrown: unknown) => {
+    // The pod that this one replaces may have just deleted the object.
+    if (toThawError(thrown).data.status !== 404) throw thrown;
+  });
+  const write: OutputFile['write'] = (chunks, name = ownName) => writeObject(root, name, chunks, option);
+  return {
+    name: ownName,
+    folder: null,
+    partial,
+    write,
+    remove: (name) => deleteObject(root, name, option),
+    async writeStaged(names, writeFiles) {
+      const staging = await mkdtemp(path.join(scratch, 'staging-'));
+      await writeFiles(staging);
+      for (const name of names) await write(createReadStream(path.join(staging, name)), name);
+    },
+  };
+}

@@ -1,0 +1,75 @@
+// Opens an output file, and implements it on a disk.
+
+import { constants, existsSync } from 'node:fs';
+import { access, lstat, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { requireLocalPath, requireWritableFile } from '@thaw/common/command/local-paths.ts';
+import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { makeFolder, putInPlace, writeAtomicWith, writeFileAtomic } from '@thaw/common/system/write-file.ts';
+import type { InferenceContext } from '../inference-context.ts';
+import { isBucketAddress } from '../inputs/input-buckets.ts';
+import type { OutputFile, OutputRequest } from './output-file.ts';
+import { partialSuffix } from './output-file.ts';
+
+/** Checks that the destination can be written. Throws NotSupported, StorageFailed or the errors of a bucket. */
+export async function openOutput(context: InferenceContext, request: OutputRequest): Promise<OutputFile> {
+  if (isBucketAddress(request.target)) return (await import('./bucket-output.ts')).bucketOutput(context, request);
+  requireLocalPath(request.target, request.option, 'a local path or s3://BUCKET/KEY');
+  return diskOutput(context, request);
+}
+
+async function diskOutput(
+  { world, scratch }: InferenceContext,
+  { target, activity }: OutputRequest,
+): Promise<OutputFile> {
+  const file = path.resolve(world.cwd, target);
+  const [folder, ownName] = [path.dirname(file), path.basename(file)];
+  const fail = (thrown: unknown): never => {
+    throw storageFailed(thrown, file, activity);
+  };
+  await requireWritableFile(file, activity);
+  await makeFolder(folder).catch(fail);
+  // Symlinks, pipes and devices such as /dev/stdout are written to, not replaced.
+  const isReplaced = (await lstat(file).catch(() => null))?.isFile() ?? true;
+  const isDurable =
+    (isReplaced || !/^\/(dev|proc)\//.test(file)) &&
+    (await access(folder, constants.W_OK).then(() => true, isReplaced ? fail : () => false));
+  const partial = isDurable ? file + partialSuffix : path.join(scratch, 'partial');
+  const staging = path.join(partial, 'thaw-staging');
+  await requireWritableFile(path.join(staging, ownName), activity);
+  const removeIfEmpty = () => rmdir(partial).catch(() => undefined);
+  const writeStaged: OutputFile['writeStaged'] = async (names, write) => {
+    try {
+      await makeFolder(staging);
+      await write(staging);
+      for (const name of names) await putInPlace(path.join(staging, name), path.join(folder, name));
+    } catch (thrown) {
+      fail(thrown);
+    } finally {
+      await rm(staging, { recursive: true, force: true });
+      await removeIfEmpty();
+    }
+  };
+  return {
+    name: ownName,
+    folder,
+    writeStaged,
+    remove: (name) => rm(path.join(folder, name), { force: true }).catch(fail),
+    async write(chunks, name = ownName) {
+      if (name === ownName && !isReplaced) return writeFile(file, chunks).catch(fail);
+      await writeStaged([name], () =>
+        writeAtomicWith(path.join(staging, name), activity, (temporary) => writeFile(temporary, chunks)),
+      );
+    },
+    partial: {
+      shown: isDurable ? target + partialSuffix : null,
+      list: async () => (existsSync(partial) ? readdir(partial).catch(fail) : []),
+      read: (name) => readFile(path.join(partial, name)).catch(fail),
+      write: (name, text) => writeFileAtomic(path.join(partial, name), text, activity),
+      async remove(names) {
+        for (const name of names) await rm(path.join(partial, name), { force: true }).catch(fail);
+        await removeIfEmpty();
+      },
+    },
+  };
+}

@@ -1,0 +1,40 @@
+// The interface through which `predict` and `embed` write a file, on a disk or in a bucket. A file appears whole or not
+// at all. Until then, the results are in the folder NAME.partial next to it.
+
+import type { Chunks } from '@thaw/fetching/write-object.ts';
+
+export const partialSuffix = '.partial';
+
+/** All methods throw StorageFailed, or the errors of a bucket. */
+export interface OutputFile {
+  /** The file's name without its folder. */
+  readonly name: string;
+  /** The absolute path of the file's folder; null in a bucket. */
+  readonly folder: string | null;
+  readonly partial: PartialFolder;
+  /** Writes the file, or the one with another name next to it. */
+  write(chunks: Chunks, name?: string): Promise<void>;
+  /** Removes a file next to this one, if it exists. */
+  remove(name: string): Promise<void>;
+  /** Lets `write` create files in a local folder, and then moves them to the file's folder in the order of `names`. */
+  writeStaged(names: readonly string[], write: (folder: string) => Promise<void>): Promise<void>;
+}
+
+export interface PartialFolder {
+  /** The path or address for messages; null if it does not outlast the command. */
+  readonly shown: string | null;
+  list(): Promise<string[]>;
+  read(name: string): Promise<Buffer>;
+  write(name: string, text: string): Promise<void>;
+  /** Removes these files, and the folder if it is then empty. */
+  remove(names: readonly string[]): Promise<void>;
+}
+
+export interface OutputRequest {
+  /** The path or address as the user typed it. */
+  readonly target: string;
+  /** The option that named it, such as `--csv`. */
+  readonly option: string;
+  /** Names the operation in errors, such as "writing the predictions". */
+  readonly activity: string;
+}

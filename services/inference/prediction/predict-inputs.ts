@@ -1,0 +1,193 @@
+// Implements `thaw predict`: lists the inputs, skips those that an earlier attempt has finished, runs the model on the
+// rest, and writes the output.
+
+import path from 'node:path';
+import { typedPath } from '@thaw/common/command/paths.ts';
+import type { World } from '@thaw/common/command/world.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Modality } from '@thaw/common/modalities/modality.ts';
+import { readText } from '@thaw/common/modalities/texts/read-text.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
+import { inferenceCommand, labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { plainText } from '@thaw/common/terminal/display-width.ts';
+import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { csvLines } from '@thaw/common/text/csv-text.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
+import type { InferenceContext } from '../inference-context.ts';
+import type { InputPart } from '../inputs/input-parts.ts';
+import { nameOfPart, samplesInPart } from '../inputs/input-parts.ts';
+import type { ListedFiles } from '../inputs/list-files.ts';
+import { inputKindOf, listInputs, listingOptions } from '../inputs/list-inputs.ts';
+import type { QuestionOptions } from '../inputs/list-questions.ts';
+import { listQuestions } from '../inputs/list-questions.ts';
+import type { NamedFile } from '../inputs/named-file.ts';
+import { fromStdin, sampleBytes } from '../inputs/named-file.ts';
+import { UnreadableSamples } from '../inputs/unreadable-samples.ts';
+import type { DeviceChoice } from '../model/device-choice.ts';
+import type { TrainedModel } from '../model/open-trained-model.ts';
+import { openTrainedModel } from '../model/open-trained-model.ts';
+import { openOutput } from '../outputs/open-output.ts';
+import type { OutputFile } from '../outputs/output-file.ts';
+import { ResultJournal } from '../outputs/result-journal.ts';
+import { runInferenceSession } from './inference-session.ts';
+import { createLocalizer } from './localizer.ts';
+import type { SavedPrediction, ViewOptions } from './prediction-view.ts';
+import { PredictionView } from './prediction-view.ts';
+import type { NamedPrediction } from './predictions-csv.ts';
+import { predictionsCsv } from './predictions-csv.ts';
+
+export interface PredictOptions extends ViewOptions, QuestionOptions, DeviceChoice {
+  /** Path or address of the CSV file to write. */
+  readonly csv?: string | undefined;
+  readonly part?: InputPart;
+}
+
+export async function predictInputs(
+  context: InferenceContext,
+  out: string,
+  names: readonly string[],
+  given: PredictOptions,
+): Promise<void> {
+  const { world, downloads } = context;
+  const options = withPartNames(given, world.cwd);
+  const { csv, part } = options;
+  const result = await openPredictor(world, out);
+  const output =
+    csv === undefined
+      ? null
+      : await openOutput(context, { target: csv, option: '--csv', activity: 'writing the predictions' });
+  const regions = await createLocalizer(result, options, world.cwd, downloads);
+  const listed = await listPredicted(context, result, names, options);
+  const unreadable = new UnreadableSamples(world, listed.unreadable);
+  const samples = samplesInPart(listed.files, part);
+  downloads.expect(samples);
+  const view = new PredictionView(world, result, options);
+  context.onUnfinished(() => view.printTable());
+  const journal =
+    output &&
+    (await ResultJournal.open<SavedPrediction>(context, output.partial, samples, settingsOf(result, options)));
+  for await (const saved of journal?.results() ?? []) {
+    for (const [sample, prediction] of saved) {
+      regions?.reserveName?.(sample);
+      view.add(sample, prediction);
+    }
+  }
+  const files = journal?.remaining() ?? samples;
+  const counts = { resumed: samples.length - files.length, total: listed.files.length };
+  const batch: [NamedFile, SavedPrediction][] = [];
+  await runInferenceSession(
+    context,
+    { result, device: options, regions, files, unreadable, ...counts },
+    {
+      async onPrediction(sample, { prediction: { fields, ...display }, outputs, seen, cut }) {
+        if (seen) await regions?.write(sample, outputs, seen);
+        const saved = { ...identified(sample, fields), cut, segments: display.moments };
+        view.add(sample, saved);
+        if (journal) {
+          const isInline = sample.piece && modalityOf(result.task).canBeInline;
+          batch.push([sample, { ...saved, ...(isInline && { text: readText(await sampleBytes(sample, downloads)) }) }]);
+        } else if (!options.json) view.addRow({ name: sample.name, ...display });
+      },
+      onBatchEnd: async () => journal?.add(batch.splice(0)),
+    },
+  );
+  await view.finish();
+  const errors = unreadable.all
+    .map(({ name, reason }) => `${JSON.stringify({ file: name, error: reason })}\n`)
+    .join('');
+  // A mistyped input must not replace an earlier file, or delete saved results.
+  if (listed.files.length === 0) await output?.partial.remove([]).catch(() => undefined);
+  else if (output && journal) {
+    await journal.finish(async () => {
+      await (part ? writePart(output, journal, errors) : writeCsv(output, journal));
+      writeText(world.stderr, `${plural(journal.count, 'prediction')} in ${plainText(csv ?? '')}\n`);
+    });
+  }
+  if (options.json) writeText(world.stdout, errors);
+  unreadable.end(samples.length + listed.unreadable.length, part);
+}
+
+async function openPredictor(world: World, out: string): Promise<TrainedModel> {
+  const result = await openTrainedModel(path.resolve(world.cwd, out), world);
+  if (!objectiveOf(result.task).predictions.isGenerative) return result;
+  const command = `${world.command} ${inferenceCommand(typedPath(world, path.resolve(world.cwd, out)), result.task)}`;
+  throw new ThawError('ModelInvalid', `${out}: found a language model, which generates text; use \`${command}\``);
+}
+
+function withPartNames(options: PredictOptions, cwd: string): PredictOptions {
+  const { csv, part } = options;
+  const [draw, masks] = [options.draw, options.masks].map(
+    (folder) => folder && nameOfPart(path.resolve(cwd, folder), part),
+  );
+  return { ...options, csv: csv && nameOfPart(csv, part), draw, masks };
+}
+
+/** Everything besides the sample that determines a prediction and the files that are written with it. */
+function settingsOf(
+  { graph: _graph, weights: _weights, ...model }: TrainedModel,
+  { score, draw, masks }: PredictOptions,
+): object {
+  return { model, score, draw, masks };
+}
+
+/** Lists the samples, with stdin last. */
+async function listPredicted(
+  context: InferenceContext,
+  result: TrainedModel,
+  typed: readonly string[],
+  options: QuestionOptions,
+): Promise<ListedFiles> {
+  const { world, downloads } = context;
+  const kind = inputKindOf(result);
+  const names = typed.length > 0 || options.context !== undefined ? typed : [stdinOf(world, modalityOf(result.task))];
+  const [given, piped] = [names.filter((name) => name !== fromStdin), names.includes(fromStdin) ? [fromStdin] : []];
+  if (!hasQuestions(result.task, options)) return listInputs(context, [...given, ...piped], kind);
+  const named = given.map((name) => ({ name, file: path.resolve(world.cwd, name) }));
+  const { files } = await listInputs(context, piped, kind);
+  return listQuestions([...named, ...files], options, { ...listingOptions(context), of: kind.of, downloads });
+}
+
+/** Moves a time range from the sample's id to fields of its own, so that the output can be joined with the input. */
+function identified({ name, timeRange }: NamedFile, fields: NamedPrediction['fields']): NamedPrediction {
+  if (!timeRange) return { name, fields };
+  const { start, end = null } = timeRange;
+  return {
+    name: name.replace(/ [\d.]+-[\d.]*$/, (range) => (Math.abs(Number.parseFloat(range) - start) < 0.001 ? '' : range)),
+    fields: { start, end, ...fields },
+  };
+}
+
+function writeCsv(output: OutputFile, journal: ResultJournal<SavedPrediction>): Promise<void> {
+  return output.write(predictionsCsv(() => csvRows(journal), output.folder));
+}
+
+/** A part also stores its `errors`, because a pod's log may be gone when its output is read. */
+async function writePart(output: OutputFile, journal: ResultJournal<SavedPrediction>, errors: string): Promise<void> {
+  const name = `${output.name}.errors.jsonl`;
+  // If deletion is denied, the journal warns about it.
+  if (output.partial.shown !== null)
+    await (errors ? output.write([errors], name) : output.remove(name).catch(() => undefined));
+  // CSV readers reject a file without columns.
+  await (journal.count === 0 ? output.write([csvLines([['file']])]) : writeCsv(output, journal));
+}
+
+async function* csvRows(journal: ResultJournal<SavedPrediction>): AsyncGenerator<NamedPrediction[]> {
+  for await (const saved of journal.results())
+    yield saved.map(([sample, { segments, ...row }]) => ({
+      ...row,
+      video: segments && { ...sample, moments: segments },
+    }));
+}
+
+/** Whether the task is question answering. Throws ModelInvalid if --question or --context is given for another task. */
+function hasQuestions(task: TaskName, { question, context }: QuestionOptions): boolean {
+  const isQuestionAnswering = labelRulesOf(task).textLayout === 'question';
+  if (isQuestionAnswering || (question === undefined && context === undefined)) return isQuestionAnswering;
+  throw new ThawError('ModelInvalid', `--question: found a model trained for ${task}; expected questionAnswering`);
+}
+
+/** Returns the file name that denotes stdin. Throws SourceNotFound if stdin is a terminal. */
+function stdinOf({ stdin }: World, { noun }: Modality): string {
+  if (!stdin.isTTY) return fromStdin;
+  throw new ThawError('SourceNotFound', `found no input; expected ${noun}s as files, in a folder, or on stdin`);
+}
