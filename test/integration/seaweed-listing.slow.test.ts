@@ -10,6 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { listFolder } from '@thaw/fetching/list-folder.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import { bucketRoot } from '@thaw/fetching/remote-root.ts';
+import { uploadPartBytes, writeObject } from '@thaw/fetching/write-object.ts';
 import { pMapIterable } from 'p-map';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { freePorts } from '../support/free-ports.ts';
@@ -23,7 +24,9 @@ const paths = ['jump', 'jump rope', 'run', 'run-fast']
   .flatMap((label) => Array.from({ length: 1100 }, (_, i) => `${label}/${String(i).padStart(4, '0')}.mp4`))
   .concat(odd);
 
-test('the listing of a SeaweedFS bucket has every object once', { skip }, async (context) => {
+test('the listing of a SeaweedFS bucket has every object once, and a signed multipart upload arrives whole', {
+  skip,
+}, async (context) => {
   const folder = await temporaryFolder(context);
   const config = path.join(folder, 's3.json');
   const credentials = [{ accessKey: keys.accessKeyId, secretKey: keys.secretAccessKey }];
@@ -61,6 +64,9 @@ test('the listing of a SeaweedFS bucket has every object once', { skip }, async 
     assert.equal(listed.length, paths.length);
     assert.deepEqual(listed.sort(), paths.toSorted());
     assert.equal(String((await readRemote(root.fileAt(odd), 'data', { bytesMax: 100 })).bytes), odd);
+    const large = Buffer.alloc(uploadPartBytes + 1, 'abc');
+    await writeObject(root, odd, large, 'data');
+    assert.ok(large.equals((await readRemote(root.fileAt(odd), 'data', { bytesMax: large.length })).bytes));
   } finally {
     server.kill('SIGKILL');
     await exited;
