@@ -51,7 +51,9 @@ export class InputBuckets {
   objectOf({ file, piece }: SampleLocation): SampleObject | undefined {
     for (const bucket of [...this.#sources.values(), ...this.#roots.values()]) {
       const object = file.startsWith(`${bucket.location}/`) && bucket.sampleAt(file);
-      if (object) return { ...object, ...piece, root: bucket.root, path: bucket.objectPath(file) };
+      if (!object) continue;
+      const { bytes } = piece ?? object;
+      return { root: bucket.root, path: bucket.objectPath(file), stamp: object.stamp, offset: piece?.offset, bytes };
     }
     return undefined;
   }

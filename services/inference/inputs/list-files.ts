@@ -65,7 +65,7 @@ async function samplesNamed(name: string, options: ListFilesOptions, of: SampleF
   const found = await buckets.mount(name, of, (location) => samplesAt(location, location, { ...options, of }));
   return typeof found === 'string'
     ? withAddresses(found)
-    : found.map((one) => ({ ...one, name: mountedAddress(one.name) }));
+    : found.map((one) => (isMountedPath(one.name) ? { ...one, name: mountedAddress(one.name) } : one));
 }
 
 type TableOptions = PieceOptions & Pick<ListFilesOptions, 'warn'>;
@@ -128,7 +128,9 @@ async function filesAt(name: string, file: string, options: PieceOptions): Promi
       return [{ name: isMountedPath(file) ? `${name}/` : name, file: `${file}/` }];
     if (files.length === 0 && Array.from(all).some(isTar)) return await samplesInTars(file, name, options);
     if (files.length === 0) return `contains no ${of.noun} (${[...of.extensions].join(' ')})`;
-    return files.map((entry) => ({ name: path.join(name, entry), file: path.join(file, entry) }));
+    // path.join() would build each of a million paths from many small strings.
+    const [shown, folder] = [mountedAddress(path.join(name, '_')).slice(0, -1), path.join(file, path.sep)];
+    return files.map((entry) => ({ name: shown + entry, file: folder + entry }));
   } catch (thrown) {
     if (isMountedPath(file) && !(thrown instanceof ThawError && thrown.code === 'DataInvalid')) throw thrown;
     const { code, message } = thrown as NodeJS.ErrnoException;

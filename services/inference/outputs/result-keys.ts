@@ -1,7 +1,7 @@
 // Keys the result of a sample by everything that determines it, so that a saved result is never used for another model
 // or a changed file.
 
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import path from 'node:path';
 import { digestOfFile } from '@thaw/common/data/digest-of-file.ts';
 import { statSample } from '@thaw/common/data/frames/frame-folder.ts';
@@ -10,21 +10,19 @@ import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 
-const keyCharacters = 22;
-
 /** Returns the samples' keys in order. `settings` identifies the model and the options that affect results. */
 export async function resultKeys(
   context: InferenceContext,
   samples: readonly NamedFile[],
   settings: object,
 ): Promise<string[]> {
-  const common = createHash('sha256').update(JSON.stringify([version, settings]));
+  const common = hash('sha256', JSON.stringify([version, settings]));
   const keys: string[] = [];
   let last = { file: '', stamp: '' };
   for (const { name, file, piece, timeRange } of samples) {
     if (file !== last.file) last = { file, stamp: await stampOf(context, file) };
-    const hash = common.copy().update(JSON.stringify([name, last.stamp, piece, timeRange]));
-    keys.push(hash.digest('base64url').slice(0, keyCharacters));
+    const facts = JSON.stringify([common, name, last.stamp, piece, timeRange]);
+    keys.push(hash('sha256', facts, 'base64url'));
   }
   return keys;
 }
