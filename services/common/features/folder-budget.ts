@@ -1,6 +1,6 @@
 // The size limits of feature folders. They depend on the machine, which affects only a job's speed.
 
-import { existsSync, statfsSync } from 'node:fs';
+import { existsSync, type StatsFs, statfsSync } from 'node:fs';
 import path from 'node:path';
 
 export interface FolderSpace {
@@ -27,6 +27,19 @@ export function machineBudget(givenBytes?: number): FolderBudget {
     givenBytes ?? Math.min(Math.max(diskCacheBytesDefault, usedBytes, neededBytes), (usedBytes + freeBytes) / 2);
 }
 
+/** The kubelet evicts pods when less than 10% or 15% of the node's disk is free. The rest is for downloads and logs. */
+const nodeReserveShare = 0.2;
+/** A pod may always take this share of the available space, because a large disk can have a lower threshold. */
+const podShareMin = 1 / 16;
+
+/** The budget of a pod's cache. Even a disk request does not guarantee room, because the scheduler does not count images. */
+export function podBudget(bytesMax: number, volumeBytes: number): FolderBudget {
+  return ({ usedBytes, freeBytes }) => {
+    const availableBytes = usedBytes + freeBytes;
+    return Math.min(bytesMax, Math.max(availableBytes - nodeReserveShare * volumeBytes, podShareMin * availableBytes));
+  };
+}
+
 /** The fraction of a workspace volume's space that features may take. The rest is for checkpoints and trained models. */
 export const workspaceShare = 0.75;
 
@@ -39,7 +52,15 @@ export const sharedFolderBudget: FolderBudget = ({ usedBytes, freeBytes }) => 0.
 
 /** The free bytes on the volume of a folder, which need not exist yet. */
 export function freeBytesAt(folder: string): number {
-  if (!existsSync(folder)) return freeBytesAt(path.dirname(folder));
-  const { bavail, bsize } = statfsSync(folder);
+  const { bavail, bsize } = volumeOf(folder);
   return bavail * bsize;
+}
+
+export function volumeBytesAt(folder: string): number {
+  const { blocks, bsize } = volumeOf(folder);
+  return blocks * bsize;
+}
+
+function volumeOf(folder: string): StatsFs {
+  return existsSync(folder) ? statfsSync(folder) : volumeOf(path.dirname(folder));
 }

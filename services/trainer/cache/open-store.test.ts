@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { volumeBytesAt } from '@thaw/common/features/folder-budget.ts';
 import { packFolder } from '@thaw/common/features/pack-folder.ts';
 import { featureFolder } from '@thaw/common/features/pack-store.ts';
 import { storedLevels } from '@thaw/common/features/stored-levels.ts';
 import { aLevel } from '@thaw/common/features/testing/pack-store-contract.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { noFeatureCounts } from './feature-counts.ts';
-import { openFeatureStore, originOf } from './open-store.ts';
+import { diskBudget, openFeatureStore, originOf } from './open-store.ts';
 import { refs } from './testing/two-boundaries.ts';
 
 interface Opening {
@@ -84,4 +85,12 @@ test('GPU trainers that compute different numerical results tag their cached fea
   const [first, same, other] = ['a', 'a', 'b'].map((digest) => originOf(['probe', digest], null));
   assert.deepEqual(first, same);
   assert.ok(first?.check !== other?.check && first?.machine !== other?.machine);
+});
+
+test("a pod's disk budget shrinks to its node's disk, unless the job sets it", async (context) => {
+  const [cacheDirectory, diskBytes] = [await temporaryFolder(context), 1e18];
+  const budget = (cache: object): number =>
+    diskBudget({ context: { job: { trainers: { cache } } } as never, cacheDirectory, diskBytes });
+  assert.ok(budget({}) < volumeBytesAt(cacheDirectory));
+  assert.equal(budget({ diskBytes }), diskBytes);
 });

@@ -8,7 +8,9 @@ import {
   type FolderBudget,
   freeBytesAt,
   machineBudget,
+  podBudget,
   sharedFolderBudget,
+  volumeBytesAt,
 } from '@thaw/common/features/folder-budget.ts';
 import { type PackOrigin, uniqueOrigin } from '@thaw/common/features/pack.ts';
 import { packFolder } from '@thaw/common/features/pack-folder.ts';
@@ -64,8 +66,7 @@ function persistentTiers(options: StoreOptions): Pick<StoreTiers, 'local' | 'sha
   const tierOf = <Store extends PackStore>(store: Store) => new PackTier({ store, origin, counts, log, onProblem });
   const tierIn = (folder: string, budget: FolderBudget) => tierOf(packFolder(path.join(folder, featureFolder), budget));
   const diskBytes = context.job.trainers.cache?.diskBytes ?? options.diskBytes;
-  const ownBudget = machineBudget(diskBytes && Math.max(0, diskBytes - otherBytes));
-  const own = diskBytes === 0 ? undefined : tierIn(cacheDirectory, ownBudget);
+  const own = diskBytes === 0 ? undefined : tierIn(cacheDirectory, ownBudget(options, otherBytes));
   const { sharedFolder = '' } = context;
   const sharedDevice = deviceOf(sharedFolder);
   if (sharedDevice === null)
@@ -83,11 +84,15 @@ function deviceOf(folder: string): number | null {
 }
 
 /** The disk budget in bytes before it grows for a job's features. Downloaded samples get a share of it. */
-export function diskBudget({
-  context,
-  cacheDirectory,
-  diskBytes,
-}: Pick<StoreOptions, 'context' | 'cacheDirectory' | 'diskBytes'>): number {
-  const budget = machineBudget(context.job.trainers.cache?.diskBytes ?? diskBytes);
-  return budget({ usedBytes: 0, neededBytes: 0, freeBytes: freeBytesAt(cacheDirectory) });
+export function diskBudget(options: BudgetOptions): number {
+  return ownBudget(options, 0)({ usedBytes: 0, neededBytes: 0, freeBytes: freeBytesAt(options.cacheDirectory) });
+}
+
+type BudgetOptions = Pick<StoreOptions, 'context' | 'cacheDirectory' | 'diskBytes'>;
+
+function ownBudget({ context, cacheDirectory, diskBytes }: BudgetOptions, otherBytes: number): FolderBudget {
+  const jobBytes = context.job.trainers.cache?.diskBytes;
+  if (jobBytes !== undefined) return machineBudget(Math.max(0, jobBytes - otherBytes));
+  if (diskBytes === undefined) return machineBudget();
+  return podBudget(Math.max(0, diskBytes - otherBytes), volumeBytesAt(cacheDirectory));
 }
