@@ -5,7 +5,7 @@ import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { gpuBatches, gpuReserveBytes } from './gpu-batches.ts';
-import { gpuFeeding, loaderBytes, requestedCoresMax } from './gpu-feeding.ts';
+import { gpuFeeding, loaderBytes } from './gpu-feeding.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
 import { prepareJob } from './prepare-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
@@ -48,14 +48,14 @@ function withLargeFiles(prepared: PreparedJob): PreparedJob {
 
 test('a trainer requests enough CPU cores to keep its GPU busy, capped by dataset size and node size', async () => {
   const small = await aGpuJob({}, { stages: [head] });
-  for (const [prepared, requested, cap] of [
-    [small, 1, 'datasetSize'],
-    [await aGpuJob({ threads: 32 }), 32, null],
-    [withLargeFiles(enlarged(small, 1)), requestedCoresMax, 'nodeSize'],
-    [enlarged(small, 1e9), 2, null],
+  for (const [prepared, requested, dedicated, cap] of [
+    [small, 1, 1, 'datasetSize'],
+    [await aGpuJob({ threads: 32 }), 32, 32, null],
+    [withLargeFiles(enlarged(small, 1)), 2, 6, 'nodeSize'],
+    [enlarged(small, 1e9), 2, 2, null],
   ] as const) {
     const { requestedCores, cappedBy } = gpuFeeding(prepared);
-    assert.deepEqual([requestedCores, trainerNeeds(prepared).processors, cappedBy], [requested, requested, cap]);
+    assert.deepEqual([requestedCores, trainerNeeds(prepared).processors, cappedBy], [requested, dedicated, cap]);
   }
 });
 

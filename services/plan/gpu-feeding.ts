@@ -6,7 +6,7 @@ import { type ClipSampling, totalFrames } from '@thaw/common/modalities/clips/sa
 import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
 import { downloadedBytesMax, loaderCoresMax, loaderLayout } from '@thaw/common/modalities/loader-layout.ts';
 import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
+import { podCoresMax, referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost, inputValues, readsFeatures } from './gpu-times.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
@@ -21,8 +21,8 @@ const [uniformSegmentSeconds, denseCoverage] = [10, 0.5];
 /** CPU time per JPEG: 7 ms for an output of 224 x 224, plus 26 ms per megabyte of the file. */
 const imageSeconds = { fixed: 0.001, perOutputByte: 40e-9, perFileByte: 26e-9 } as const;
 
-/** The largest default request. It leaves room for system pods on a node with 8 cores per GPU. */
-export const requestedCoresMax = 6;
+/** Leaves room for system pods on a node with 8 cores per GPU. */
+const dedicatedCoresMax = 6;
 /** A further core is requested only for this much decoding. */
 const decodeSecondsPerCore = 60;
 /** Memory of a loader thread or an ffmpeg process. */
@@ -39,6 +39,8 @@ export interface GpuFeeding {
   readonly gpuSeconds: number;
   /** Estimated CPU cores that keep one GPU busy, including one for the compute thread. */
   readonly cores: number;
+  /** The cores to set aside for a trainer that cannot count on idle ones, as in a sweep or on GKE Autopilot. */
+  readonly dedicatedCores: number;
   /** A trainer pod's CPU request, unless the job sets one. */
   readonly requestedCores: number;
   /** Why fewer cores are requested than `cores`; null if they are not. */
@@ -55,8 +57,9 @@ export function gpuFeeding(prepared: PreparedJob): GpuFeeding {
   const { train, validation, test } = plan.windows ?? plan.samples;
   const decoded = (train * distinctViews(job) + validation + test) / job.trainers.replicas;
   const worthwhile = typicalSeconds === null ? cores : Math.ceil((decoded * typicalSeconds) / decodeSecondsPerCore);
-  const requestedCores = Math.max(job.trainers.threads, Math.min(typicalCores, worthwhile, requestedCoresMax));
-  const cap = worthwhile < requestedCoresMax ? 'datasetSize' : 'nodeSize';
+  const coresUpTo = (max: number): number => Math.max(job.trainers.threads, Math.min(typicalCores, worthwhile, max));
+  const requestedCores = coresUpTo(podCoresMax);
+  const cap = worthwhile < podCoresMax ? 'datasetSize' : 'nodeSize';
   const reason = requestedCores < typicalCores ? cap : 'typicalSamples';
   const cappedBy = requestedCores < cores ? reason : null;
   const isDecodingMeasured = prepared.decodeSeconds !== undefined;
@@ -66,6 +69,7 @@ export function gpuFeeding(prepared: PreparedJob): GpuFeeding {
     isDecodingMeasured,
     gpuSeconds,
     cores,
+    dedicatedCores: coresUpTo(dedicatedCoresMax),
     requestedCores,
     cappedBy,
   };

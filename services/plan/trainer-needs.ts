@@ -86,7 +86,7 @@ export function trainerNeeds(prepared: PreparedJob, cores = loaderCoresMax): Tra
   const cacheBytes = diskCacheBytes(prepared);
   const hasGpu = job.trainers.gpus > 0;
   return {
-    processors: hasGpu ? gpuFeeding(prepared).requestedCores : job.trainers.threads,
+    processors: hasGpu ? gpuFeeding(prepared).dedicatedCores : job.trainers.threads,
     memoryBytes:
       Math.max(...stages.map(({ memoryBytes }) => memoryBytes)) + (hasGpu ? loaderBytes(prepared, cores) : 0),
     featureBytes: Math.max(...stages.map(({ featureBytes }) => featureBytes)),

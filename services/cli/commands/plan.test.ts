@@ -168,7 +168,7 @@ it('thaw plan recommends CPU core and data shard counts for a GPU job, but not f
   const cases = {
     'a small dataset': [{}, { advised }],
     'a large dataset': [
-      { cores: 111, decodeSeconds: 0.014, requestedCores: 6, cappedBy: 'nodeSize' },
+      { cores: 111, decodeSeconds: 0.014, requestedCores: 2, cappedBy: 'nodeSize' },
       { advised: { ...advised, shards: 4 } },
     ],
     'a large text model': [{ decodeSeconds: null, cores: 2, requestedCores: 2, cappedBy: null }, { advised: null }],

@@ -6,7 +6,7 @@ import type { GpuBatches } from '@thaw/plan/gpu-batches.ts';
 import type { GpuFeeding } from '@thaw/plan/gpu-feeding.ts';
 
 const capReasons = {
-  nodeSize: 'capped to fit common GPU nodes',
+  nodeSize: 'and also uses idle cores',
   datasetSize: 'capped because the dataset is small',
   typicalSamples: 'which suits samples of a typical size',
 } as const;

@@ -11,7 +11,7 @@ import {
   workspaceLabel,
 } from '@thaw/common/cluster/restricted-pod.ts';
 import { pullSecretsOf } from '@thaw/operator/objects/pull-secrets.ts';
-import { gpuName, gpuToleration } from '@thaw/operator/objects/trainer-size.ts';
+import { gpuName, gpuTolerations } from '@thaw/operator/objects/trainer-size.ts';
 
 export interface ServedModel {
   /** Name of the job that has trained the model. */
@@ -88,7 +88,7 @@ function podSpec(model: ServedModel): object {
     ...restrictedPod(users),
     ...pullSecretsOf({ imagePullSecrets }),
     ...(architecture !== null && { nodeSelector: architectureSelector(architecture) }),
-    ...(model.hasGpu && { tolerations: [gpuToleration] }),
+    ...(model.hasGpu && { tolerations: gpuTolerations }),
     affinity: workspaceAffinity(claim),
     containers: [
       {

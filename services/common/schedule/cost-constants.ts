@@ -74,5 +74,11 @@ export const jobCosts = {
   storeSecondsPerStateByte: 4.6e-9,
 } as const;
 
-/** A larger disk request would not fit on common nodes. A pod reads further features from the shared store in every epoch. */
+/** The default limit of a pod's disk cache. A pod reads further features from the shared store in every epoch. */
 export const podCacheBytesMax = 32 * 2 ** 30;
+/**
+ * The largest default requests of a trainer pod, which uses more if its node has room. They fit a node with 4 cores and a
+ * 20 GiB disk that also runs the coordinator and system pods.
+ */
+export const podCoresMax = 2;
+export const podDiskBytesMax = 10 * 2 ** 30;

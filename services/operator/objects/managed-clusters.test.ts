@@ -69,7 +69,14 @@ describe("a trainer's disk request, limit and cache budget", () => {
   const limited = (limit: string) => (held: Deployment) => withResources(held, { limits: { [disk]: limit } });
   const settings = { trainerDiskMax: '6Gi' };
   const cases: readonly [what: string, sizing: Sizing, expected: readonly unknown[]][] = [
-    ['follow the estimate', {}, ['12288Mi', undefined, 10]],
+    ['follow the estimate', { estimate: { total: 9, cache: 7 } }, ['9216Mi', undefined, 7]],
+    ['fit a small disk, and use a large one', { estimate: { total: 34, cache: 32 } }, ['10240Mi', undefined, 32]],
+    ['cover large weights', { estimate: { total: 20, cache: 9 } }, ['11264Mi', undefined, 9]],
+    [
+      'reserve the whole cache below trainerDiskMax',
+      { settings: { trainerDiskMax: '40Gi' } },
+      ['12288Mi', undefined, 10],
+    ],
     ["replace Autopilot's default", { admit: autopilot, estimate: { total: 3, cache: 1 } }, ['3072Mi', '3072Mi', 1]],
     ["stay within Autopilot's maximum", { admit: autopilot }, ['10240Mi', '10240Mi', 8]],
     [
@@ -111,6 +118,14 @@ describe("a trainer's disk request, limit and cache budget", () => {
   it('cannot be configured with a malformed trainerDiskMax setting', () => {
     assert.throws(() => settingsWith({ trainerDiskMax: '8GB' }), { code: 'SettingInvalid', message: /trainerDiskMax/ });
   });
+});
+
+it('a GPU trainer requests at most two cores or its threads, and has no CPU limit', () => {
+  const cores = (threads: number) => {
+    const { requests, limits } = sized({ trainers: { gpus: 1, threads } }).resources;
+    return [requests?.cpu, limits?.cpu];
+  };
+  assert.deepEqual([...cores(1), ...cores(4)], [2, undefined, 4, undefined]);
 });
 
 it('on GKE Autopilot, a trainer requests the estimated CPU and memory unless the user sets requests', () => {

@@ -40,7 +40,11 @@ for (const [what, trainers] of Object.entries({
 it('only GPU trainers tolerate the taint of GPU nodes', () => {
   const spot = { key: 'spot', operator: 'Exists' } as const;
   const tolerated = (gpus: number) => podSpec({ gpus, tolerations: [spot] }).tolerations.slice(2);
-  assert.deepEqual(tolerated(1), [{ key: 'nvidia.com/gpu', operator: 'Exists', effect: 'NoSchedule' }, spot]);
+  assert.deepEqual(tolerated(1), [
+    { key: 'nvidia.com/gpu', operator: 'Exists', effect: 'NoSchedule' },
+    { key: 'sku', operator: 'Equal', value: 'gpu', effect: 'NoSchedule' },
+    spot,
+  ]);
   assert.deepEqual(tolerated(0), [spot]);
 });
 

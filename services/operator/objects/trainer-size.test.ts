@@ -89,7 +89,7 @@ describe("a trainer Deployment resized to the coordinator's estimate", () => {
   };
 
   it('requests the estimated CPU, memory and disk', () => {
-    const requests = { cpu: 4, memory: '6272Mi', 'ephemeral-storage': '3072Mi' };
+    const requests = { cpu: 2, memory: '6272Mi', 'ephemeral-storage': '3072Mi' };
     assert.deepEqual(resized({}), { requests, features: String(gibibyte) });
   });
 
@@ -100,7 +100,7 @@ describe("a trainer Deployment resized to the coordinator's estimate", () => {
       env: [{ name: 'THAW_FEATURE_BYTES', value: '7' }],
     };
     const { requests, features } = resized({ template: { spec: { containers: [own] } } });
-    assert.deepEqual([requests?.memory, features, requests?.cpu], ['1Gi', '7', 4]);
+    assert.deepEqual([requests?.memory, features, requests?.cpu], ['1Gi', '7', 2]);
   });
 });
 
@@ -120,5 +120,5 @@ it('a GPU trainer requests the estimated cores, unless the job sets a CPU reques
   };
   const template = { spec: { containers: [{ name: 'trainer', resources: limited }] } };
   const jobs = [{}, { resources: { requests: { cpu: 24 } } }, { resources: limited }, { template }];
-  assert.deepEqual(jobs.map(requested), [4, 24, undefined, 1]);
+  assert.deepEqual(jobs.map(requested), [2, 24, undefined, 1]);
 });

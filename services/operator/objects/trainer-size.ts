@@ -1,7 +1,9 @@
 // Resource requests and cache budgets of a trainer pod: the coordinator's estimates, unless the user sets them.
-// Accurate requests matter, because a pod that uses more than it requests is evicted first.
+// A pod that uses more memory than it requests is evicted first. CPU and disk requests are capped to fit small nodes,
+// because decoding and the disk cache adapt to the room that a node has.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { podCoresMax, podDiskBytesMax } from '@thaw/common/schedule/cost-constants.ts';
 import type { TrainerNeeds__Output } from '@thaw/proto/gen/thaw/v1/TrainerNeeds.ts';
 import { bytesInQuantity, jobContainer } from './job-container.ts';
 import type { Container, Deployment, Quantities } from './kubernetes.ts';
@@ -20,8 +22,11 @@ const diskName = 'ephemeral-storage';
 /** GKE Autopilot rejects a larger disk request on its general-purpose nodes. */
 const autopilotDiskBytesMax = 10 * 2 ** 30;
 export const gpuName = 'nvidia.com/gpu';
-/** For the usual taint of GPU nodes. Only some clusters add this toleration themselves, and only for a GPU limit. */
-export const gpuToleration = { key: gpuName, operator: 'Exists', effect: 'NoSchedule' } as const;
+/** For the usual taint of GPU nodes, which only some clusters tolerate by themselves, and the one in AKS's manual. */
+export const gpuTolerations = [
+  { key: gpuName, operator: 'Exists', effect: 'NoSchedule' },
+  { key: 'sku', operator: 'Equal', value: 'gpu', effect: 'NoSchedule' },
+] as const;
 
 /** Memory request until the coordinator has estimated one. */
 const memoryDefault = '2Gi';
@@ -43,7 +48,7 @@ export function trainerSize({ spec }: FineTuneJob, needs: TrainerNeeds__Output |
   const defaultRequests = Object.entries(estimates).filter(
     ([name]) => requests[name] === undefined && limits[name] === undefined,
   );
-  const hasPartialGpu = Object.keys({ ...requests, ...limits }).some(isOtherGpuName);
+  const hasPartialGpu = Object.keys({ ...requests, ...limits }).some((name) => name !== gpuName && isGpuName(name));
   // Dynamic Resource Allocation replaces the limit.
   const hasClaims = (own?.claims?.length ?? 0) > 0;
   const needsLimit = gpus > 0 && !hasPartialGpu && !hasClaims;
@@ -57,12 +62,12 @@ export function trainerSize({ spec }: FineTuneJob, needs: TrainerNeeds__Output |
 }
 
 /**
- * Whether a resource is a MIG instance, a shared GPU or a GPU under another name, and so replaces the request for
- * nvidia.com/gpu. Administrators choose such names freely, so only the usual names of network adapters are excluded.
+ * Whether a resource is a GPU, a MIG instance or a shared GPU. Administrators choose such names freely, so only the usual
+ * names of network adapters are excluded.
  */
-function isOtherGpuName(name: string): boolean {
+export function isGpuName(name: string): boolean {
   const isAdapter = /hostdev|sriov|rdma|roce|infiniband|mlnx|mlx|[/_-](ib|nic|net|vf)s?([\d_-]|$)/i.test(name);
-  return name.startsWith('nvidia.com/') && name !== gpuName && !isAdapter;
+  return name.startsWith('nvidia.com/') && !isAdapter;
 }
 
 /** Memory budget of the feature cache, reduced if training itself needs the memory. */
@@ -91,13 +96,17 @@ export function resizedTemplate(
   const own = jobContainer('trainer', job.spec.trainers);
   const isAutopilot = Object.keys(deployment.metadata.annotations ?? {}).some((key) => key.startsWith(autopilotPrefix));
   const kept = isAutopilot ? own : admitted;
+  // Autopilot provides a node that fits, and may enforce the requests as limits.
+  const cores = isAutopilot ? needs.processors : Math.min(needs.processors, Math.max(threads, podCoresMax));
   // A request above a CPU limit from the user's template would make the pod invalid.
-  const processors = gpus > 0 && kept?.resources?.limits?.cpu !== undefined ? threads : needs.processors;
+  const processors = gpus > 0 && kept?.resources?.limits?.cpu !== undefined ? threads : cores;
   const capacity = diskCapacity(own, admitted, isAutopilot);
   const cap = Math.min(diskBytesMax ?? Infinity, isAutopilot ? autopilotDiskBytesMax : Infinity);
   // A trainer prefers `cache.disk` to the budget in its environment, so that cache cannot shrink.
   const fitted = withinDisk(needs, capacity ?? (cache?.disk === undefined ? cap : Infinity));
-  const scratchBytes = Math.min(fitted.scratchBytes, wholeMebibytes(capacity ?? Infinity));
+  const canExceedRequest = capacity === undefined && cap === Infinity && cache?.disk === undefined;
+  const requested = canExceedRequest ? withinDisk(needs, podDiskBytesMax) : fitted;
+  const scratchBytes = Math.min(requested.scratchBytes, wholeMebibytes(capacity ?? Infinity));
   const [before, desired] = [trainerSize(job, null), trainerSize(job, { ...fitted, scratchBytes, processors })];
   const requests = untouched(kept?.resources?.requests, before.resources.requests, desired.resources.requests);
   const current = Object.fromEntries((kept?.env ?? []).map(({ name, value = '' }) => [name, value]));

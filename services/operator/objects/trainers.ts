@@ -23,7 +23,7 @@ import {
   type Volume,
 } from './pod-template.ts';
 import type { Settings } from './settings.ts';
-import { gpuToleration, type TrainerSize, trainerSize } from './trainer-size.ts';
+import { gpuTolerations, type TrainerSize, trainerSize } from './trainer-size.ts';
 
 const certificatesFolder = '/certs';
 const cacheFolder = '/cache';
@@ -79,7 +79,7 @@ export function trainerObjects(
       ...(isOnOneNode && { affinity: workspaceAffinity(claimOf(job)) }),
       annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true', ...sidecarBypass },
     },
-    { ...job.spec.trainers, tolerations: gpus > 0 ? [gpuToleration, ...tolerations] : tolerations },
+    { ...job.spec.trainers, tolerations: gpus > 0 ? [...gpuTolerations, ...tolerations] : tolerations },
   );
   return [pods];
 }

@@ -37,7 +37,7 @@ async function podsAfterLook(replicas: Partial<Record<PodRole, number>>) {
 }
 
 it('a Deployment that scales up from zero starts with the latest node selector, resources and settings', async () => {
-  const expected = { pools: ['spot', 'spot'], overrides: `{"pause":${pause}}`, processors: 3, disk: '2048Mi' };
+  const expected = { pools: ['spot', 'spot'], overrides: `{"pause":${pause}}`, processors: 2, disk: '2048Mi' };
   assert.deepEqual(await podsAfterLook({ coordinator: 0, trainer: 0 }), expected);
 });
 
