@@ -74,7 +74,7 @@ describe('the reported reason why a pod is not running', () => {
     const found = problem(unscheduled(message), { volumes });
     assertMatches(found, {
       reason: 'Unschedulable',
-      message: /unbound immediate.*`kubectl describe pvc thaw -n team`.*storageClass/,
+      message: /unbound immediate.*`kubectl describe pvc thaw -n team`.*is-default-class=true/,
     });
   });
 

@@ -3,7 +3,9 @@
 import { defaultClaim, labels, type PodRole } from '@thaw/common/cluster/names.ts';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import type { ContainerState, ContainerStatus, Deployment, Pod } from '../objects/kubernetes.ts';
+import { defaultClassCommand } from '../objects/workspace.ts';
 import type { DeploymentFacts, PodFacts, Problem } from './facts.ts';
+import { trainerObstacle } from './scheduling-obstacle.ts';
 
 const messageLengthMax = 1000;
 /** Number of last log lines that are shown of a container that ended without giving a reason. */
@@ -104,16 +106,15 @@ function unscheduled({ metadata, spec, status }: Pod): Problem | null {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.status !== 'False') return null;
   const reason = scheduled.reason === 'SchedulingGated' ? 'WaitingForQuota' : 'Unschedulable';
-  const message = shortened(scheduled.message ?? 'the pod cannot be scheduled');
-  const [, scarceResource] = /Insufficient (cpu|memory|ephemeral-storage)/.exec(message) ?? [];
-  if (metadata.labels?.[labels.role] === 'trainer' && scarceResource !== undefined) {
-    const requested = spec?.containers?.find(({ name }) => name === 'trainer')?.resources?.requests?.[scarceResource];
-    const remedy = `set spec.trainers.resources.requests.${scarceResource} to request less`;
-    return {
-      reason,
-      message: `${message}; each trainer requests ${scarceResource}: ${requested ?? 'its limit'}; ${remedy}`,
-    };
-  }
+  // The part about preemption counts the nodes a second time.
+  const fullMessage = (scheduled.message ?? 'the pod cannot be scheduled').replace(
+    / (no new claims to deallocate, )?preemption: .*/,
+    '',
+  );
+  const message = shortened(fullMessage);
+  const trainer = spec?.containers?.find(({ name }) => name === 'trainer');
+  const obstacle = trainer && trainerObstacle(fullMessage, trainer.resources?.requests);
+  if (obstacle) return { reason, message: `${message}; ${obstacle}` };
   const missing = missingClaim(message);
   // The operator is about to create this claim.
   if (missing === defaultClaim) return null;
@@ -128,7 +129,7 @@ function unscheduled({ metadata, spec, status }: Pod): Problem | null {
   const claims = (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) => (claim ? [claim.claimName] : []));
   const command = `kubectl describe pvc ${claims.join(' ')} -n ${metadata.namespace}`;
   const storageClassHint = /unbound immediate/.test(message)
-    ? '. If there is no default StorageClass, set storageClass in the ConfigMap thaw-operator'
+    ? `. If there is no default StorageClass, run \`${defaultClassCommand}\``
     : '';
   return { reason, message: `${message}; run \`${command}\` for details${storageClassHint}` };
 }
