@@ -19,7 +19,7 @@ import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
 import { stringify } from 'yaml';
 import { certificateKeys, credentialKeys, credentialsName } from './credentials.ts';
 import { deployment } from './deployment.ts';
-import { bytesInQuantity, jobContainer } from './job-container.ts';
+import { bytesInQuantity, coresInQuantity, jobContainer } from './job-container.ts';
 import type { Deployment, KubernetesObject, Quantities } from './kubernetes.ts';
 import { metaOf, selectorOf } from './owned.ts';
 import { doNotDisrupt, type EnvironmentVariable, scratch, secretFiles, secretValue } from './pod-template.ts';
@@ -100,11 +100,6 @@ function defaultRequests({ spec }: FineTuneJob): Quantities {
   const lower = (request: string, limit: string | number | undefined, amountOf: typeof bytesInQuantity) =>
     limit !== undefined && Number(amountOf(limit)) < Number(amountOf(request)) ? limit : request;
   return { cpu: lower(cpu, limits?.cpu, coresInQuantity), memory: lower(memory, limits?.memory, bytesInQuantity) };
-}
-
-function coresInQuantity(given: string | number | undefined): number {
-  const text = String(given);
-  return text.endsWith('m') ? Number(text.slice(0, -1)) / 1000 : Number(text);
 }
 
 function environment(job: FineTuneJob): readonly EnvironmentVariable[] {

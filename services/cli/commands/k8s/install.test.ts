@@ -3,6 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { gpuNodes, nodeObject } from '@thaw/operator/testing/cloud-nodes.ts';
 import { writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
 import { aFakeCluster } from '../../cluster/testing/fake-cluster.ts';
@@ -65,6 +66,8 @@ const script: KubectlResponses = {
   'get deployments': list(operator()),
   'get --filename=-': list(binding('thaw-system'), operator()),
   'get finetunejobs.thaw.dev': list({ metadata: { name: 'digits', namespace: 'team' } }),
+  'get storageclasses': list({ metadata: { annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } } }),
+  'get nodes': list(nodeObject('gpu', gpuNodes.eks)),
   delete: '',
 };
 
@@ -136,6 +139,11 @@ it('k8s install warns if another operator also serves all namespaces', async (co
   const others = { 'get deployments': list(operator(), operator({ namespace: 'ops' }), ofTeam) };
   const { world } = await answered(context, others, 'install');
   assert.match(world.stderrText(), /^warning: .* in ops .*all namespaces; .*`thaw k8s uninstall -n ops`.*\n$/);
+});
+
+it('k8s install succeeds with warnings on a cluster without storage or GPUs', async (context) => {
+  const { world } = await answered(context, { 'get storageclasses': list(), 'get nodes': list() }, 'install');
+  golden('install on an empty cluster', world.stderrText());
 });
 
 it('k8s install creates a missing namespace, even if the overlay does not define it', async (context) => {

@@ -10,6 +10,7 @@ import { typedPath } from '../../arguments/paths.ts';
 import { createKubectl, type Kubectl } from '../../cluster/kubectl.ts';
 import { writeText } from '../../view/write-text.ts';
 import type { World } from '../../world.ts';
+import { checkCluster } from './cluster-checks.ts';
 import {
   namespacesManagedBy,
   obsoleteBindings,
@@ -74,6 +75,8 @@ async function install(world: World, options: InstallOptions): Promise<void> {
     await untilRolledOut(kubectl, { name, namespace, waiting });
   }
   await warnOfOverlappingOperators(world, kubectl, operators);
+  const findings = operators.length > 0 ? await checkCluster(kubectl, settingsIn(given)) : [];
+  for (const finding of findings) writeText(world.stderr, `${finding}\n`);
   writeText(world.stdout, installedText(world, operators));
 }
 
@@ -132,8 +135,7 @@ async function missingNamespaces(kubectl: Kubectl, { namespaces }: Manifests): P
 /** Throws SetupMissing if the manifests still reference placeholder images. */
 function requireImages(world: World, objects: readonly ClusterObject[]): void {
   const { command } = world;
-  const settings = objects.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === managerName);
-  const { image, trainerImage } = (settings as { readonly data?: SettingsData } | undefined)?.data ?? {};
+  const { image, trainerImage } = settingsIn(objects);
   const named = [...objects.filter(isOperator).map(imageOf), image, trainerImage];
   const placeholder = named.find((name) => name !== undefined && placeholders.includes(name));
   if (placeholder === undefined) return;
@@ -158,6 +160,11 @@ async function ensureCrd(world: World, kubectl: Kubectl, { context }: ManifestOp
     const message = `the FineTuneJob CRD is not installed; ask a cluster administrator to run \`${command}\` once`;
     throw new ThawError('AccessDenied', message, { cause: thrown });
   });
+}
+
+function settingsIn(objects: readonly ClusterObject[]): SettingsData {
+  const settings = objects.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === managerName);
+  return (settings as { readonly data?: SettingsData } | undefined)?.data ?? {};
 }
 
 function imageOf({ spec }: OperatorDeployment): string | undefined {
