@@ -82,3 +82,10 @@ it("a broker's volume has the configured size and storage class", () => {
     { name: 'config', secret: files('nats.conf') },
   ]);
 });
+
+it("a broker gets the coordinator's ServiceAccount without its AWS role", () => {
+  const job = aJob({ coordinator: { serviceAccountName: 'videos' } });
+  const { metadata, spec } = Object(brokerObjects(job, settings).at(-1)).spec.template;
+  assert.equal(spec.serviceAccountName, 'videos');
+  assert.equal(metadata.annotations['eks.amazonaws.com/skip-containers'], spec.containers[0].name);
+});

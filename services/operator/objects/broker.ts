@@ -57,10 +57,16 @@ export function brokerObjects(job: FineTuneJob, settings: Settings): readonly Ku
     resources: { requests: { cpu: '50m', memory: '64Mi' } },
     ready: { httpGet: { path: '/healthz', port: ports.brokerHealth }, periodSeconds: 2 },
     graceSeconds: 10,
-    annotations: doNotDisrupt,
+    annotations: { ...doNotDisrupt, ...withoutAwsRole },
   };
   return [claim, service, deployment(job, parts, brokerFields(job.spec.coordinator))];
 }
+
+/**
+ * The broker needs the coordinator's ServiceAccount for its pull secrets and admission rules, but not for the bucket. This
+ * keeps IRSA and EKS Pod Identity from mounting the role's token.
+ */
+const withoutAwsRole = { 'eks.amazonaws.com/skip-containers': 'broker' } as const;
 
 /** The broker's limits, for namespaces that require limits. It relays gradients if direct connections fail. */
 const limits: Readonly<Record<string, string>> = { cpu: '2', memory: '2Gi', 'ephemeral-storage': '1Gi' };
