@@ -106,12 +106,14 @@ test('the trainer image includes nats-server and the stripped TensorFlow librari
     [`${first}.stripped`]: 'from before',
     'nvidia/a.so.1': '',
     'nvidia/a.h': '',
+    'nvidia/cudnn/lib/libcudnn.so.9': '',
   });
   const folder = await temporaryFolder(context);
   await writeParts(trainer, env, folder);
   const inEngine = (name: string): string => `engine/engine/${name}`;
   assert.deepEqual((await filesBelow(folder)).sort(), [
     ...['Containerfile', 'check-base.cjs'],
+    'cudnn/engine/nvidia/cudnn/lib/libcudnn.so.9',
     ...['nvidia/a.so.1', ptxas, libdevice, first, second].map(inEngine),
     'packages/bin/nats-server',
     'video/bin/ffmpeg',
@@ -121,7 +123,10 @@ test('the trainer image includes nats-server and the stripped TensorFlow librari
   assert.equal(await read(inEngine(second)), 'less of libtensorflow_framework.so.2');
   assert.equal((await calls()).length, 1);
   assert.match(await read('Containerfile'), /^RUN .*check-base.*libcudnn\.so/m);
-  assert.match(await read('Containerfile'), /COPY video\/ .*\nCOPY engine\/ .*\nCOPY packages\//);
+  assert.match(
+    await read('Containerfile'),
+    /COPY video\/ .*\nCOPY engine\/ .*\nCOPY cudnn\/ \/thaw\/\nCOPY packages\//,
+  );
 });
 
 test('the cache key of the dependency image changes with the npm packages and the TensorFlow build', {

@@ -60,7 +60,14 @@ export function hasCuda(image: ImageContents, env: NodeJS.ProcessEnv): boolean {
 /** Folders of the context that become a layer each. */
 function layersOf(image: ImageContents, env: NodeJS.ProcessEnv): string[] {
   // The layer shared by both images comes first, so that it is pulled and stored once.
-  return ['video', ...(engineOf(image, env) === null ? [] : ['engine']), 'packages'];
+  return ['video', ...(engineOf(image, env) === null ? [] : ['engine']), ...cudaLayersOf(image, env), 'packages'];
+}
+
+/** NVIDIA's large packages get a layer each, because a node downloads several layers at once, and retries each by itself. */
+function cudaLayersOf(image: ImageContents, env: NodeJS.ProcessEnv): string[] {
+  const engine = engineOf(image, env);
+  const largePackages = ['cudnn', 'cublas', 'cusolver', 'cusparse', 'cufft'];
+  return largePackages.filter((name) => engine !== null && existsSync(path.join(engine, 'nvidia', name)));
 }
 
 export async function writeParts(image: ImageContents, env: NodeJS.ProcessEnv, context: string): Promise<void> {
@@ -69,6 +76,11 @@ export async function writeParts(image: ImageContents, env: NodeJS.ProcessEnv, c
   for (const folder of [...layers, 'cache']) await mkdir(path.join(context, folder), { recursive: true });
   await linkOrCopy(cachedFfmpeg(env), path.join(context, 'video', 'bin', 'ffmpeg'));
   if (engine !== null) await writeEngine(engine, path.join(context, 'engine', 'engine'));
+  for (const name of cudaLayersOf(image, env)) {
+    const inLayer = (layer: string): string => path.join(context, layer, 'engine', 'nvidia', name);
+    await mkdir(path.dirname(inLayer(name)), { recursive: true });
+    await rename(inLayer('engine'), inLayer(name));
+  }
   await writePackages(image, env, path.join(context, 'packages'));
   await copyOne(baseCheck, path.join(context, 'check-base.cjs'));
   await writeFile(path.join(context, 'Containerfile'), containerfileOf(image, env));
