@@ -28,6 +28,13 @@ rules:
   - apiGroups: ['']
     resources: [pods]
     verbs: [list, watch]
+  # To move a trainer off a faulty node without restarting the others.
+  - apiGroups: ['']
+    resources: [pods]
+    verbs: [delete]
+  - apiGroups: [apps]
+    resources: [replicasets]
+    verbs: [patch]
   - apiGroups: ['']
     resources: [secrets]
     verbs: [create, delete]

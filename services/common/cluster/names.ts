@@ -54,6 +54,9 @@ export const annotations = {
   key: 'thaw.dev/key',
   /** Set on a coordinator's Deployment: the fingerprint of the key of the operator that last took the job over. */
   takenBy: 'thaw.dev/taken-by',
+  /** Set on the trainers' Deployment and new pods: faulty nodes that are excluded, and those that are allowed again. */
+  avoidedNodes: 'thaw.dev/avoided-nodes',
+  retriedNodes: 'thaw.dev/retried-nodes',
   /** Set on a recurring job: each new value starts a run, unless one is in progress. */
   runNow: 'thaw.dev/run-now',
   /** Set on a run: the generation of the recurring job whose spec it reflects. */

@@ -100,6 +100,7 @@ function coordinatorStatusOf(status: JobStatus__Output): CoordinatorStatus {
     slowExchange,
     ...(status.cacheWarning && { cacheWarning: status.cacheWarning }),
     ...(status.idle && { idle: status.idle }),
+    ...(status.faults.length > 0 && { faults: status.faults }),
     weightsDigest,
     trainerNeeds,
     standing,

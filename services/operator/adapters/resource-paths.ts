@@ -16,6 +16,7 @@ const resources: Readonly<Record<string, readonly [string, string]>> = {
   Secret: ['api/v1', 'secrets'],
   Service: ['api/v1', 'services'],
   Deployment: ['apis/apps/v1', 'deployments'],
+  ReplicaSet: ['apis/apps/v1', 'replicasets'],
   NetworkPolicy: ['apis/networking.k8s.io/v1', 'networkpolicies'],
   Lease: ['apis/coordination.k8s.io/v1', 'leases'],
   Workload: [kueueApi, 'workloads'],

@@ -12,6 +12,7 @@ import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { idleText, slowExchangeText } from '@thaw/common/results/advice-text.ts';
 import { bucketWaitReason } from '@thaw/common/results/describe-phase.ts';
 import { activeTrainers, type Facts, isKnownToRun, isRecent, type Problem, podsOf, recentlyLostPod } from './facts.ts';
+import { hasNodeFault, nodeFaultProblem } from './faulty-nodes.ts';
 import type { Outcome } from './outcome.ts';
 import { checkpointSecondsMax } from './overdue.ts';
 import { isKeptPaused } from './pausing.ts';
@@ -158,12 +159,17 @@ function resizing(facts: Facts, outcome: Outcome | null): ConditionState {
 }
 
 function degraded(facts: Facts, outcome: Outcome | null): ConditionState {
-  if (outcome) return falseCondition('AllWell', 'no pod is failing repeatedly');
-  const failing = facts.pods.find(({ problem, restarts }) => problem !== null && restarts > 0);
-  if (!failing?.problem) return replaced(facts);
+  const problems = [restarted(facts) ?? replaced(facts), nodeFaultProblem(facts)].filter((one) => one !== null);
+  if (outcome || !problems[0]) return falseCondition('AllWell', 'no pod is failing repeatedly');
+  return { status: 'True', reason: problems[0].reason, message: problems.map(({ message }) => message).join('; ') };
+}
+
+function restarted(facts: Facts): Problem | null {
+  const failing = facts.pods.find((pod) => pod.problem !== null && pod.restarts > 0 && !hasNodeFault(facts, pod));
+  if (!failing?.problem) return null;
   const { name, restarts, problem } = failing;
   const times = restarts === 1 ? 'once' : `${restarts} times`;
-  return { status: 'True', reason: problem.reason, message: `${name} restarted ${times}: ${problem.message}` };
+  return { reason: problem.reason, message: `${name} restarted ${times}: ${problem.message}` };
 }
 
 /** The condition exists only while it is true, like Complete and Failed. */
@@ -178,11 +184,11 @@ function performanceConditions({ coordinator }: Facts): Partial<Record<Condition
 }
 
 /** Reports why a pod was recently replaced. */
-function replaced(facts: Facts): ConditionState {
+function replaced(facts: Facts): Problem | null {
   const [last] = facts.gone.filter((pod) => isRecent(facts, pod));
-  if (!last) return falseCondition('AllWell', 'no pod is failing repeatedly');
+  if (!last) return null;
   const { reason, message } = last.problem;
-  return { status: 'True', reason, message: `${last.name} had to be replaced: ${message}` };
+  return { reason, message: `${last.name} had to be replaced: ${message}` };
 }
 
 /** Why a role has no working pod. Older coordinators restart to poll for uploaded data. */

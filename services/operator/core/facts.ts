@@ -7,8 +7,10 @@ import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
 import type { RunServing__Output } from '@thaw/proto/gen/thaw/v1/RunServing.ts';
 import type { ScaleAdvice__Output } from '@thaw/proto/gen/thaw/v1/ScaleAdvice.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
+import type { TrainerFault__Output } from '@thaw/proto/gen/thaw/v1/TrainerFault.ts';
 import type { TrainerNeeds__Output } from '@thaw/proto/gen/thaw/v1/TrainerNeeds.ts';
 import type { TrialStanding__Output } from '@thaw/proto/gen/thaw/v1/TrialStanding.ts';
+import type { FaultyNodes } from '../objects/node-exclusion.ts';
 
 export interface Facts {
   readonly job: FineTuneJob;
@@ -34,11 +36,17 @@ export interface DeploymentFacts {
   readonly replicas: number;
   /** Why Kubernetes cannot create the Deployment's pods, such as a quota, or null. */
   readonly refusal: Problem | null;
+  /** Present while the Deployment is paused, so that its ReplicaSet can avoid nodes. */
+  readonly faultyNodes?: FaultyNodes;
 }
 
 export interface PodFacts {
   readonly name: string;
   readonly role: PodRole;
+  readonly node?: string;
+  readonly replicaSet?: string;
+  /** Since when a pod that avoids faulty nodes has found no other, in Unix milliseconds. */
+  readonly awaitsOtherNodeSince?: number;
   readonly isReady: boolean;
   /** Since when the pod is ready, in Unix milliseconds; absent if it is not. */
   readonly readyAt?: number;
@@ -97,6 +105,8 @@ export interface CoordinatorStatus {
   readonly slowExchange: SlowExchange__Output | null;
   readonly cacheWarning?: string | undefined;
   readonly idle?: IdleTrainers__Output | null | undefined;
+  /** The latest errors of nodes, newest last. */
+  readonly faults?: readonly TrainerFault__Output[];
   readonly progress: CoordinatorProgress | null;
   readonly weightsDigest: string;
   /** Resources that each trainer needs, or null if the coordinator does not report them. */

@@ -67,6 +67,8 @@ function trainersLost(facts: Facts): Outcome | null {
       restarts >= restartsMax && exitedSoonAfterStart && problem !== null && !transientCodes.includes(problem.reason),
   );
   if (!crashLooping?.problem) return repeatedlyEvicted(facts);
+  // The cause may be the node, and a trainer on another one is not ready while it loads.
+  if (trainers.some(({ node, isRunning, problem }) => node !== crashLooping.node && isRunning && !problem)) return null;
   const { reason, message } = crashLooping.problem;
   return {
     type: 'Failed',

@@ -3,6 +3,7 @@
 import { defaultClaim, labels, type PodRole } from '@thaw/common/cluster/names.ts';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import type { ContainerState, ContainerStatus, Deployment, Pod } from '../objects/kubernetes.ts';
+import { faultyNodesIn } from '../objects/node-exclusion.ts';
 import { defaultClassCommand } from '../objects/workspace.ts';
 import type { DeploymentFacts, PodFacts, Problem } from './facts.ts';
 import { trainerObstacle } from './scheduling-obstacle.ts';
@@ -13,12 +14,13 @@ const lastLinesShown = 3;
 /** Run time after which a container's failure streak resets, as the kubelet's backoff does. */
 const streakResetMilliseconds = 600_000;
 
-export function deploymentFacts({ spec, status }: Deployment): DeploymentFacts {
+export function deploymentFacts(deployment: Deployment): DeploymentFacts {
+  const { spec, status } = deployment;
   const failure = status?.conditions?.find(({ type, status: is }) => type === 'ReplicaFailure' && is === 'True');
   const message = failure?.message ?? '';
   const reason = /exceeded quota/.test(message) ? 'QuotaExceeded' : 'PodsRefused';
   const refusal = failure ? { reason, message: `${shortened(message)}${quotaRemedy(message)}` } : null;
-  return { replicas: spec.replicas ?? 1, refusal };
+  return { replicas: spec.replicas ?? 1, refusal, ...(spec.paused && { faultyNodes: faultyNodesIn(deployment) }) };
 }
 
 /** Names the job fields that set the container limits that a ResourceQuota requires. */
@@ -39,6 +41,7 @@ export function podFacts(pod: Pod, now = 0): PodFacts {
   return {
     name: metadata.name,
     role,
+    ...placementOf(pod),
     isReady: ready !== undefined,
     ...(ready?.lastTransitionTime && { readyAt: new Date(ready.lastTransitionTime).getTime() }),
     isRunning: container?.state?.running !== undefined,
@@ -54,6 +57,17 @@ export function podFacts(pod: Pod, now = 0): PodFacts {
       ended(pod, container?.state) ??
       ended(pod, container?.lastState) ??
       sidecarProblem(pod, container),
+  };
+}
+
+function placementOf(pod: Pod): Pick<PodFacts, 'node' | 'replicaSet' | 'awaitsOtherNodeSince'> {
+  const { metadata, spec, status } = pod;
+  const owner = metadata.ownerReferences?.find(({ kind }) => kind === 'ReplicaSet');
+  const since = status?.conditions?.find(({ reason }) => reason === 'Unschedulable')?.lastTransitionTime;
+  return {
+    ...(spec?.nodeName && { node: spec.nodeName }),
+    ...(owner && { replicaSet: owner.name }),
+    ...(since && faultyNodesIn(pod).avoided.length > 0 && { awaitsOtherNodeSince: millisecondsOf(since) }),
   };
 }
 
@@ -102,7 +116,8 @@ function missingClaim(message: string): string | undefined {
   return (/persistentvolumeclaim "([^"]+)" not found/.exec(message) ?? lagging.exec(message))?.[1];
 }
 
-function unscheduled({ metadata, spec, status }: Pod): Problem | null {
+function unscheduled(pod: Pod): Problem | null {
+  const { metadata, spec, status } = pod;
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.status !== 'False') return null;
   const reason = scheduled.reason === 'SchedulingGated' ? 'WaitingForQuota' : 'Unschedulable';
@@ -112,6 +127,8 @@ function unscheduled({ metadata, spec, status }: Pod): Problem | null {
     '',
   );
   const message = shortened(fullMessage);
+  const { avoided } = faultyNodesIn(pod);
+  if (avoided.length > 0) return { reason, message: `${message}; the pod avoids faulty nodes: ${avoided.join(', ')}` };
   const trainer = spec?.containers?.find(({ name }) => name === 'trainer');
   const obstacle = trainer && trainerObstacle(fullMessage, trainer.resources?.requests);
   if (obstacle) return { reason, message: `${message}; ${obstacle}` };

@@ -4,6 +4,7 @@
 import type { FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
 import { type Facts, podsOf } from './facts.ts';
+import { type Relocation, relocationOf } from './faulty-nodes.ts';
 import { type Outcome, outcomeOf } from './outcome.ts';
 import { hasNoPods, isStopped, type QueueStep, queueStep, trainersAdmitted } from './queue.ts';
 import { statusOf } from './status.ts';
@@ -22,6 +23,8 @@ export interface Decision {
   /** True if the namespace's workspace must be created. */
   readonly needsWorkspace: boolean;
   readonly replicas: Readonly<Record<PodRole, number>>;
+  /** The trainer pods to replace because of a node's fault. */
+  readonly relocation: Relocation | null;
   /** The request to send to the coordinator. */
   readonly request: CoordinatorRequest | null;
   /** The next action on the job's Kueue Workloads. */
@@ -45,6 +48,7 @@ export function reconcile(facts: Facts): Decision {
     takesOver: facts.isForeign && outcome === null && (replicas.broker > 0 || !hasNoPods(facts)),
     needsWorkspace: outcome === null && needsWorkspace(facts),
     replicas,
+    relocation: replicas.trainer > 0 && !isStopped(facts) ? relocationOf(facts) : null,
     request,
     queueStep: queueStep(facts, outcome),
     rescale: outcome === null && request === null ? advisedReplicas(facts) : null,

@@ -7,6 +7,7 @@ export interface ObjectMeta {
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly ownerReferences?: readonly OwnerReference[];
+  readonly generation?: number;
   readonly resourceVersion?: string;
   readonly deletionTimestamp?: string;
   readonly creationTimestamp?: string;
@@ -38,9 +39,11 @@ export interface ObjectCondition {
 export interface Deployment extends KubernetesObject {
   readonly spec: {
     readonly replicas?: number;
+    readonly paused?: boolean;
     readonly template?: PodTemplate;
   };
   readonly status?: {
+    readonly observedGeneration?: number;
     readonly conditions?: readonly ObjectCondition[];
   };
 }
@@ -49,6 +52,14 @@ export interface PodTemplate {
   readonly spec: {
     readonly containers: readonly Container[];
     readonly nodeSelector?: Readonly<Record<string, string>>;
+    readonly nodeName?: string;
+    readonly affinity?: {
+      readonly nodeAffinity?: {
+        readonly requiredDuringSchedulingIgnoredDuringExecution?: {
+          readonly nodeSelectorTerms: readonly { readonly matchFields?: readonly unknown[] }[];
+        };
+      };
+    };
     readonly tolerations?: readonly unknown[];
   };
 }

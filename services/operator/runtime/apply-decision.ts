@@ -4,19 +4,22 @@
 import { type PodRole, roleName } from '@thaw/common/cluster/names.ts';
 import { jobKind } from '@thaw/common/job/schema/job.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
-import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
+import type { Logger } from '@thaw/common/system/logger.ts';
+import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import type { Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { Facts } from '../core/facts.ts';
 import type { Decision } from '../core/reconcile.ts';
 import { overridesTemplate } from '../objects/coordinator.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
+import { faultyNodesMetadata, noFaultyNodes } from '../objects/node-exclusion.ts';
 import type { OperatorKey } from '../objects/operator-key.ts';
 import { overlaid } from '../objects/overlay.ts';
 import type { Settings } from '../objects/settings.ts';
 import { resizedTemplate } from '../objects/trainer-size.ts';
 import type { CoordinatorLinks } from './coordinator-links.ts';
 import { makeObjects, makeWorkspace, removeObjects, writeCredentials } from './job-objects.ts';
+import { relocateTrainers } from './relocate-trainers.ts';
 import type { Takeovers } from './takeovers.ts';
 import type { Workloads } from './workloads.ts';
 
@@ -25,6 +28,7 @@ interface Dependencies {
   readonly settings: () => Promise<Settings>;
   readonly key: OperatorKey;
   readonly clock: Clock;
+  readonly log: Pick<Logger, 'warn'>;
   readonly deployments: Mirror<Deployment>;
   readonly links: CoordinatorLinks;
   /** Takes over jobs whose credentials do not derive from this operator's master key. */
@@ -34,7 +38,7 @@ interface Dependencies {
 
 /** Throws ApiRefusal, and SettingInvalid if the operator's settings are invalid. */
 export async function applyDecision(facts: Facts, decision: Decision, dependencies: Dependencies): Promise<void> {
-  const { api, settings, key, clock, deployments, links, taken, workloads } = dependencies;
+  const { api, settings, key, clock, log, deployments, links, taken, workloads } = dependencies;
   const { job, deployments: existing } = facts;
   if (decision.takesOver) await taken.begin(job);
   if (decision.needsCredentials) {
@@ -55,9 +59,20 @@ export async function applyDecision(facts: Facts, decision: Decision, dependenci
     if (!(deployment || decision.needsObjects) || deployment?.replicas === replicas) continue;
     const path = pathOf('Deployment', job.metadata.namespace, roleName(job.metadata, role));
     const template = replicas > 0 && !deployment?.replicas ? await templateOf(facts, role, dependencies) : null;
-    deployments.put(
-      await api.patchByName<Deployment>(path, { spec: { replicas, ...(template !== null && { template }) } }),
-    );
+    // A paused Deployment would not create the ReplicaSet with which the job resumes.
+    const patch =
+      replicas === 0 && deployment?.faultyNodes
+        ? { metadata: faultyNodesMetadata(noFaultyNodes), spec: { replicas, paused: false } }
+        : { spec: { replicas, ...(template !== null && { template }) } };
+    deployments.put(await api.patchByName<Deployment>(path, patch));
+  }
+  if (decision.relocation) {
+    await relocateTrainers(job, decision.relocation, dependencies).catch((thrown: unknown) => {
+      // A namespace's operator can be newer than the cluster's roles. The job trains on without the relocation.
+      if (!(thrown instanceof ApiRefusal && thrown.status === 403)) throw thrown;
+      const { namespace, name } = job.metadata;
+      log.warn({ job: `${namespace}/${name}`, err: thrown }, 'could not move a trainer off a faulty node');
+    });
   }
   if (decision.isDone && existing.size > 0) await removeObjects(api, job);
 }

@@ -1,0 +1,73 @@
+// Decides which trainer pods to replace after a node's fault, and which nodes new pods avoid. The kubelet would only restart
+// the container on the same node. A node is avoided until a trainer finds no other one. Pure.
+
+import type { TrainerFault__Output } from '@thaw/proto/gen/thaw/v1/TrainerFault.ts';
+import { type FaultyNodes, noFaultyNodes } from '../objects/node-exclusion.ts';
+import { type Facts, type PodFacts, type Problem, podsOf } from './facts.ts';
+
+export interface Relocation {
+  readonly nodes: FaultyNodes;
+  /** The pods to delete once their ReplicaSet avoids exactly `nodes.avoided`. */
+  readonly pods: readonly PodFacts[];
+}
+
+/** How long a pod waits for another node. While the job trains on other nodes, an autoscaler gets time to add one. */
+const waitSeconds = { whileTraining: 300, otherwise: 15 } as const;
+const rememberedNodesMax = 32;
+
+export function relocationOf(facts: Facts): Relocation | null {
+  const { avoided, retried } = faultyNodesOf(facts);
+  const trainers = podsOf(facts, 'trainer');
+  // A pod that the job depends on stays on a retried node, where its restarts count toward the limit.
+  const faulty = trainers.filter(
+    (pod) => hasNodeFault(facts, pod) && (!retried.includes(pod.node ?? '') || trainsWithout(facts, retried)),
+  );
+  if (faulty.length > 0) {
+    const added = faulty.flatMap(({ node }) => node ?? []);
+    const nodes = { avoided: joined(avoided, added), retried: retried.filter((node) => !added.includes(node)) };
+    return { nodes, pods: faulty };
+  }
+  const seconds = trainsWithout(facts, avoided) ? waitSeconds.whileTraining : waitSeconds.otherwise;
+  const waiting = trainers.filter(({ awaitsOtherNodeSince }) => awaitsOtherNodeSince !== undefined);
+  if (!waiting.some(({ awaitsOtherNodeSince = 0 }) => facts.now - awaitsOtherNodeSince >= 1000 * seconds)) return null;
+  return { nodes: { avoided: [], retried: joined(retried, avoided) }, pods: waiting };
+}
+
+/** The coordinator lists one fault per node, so the node's other trainers are recognized by their error. */
+export function hasNodeFault(facts: Facts, { name, role, node, isReady, problem }: PodFacts): boolean {
+  if (role !== 'trainer' || isReady) return false;
+  return faultsOf(facts).some(
+    (fault) => fault.node === node && (fault.trainer === name || fault.code === problem?.reason),
+  );
+}
+
+/** The newest fault of a node that has not recovered. */
+export function nodeFaultProblem(facts: Facts): Problem | null {
+  const { avoided } = faultyNodesOf(facts);
+  const fault = faultsOf(facts).findLast(({ node }) => {
+    const pods = podsOf(facts, 'trainer').filter((pod) => pod.node === node);
+    return (
+      avoided.includes(node) || !pods.some(({ isReady }) => isReady) || pods.some((pod) => hasNodeFault(facts, pod))
+    );
+  });
+  if (!fault) return null;
+  const effect = avoided.length > 0 ? `; new trainers avoid ${avoided.join(', ')}` : '';
+  return { reason: fault.code, message: `${fault.trainer} failed on node ${fault.node}: ${fault.message}${effect}` };
+}
+
+function faultsOf({ coordinator }: Facts): readonly TrainerFault__Output[] {
+  return coordinator.reported?.faults ?? [];
+}
+
+function faultyNodesOf({ deployments }: Facts): FaultyNodes {
+  return deployments.get('trainer')?.faultyNodes ?? noFaultyNodes;
+}
+
+function trainsWithout(facts: Facts, nodes: readonly string[]): boolean {
+  const others = podsOf(facts, 'trainer').filter(({ isReady, node = '' }) => isReady && !nodes.includes(node));
+  return others.length >= facts.job.spec.trainers.min;
+}
+
+function joined(earlier: readonly string[], added: readonly string[]): string[] {
+  return [...new Set([...earlier, ...added])].slice(-rememberedNodesMax);
+}
