@@ -5,9 +5,10 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import type { V1Pod } from '@kubernetes/client-node';
 import { type ConditionType, conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 
-const state = process.env.THAW_K8S_STATE || '/tmp/thaw-k8s';
+export const state = process.env.THAW_K8S_STATE || '/tmp/thaw-k8s';
 /** The environment for programs that connect to the test cluster. */
 export const clusterEnvironment: NodeJS.ProcessEnv = {
   ...process.env,
@@ -52,6 +53,13 @@ export function apply(manifest: unknown, namespace: string, ...flags: readonly s
 
 export async function readJob(namespace: string, name: string): Promise<FineTuneJob> {
   return JSON.parse(await kubectl('get', 'ftj', name, '-n', namespace, '-o', 'json')) as FineTuneJob;
+}
+
+/** The selected pods that are not being deleted. */
+export async function podsOf(namespace: string, selector: string): Promise<readonly V1Pod[]> {
+  const text = await kubectl('get', 'pods', '-n', namespace, '-l', selector, '-o', 'json');
+  const { items } = JSON.parse(text) as { readonly items: readonly V1Pod[] };
+  return items.filter(({ metadata }) => !metadata?.deletionTimestamp);
 }
 
 const pollMilliseconds = 500;

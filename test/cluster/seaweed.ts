@@ -7,7 +7,7 @@ import { AwsClient } from 'aws4fetch';
 import { until } from './kubectl.ts';
 
 /** The host's address in node/settings. */
-const host = '10.99.0.1';
+export const host = '10.99.0.1';
 const keys = { accessKeyId: 'thaw', secretAccessKey: 'secret-of-the-test' };
 
 /** Serves a copy of the folder `source` in s3://videos, below `prefix`. The server keeps its data in `folder`. */
@@ -40,6 +40,7 @@ export async function startSeaweed(folder: string, source: string, prefix = 'cli
   }
   return {
     AWS_ENDPOINT_URL: endpoint,
+    AWS_REGION: 'us-east-1',
     AWS_ACCESS_KEY_ID: keys.accessKeyId,
     AWS_SECRET_ACCESS_KEY: keys.secretAccessKey,
   };

@@ -19,6 +19,7 @@ import {
   apply,
   clusterEnvironment,
   kubectl,
+  podsOf,
   readJob,
   until,
   untilCondition,
@@ -178,12 +179,6 @@ async function requireUnfinished({ metadata }: FineTuneJob, what: string): Promi
 /** The node of each pod that has one and is not being deleted. */
 async function nodesOf(namespace: string, selector: string): Promise<readonly string[]> {
   return (await podsOf(namespace, selector)).flatMap(({ spec }) => spec?.nodeName ?? []);
-}
-
-async function podsOf(namespace: string, selector: string): Promise<readonly V1Pod[]> {
-  const text = await kubectl('get', 'pods', '-n', namespace, '-l', selector, '-o', 'json');
-  const { items } = JSON.parse(text) as { readonly items: readonly V1Pod[] };
-  return items.filter(({ metadata }) => !metadata?.deletionTimestamp);
 }
 
 async function movableWorkspace(namespace: string): Promise<void> {

@@ -20,6 +20,8 @@ export interface BucketOptions {
   readonly latencyMilliseconds: number;
   /** The bandwidth that all transfers share. Default: unlimited. */
   readonly bytesPerSecond?: number;
+  /** The address to listen on. Default: loopback. */
+  readonly host?: string;
 }
 
 /** The fractions of requests that get 503 SlowDown, and that stop sending in the middle of their response. */
@@ -48,7 +50,13 @@ export interface SimulatedBucket {
 }
 
 export async function startSimulatedBucket(options: BucketOptions): Promise<SimulatedBucket> {
-  const { clips, classes, clipBytes, keyOf = (i) => `clips/class${i % classes}/${i}.mp4` } = options;
+  const {
+    clips,
+    classes,
+    clipBytes,
+    host = '127.0.0.1',
+    keyOf = (i) => `clips/class${i % classes}/${i}.mp4`,
+  } = options;
   /** A clip's number, or the bytes of an uploaded object. */
   const objects = new Map<string, number | Buffer>(Array.from({ length: clips }, (_, i) => [keyOf(i), i]));
   const counts = { downloads: 0, refused: 0, stalled: 0, uploads: 0, uploadedBytes: 0, featureBytes: 0 };
@@ -96,10 +104,10 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
   }
 
   const server = createServer((request, response) => serve(request, response).catch(() => response.destroy()));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  await once(server.listen(0, host), 'listening');
   const bucket: SimulatedBucket = {
     env: {
-      AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      AWS_ENDPOINT_URL: `http://${host}:${(server.address() as AddressInfo).port}`,
       AWS_ACCESS_KEY_ID: 'test',
       AWS_SECRET_ACCESS_KEY: 'test',
       AWS_EC2_METADATA_DISABLED: 'true',
