@@ -24,5 +24,5 @@ configMapGenerator:
       - brokerSize=4Gi
       # Empty selects storageClass.
       - brokerStorageClass=
-      # Cap on a trainer's estimated disk request, such as 8Gi for nodes with 20 GiB disks. Empty means no cap.
+      # Cap on a trainer's disk request and use. If empty, it requests up to 10Gi, and uses more if its node has room.
       - trainerDiskMax=

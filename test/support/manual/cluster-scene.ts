@@ -56,26 +56,25 @@ const sweep: readonly Step[] = [
   { command: 'thaw results digits-sweep', shownBy: ['ls out/digits-sweep-?', /report\.html/] },
 ];
 
-/** The test cluster cannot pull Grafana's image, so its pod runs a stub HTTP server. */
-const standIn = {
-  name: 'grafana',
-  image: 'localhost/thaw:dev',
-  command: ['node', '-e', 'http.createServer((_, to) => to.end("in the pod of Grafana")).listen(3000)'],
-};
-const withStandIn = JSON.stringify({ spec: { template: { spec: { containers: [standIn] } } } });
+/** The test cluster cannot pull the images of Grafana and Prometheus, so their pods run a stub HTTP server. */
+function withStandIn(name: string, port: number): string {
+  const command = ['node', '-e', `http.createServer((_, to) => to.end("in the pod of ${name}")).listen(${port})`];
+  const containers = [{ name, image: 'localhost/thaw:dev', command, args: null }];
+  return `kubectl -n thaw-system patch deploy/${name} --patch '${JSON.stringify({ spec: { template: { spec: { containers } } } })}'`;
+}
 
 const monitoring: readonly Step[] = [
   { command: 'kubectl apply -k deploy/k8s/components/monitoring', says: /deployment\.apps\/grafana / },
   {
-    command: 'kubectl -n thaw-system rollout status deploy/grafana',
-    first: `kubectl -n thaw-system patch deploy/grafana --patch '${withStandIn}'`,
-    says: /successfully rolled out/,
+    command: 'kubectl -n thaw-system rollout status deploy/prometheus deploy/grafana',
+    first: `${withStandIn('prometheus', 9090)} && ${withStandIn('grafana', 3000)}`,
+    says: /"prometheus" successfully.*"grafana" successfully/s,
   },
   {
     command: 'kubectl -n thaw-system port-forward svc/grafana 3000',
     says: /Forwarding from/,
     endsAtCtrlC: 0,
-    shownBy: ['curl http://localhost:3000', /^in the pod of Grafana$/],
+    shownBy: ['curl http://localhost:3000', /^in the pod of grafana$/],
   },
   {
     command: 'kubectl -n thaw-system label podmonitor/thaw prometheusrule/thaw release=NAME',

@@ -33,7 +33,7 @@ export const videoScene: Scene = {
     job.setIn(['spec', 'model'], { source: model, input: { frames: 4, size: 64 } });
     job.setIn(['spec', 'trainers'], { replicas: 2, resources: { requests: { cpu: '100m' } } });
     await writeFiles(terminal.folder, { [example]: String(job) });
-    await terminal.run('env | grep -E "^AWS_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|ENDPOINT_URL)=" > s3.env');
+    await terminal.run('env | grep -E "^AWS_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|REGION|ENDPOINT_URL)=" > s3.env');
   },
   steps: [
     { command: 'kubectl create secret generic s3 --from-env-file=s3.env', says: /created/ },
@@ -49,7 +49,7 @@ export const videoScene: Scene = {
       command: 'kubectl scale ftj/videos --replicas=4',
       shownBy: ["kubectl get ftj/videos -o 'jsonpath={.spec.trainers.replicas}'", /^4$/],
     },
-    { command: 'kubectl wait --for=condition=Complete ftj/videos --timeout=24h' },
+    { command: "kubectl wait --for=jsonpath='{.status.completionTime}' ftj/videos --timeout=720h" },
     { command: 'thaw results videos', leaves: ['out/videos/report.html'] },
     { command: 'thaw predict out/videos s3://videos/new', says: /blue\.mp4\s+blue.*red\.mp4\s+red/s },
   ],

@@ -61,7 +61,7 @@ export const podFields = {
   tolerations: z.array(toleration).max(64).optional().describe('Node taints that the pod tolerates.'),
   priorityClassName: name("The pod's PriorityClass, which controls preemption.").optional(),
   serviceAccountName: name(
-    'ServiceAccount for cloud roles (IRSA, workload identity). No Kubernetes API token is mounted.',
+    'ServiceAccount for an AWS role (IRSA or EKS Pod Identity). No Kubernetes API token is mounted.',
   ).optional(),
   envFrom: z
     .array(environmentSource)
