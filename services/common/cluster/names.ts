@@ -114,3 +114,12 @@ export function baseName({ name, uid }: JobIdentity): string {
 export function roleName(job: JobIdentity, role: PodRole): string {
   return `${baseName(job)}-${role}`;
 }
+
+/**
+ * Whether a resource is a GPU, a MIG instance or a shared GPU. Administrators choose such names freely, so only the usual
+ * names of network adapters are excluded.
+ */
+export function isGpuName(name: string): boolean {
+  const isAdapter = /hostdev|sriov|rdma|roce|infiniband|mlnx|mlx|[/_-](ib|nic|net|vf)s?([\d_-]|$)/i.test(name);
+  return name.startsWith('nvidia.com/') && !isAdapter;
+}

@@ -10,7 +10,6 @@ import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.
 import type { TrainerFault__Output } from '@thaw/proto/gen/thaw/v1/TrainerFault.ts';
 import type { TrainerNeeds__Output } from '@thaw/proto/gen/thaw/v1/TrainerNeeds.ts';
 import type { TrialStanding__Output } from '@thaw/proto/gen/thaw/v1/TrialStanding.ts';
-import type { FaultyNodes } from '../objects/node-exclusion.ts';
 
 export interface Facts {
   readonly job: FineTuneJob;
@@ -38,6 +37,12 @@ export interface DeploymentFacts {
   readonly refusal: Problem | null;
   /** Present while the Deployment is paused, so that its ReplicaSet can avoid nodes. */
   readonly faultyNodes?: FaultyNodes;
+}
+
+export interface FaultyNodes {
+  readonly avoided: readonly string[];
+  /** Nodes that are allowed again, because a trainer found no other. */
+  readonly retried: readonly string[];
 }
 
 export interface PodFacts {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { annotations } from '@thaw/common/cluster/names.ts';
-import { type FaultyNodes, noFaultyNodes } from '../objects/node-exclusion.ts';
 import { aJob, aPod, conditionText, someFacts } from '../testing/some-facts.ts';
-import type { Facts, PodFacts } from './facts.ts';
+import type { Facts, FaultyNodes, PodFacts } from './facts.ts';
+import { noFaultyNodes } from './faulty-nodes.ts';
 import { podFacts } from './pod-facts.ts';
 import { reconcile } from './reconcile.ts';
 

@@ -1,9 +1,10 @@
 // Decides which trainer pods to replace after a node's fault, and which nodes new pods avoid. The kubelet would only restart
 // the container on the same node. A node is avoided until a trainer finds no other one. Pure.
 
+import { annotations } from '@thaw/common/cluster/names.ts';
 import type { TrainerFault__Output } from '@thaw/proto/gen/thaw/v1/TrainerFault.ts';
-import { type FaultyNodes, noFaultyNodes } from '../objects/node-exclusion.ts';
-import { type Facts, type PodFacts, type Problem, podsOf } from './facts.ts';
+import type { KubernetesObject } from '../objects/kubernetes.ts';
+import { type Facts, type FaultyNodes, type PodFacts, type Problem, podsOf } from './facts.ts';
 
 export interface Relocation {
   readonly nodes: FaultyNodes;
@@ -53,6 +54,13 @@ export function nodeFaultProblem(facts: Facts): Problem | null {
   if (!fault) return null;
   const effect = avoided.length > 0 ? `; new trainers avoid ${avoided.join(', ')}` : '';
   return { reason: fault.code, message: `${fault.trainer} failed on node ${fault.node}: ${fault.message}${effect}` };
+}
+
+export const noFaultyNodes: FaultyNodes = { avoided: [], retried: [] };
+
+export function faultyNodesIn({ metadata }: KubernetesObject): FaultyNodes {
+  const listed = (key: string): string[] => metadata.annotations?.[key]?.split(',') ?? [];
+  return { avoided: listed(annotations.avoidedNodes), retried: listed(annotations.retriedNodes) };
 }
 
 function faultsOf({ coordinator }: Facts): readonly TrainerFault__Output[] {

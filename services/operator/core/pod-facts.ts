@@ -3,9 +3,8 @@
 import { defaultClaim, labels, type PodRole } from '@thaw/common/cluster/names.ts';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import type { ContainerState, ContainerStatus, Deployment, Pod } from '../objects/kubernetes.ts';
-import { faultyNodesIn } from '../objects/node-exclusion.ts';
-import { defaultClassCommand } from '../objects/workspace.ts';
 import type { DeploymentFacts, PodFacts, Problem } from './facts.ts';
+import { faultyNodesIn } from './faulty-nodes.ts';
 import { trainerObstacle } from './scheduling-obstacle.ts';
 
 const messageLengthMax = 1000;
@@ -115,6 +114,10 @@ function missingClaim(message: string): string | undefined {
   const lagging = /could not find v1\.PersistentVolumeClaim "[^"/]+\/([^"]+)"/;
   return (/persistentvolumeclaim "([^"]+)" not found/.exec(message) ?? lagging.exec(message))?.[1];
 }
+
+/** Unlike the operator's `storageClass` setting, a new default class also applies to claims that are already pending. */
+export const defaultClassCommand =
+  'kubectl annotate --overwrite storageclass NAME storageclass.kubernetes.io/is-default-class=true';
 
 function unscheduled(pod: Pod): Problem | null {
   const { metadata, spec, status } = pod;

@@ -1,8 +1,8 @@
 // Finds the obstacle of a pending trainer in the scheduler's message, which sums the reasons of all nodes, including
 // those without GPUs. A node has either one reason, such as a taint, or one for each resource that it lacks.
 
+import { isGpuName } from '@thaw/common/cluster/names.ts';
 import type { Quantities } from '../objects/kubernetes.ts';
-import { isGpuName } from '../objects/trainer-size.ts';
 
 /** The scheduler checks these before resources. Any other reason comes from a node that has room for the pod. */
 const earlyReasons = /taint|were unschedulable|node affinity\/selector|enforced node affinity|node name|satisfy plugin/;

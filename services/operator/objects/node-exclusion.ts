@@ -2,20 +2,8 @@
 // ReplicaSet does not. So the Deployment is paused, and its ReplicaSet's template is changed (ADR 14).
 
 import { annotations } from '@thaw/common/cluster/names.ts';
-import type { Deployment, KubernetesObject } from './kubernetes.ts';
-
-export interface FaultyNodes {
-  readonly avoided: readonly string[];
-  /** Nodes that are allowed again, because a trainer found no other. */
-  readonly retried: readonly string[];
-}
-
-export const noFaultyNodes: FaultyNodes = { avoided: [], retried: [] };
-
-export function faultyNodesIn({ metadata }: KubernetesObject): FaultyNodes {
-  const listed = (key: string): string[] => metadata.annotations?.[key]?.split(',') ?? [];
-  return { avoided: listed(annotations.avoidedNodes), retried: listed(annotations.retriedNodes) };
-}
+import type { FaultyNodes } from '../core/facts.ts';
+import type { Deployment } from './kubernetes.ts';
 
 /** The patch of an object's metadata that records the nodes. */
 export function faultyNodesMetadata({ avoided, retried }: FaultyNodes): object {

@@ -3,6 +3,7 @@
 // because decoding and the disk cache adapt to the room that a node has.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { isGpuName } from '@thaw/common/cluster/names.ts';
 import { podCoresMax, podDiskBytesMax } from '@thaw/common/schedule/cost-constants.ts';
 import type { TrainerNeeds__Output } from '@thaw/proto/gen/thaw/v1/TrainerNeeds.ts';
 import { bytesInQuantity, jobContainer } from './job-container.ts';
@@ -59,15 +60,6 @@ export function trainerSize({ spec }: FineTuneJob, needs: TrainerNeeds__Output |
       ...inBytes('THAW_DISK_BYTES', disk === undefined ? needs?.cacheBytes : disk * diskShare),
     },
   };
-}
-
-/**
- * Whether a resource is a GPU, a MIG instance or a shared GPU. Administrators choose such names freely, so only the usual
- * names of network adapters are excluded.
- */
-export function isGpuName(name: string): boolean {
-  const isAdapter = /hostdev|sriov|rdma|roce|infiniband|mlnx|mlx|[/_-](ib|nic|net|vf)s?([\d_-]|$)/i.test(name);
-  return name.startsWith('nvidia.com/') && !isAdapter;
 }
 
 /** Memory budget of the feature cache, reduced if training itself needs the memory. */

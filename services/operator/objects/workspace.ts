@@ -7,10 +7,6 @@ import { claimOf } from '@thaw/common/cluster/result-location.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import type { Settings } from './settings.ts';
 
-/** Unlike the operator's `storageClass` setting, a new default class also applies to claims that are already pending. */
-export const defaultClassCommand =
-  'kubectl annotate --overwrite storageclass NAME storageclass.kubernetes.io/is-default-class=true';
-
 /** The PersistentVolumeClaim to create. The operator creates only the default claim; users create any other. */
 export function workspaceObjects(job: FineTuneJob, settings: Settings): readonly KubernetesObject[] {
   if (claimOf(job) !== defaultClaim) return [];

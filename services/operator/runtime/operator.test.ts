@@ -96,7 +96,7 @@ it("the operator creates a new job's Secret first, then its Deployments, then it
   await api.until(() => current()?.status?.state === 'Gathering');
   const { replicas, template } = deployment('trainer')?.spec ?? {};
   const requests = template?.spec.containers[0]?.resources?.requests;
-  assert.deepEqual([replicas, requests], [2, { cpu: 3, memory: '133Mi', 'ephemeral-storage': '1Mi' }]);
+  assert.deepEqual([replicas, requests], [2, { cpu: 2, memory: '133Mi', 'ephemeral-storage': '1Mi' }]);
   assert.deepEqual([api.writes.filter((write) => /Secret/.test(write)).length, coordinator.asked], [1, []]);
 });
 
