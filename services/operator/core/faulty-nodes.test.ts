@@ -60,11 +60,12 @@ for (const [what, facts, expected] of cases) {
   });
 }
 
-it('the status names a faulty node and its error until a trainer works there again', () => {
+it('the status names a faulty node and its error until the node is tried again', () => {
   const degraded = (facts: Facts): string => conditionText(reconcile(facts).status, 'Degraded');
-  for (const facts of [factsWith([failed, neighbor]), factsWith([healthy]), factsWith([neighbor], avoided)])
+  for (const facts of [factsWith([failed, neighbor]), factsWith([healthy], avoided), factsWith([neighbor], avoided)])
     assert.match(degraded(facts), /^True StorageFailed: .*node bad: the disk is full/);
-  assert.match(degraded(factsWith([neighbor], retried)), /^False/);
+  const resuming = factsWith([{ ...neighbor, isReady: false }]);
+  for (const facts of [factsWith([neighbor], retried), resuming]) assert.match(degraded(facts), /^False/);
   const killed = { ...healthy, restarts: 1, problem: { reason: 'OutOfMemory', message: 'killed' } };
   assert.match(degraded(factsWith([killed], avoided)), /^True OutOfMemory: .*node bad/);
   assert.match(pending(1).problem?.message ?? '', /avoids.* bad/);

@@ -42,15 +42,11 @@ export function hasNodeFault(facts: Facts, { name, role, node, isReady, problem 
   );
 }
 
-/** The newest fault of a node that has not recovered. */
+/** The newest fault of a node that is avoided or has a failed pod. The coordinator also lists nodes that have recovered. */
 export function nodeFaultProblem(facts: Facts): Problem | null {
   const { avoided } = faultyNodesOf(facts);
-  const fault = faultsOf(facts).findLast(({ node }) => {
-    const pods = podsOf(facts, 'trainer').filter((pod) => pod.node === node);
-    return (
-      avoided.includes(node) || !pods.some(({ isReady }) => isReady) || pods.some((pod) => hasNodeFault(facts, pod))
-    );
-  });
+  const failing = facts.pods.filter((pod) => hasNodeFault(facts, pod)).map(({ node }) => node);
+  const fault = faultsOf(facts).findLast(({ node }) => avoided.includes(node) || failing.includes(node));
   if (!fault) return null;
   const effect = avoided.length > 0 ? `; new trainers avoid ${avoided.join(', ')}` : '';
   return { reason: fault.code, message: `${fault.trainer} failed on node ${fault.node}: ${fault.message}${effect}` };
