@@ -4,6 +4,8 @@ import { defaultClaim, labels, type PodRole } from '@thaw/common/cluster/names.t
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import type { ContainerState, ContainerStatus, Deployment, Pod } from '../objects/kubernetes.ts';
 import type { DeploymentFacts, PodFacts, Problem } from './facts.ts';
+import { faultyNodesIn } from './faulty-nodes.ts';
+import { trainerObstacle } from './scheduling-obstacle.ts';
 
 const messageLengthMax = 1000;
 /** Number of last log lines that are shown of a container that ended without giving a reason. */
@@ -11,12 +13,13 @@ const lastLinesShown = 3;
 /** Run time after which a container's failure streak resets, as the kubelet's backoff does. */
 const streakResetMilliseconds = 600_000;
 
-export function deploymentFacts({ spec, status }: Deployment): DeploymentFacts {
+export function deploymentFacts(deployment: Deployment): DeploymentFacts {
+  const { spec, status } = deployment;
   const failure = status?.conditions?.find(({ type, status: is }) => type === 'ReplicaFailure' && is === 'True');
   const message = failure?.message ?? '';
   const reason = /exceeded quota/.test(message) ? 'QuotaExceeded' : 'PodsRefused';
   const refusal = failure ? { reason, message: `${shortened(message)}${quotaRemedy(message)}` } : null;
-  return { replicas: spec.replicas ?? 1, refusal };
+  return { replicas: spec.replicas ?? 1, refusal, ...(spec.paused && { faultyNodes: faultyNodesIn(deployment) }) };
 }
 
 /** Names the job fields that set the container limits that a ResourceQuota requires. */
@@ -37,6 +40,7 @@ export function podFacts(pod: Pod, now = 0): PodFacts {
   return {
     name: metadata.name,
     role,
+    ...placementOf(pod),
     isReady: ready !== undefined,
     ...(ready?.lastTransitionTime && { readyAt: new Date(ready.lastTransitionTime).getTime() }),
     isRunning: container?.state?.running !== undefined,
@@ -52,6 +56,17 @@ export function podFacts(pod: Pod, now = 0): PodFacts {
       ended(pod, container?.state) ??
       ended(pod, container?.lastState) ??
       sidecarProblem(pod, container),
+  };
+}
+
+function placementOf(pod: Pod): Pick<PodFacts, 'node' | 'replicaSet' | 'awaitsOtherNodeSince'> {
+  const { metadata, spec, status } = pod;
+  const owner = metadata.ownerReferences?.find(({ kind }) => kind === 'ReplicaSet');
+  const since = status?.conditions?.find(({ reason }) => reason === 'Unschedulable')?.lastTransitionTime;
+  return {
+    ...(spec?.nodeName && { node: spec.nodeName }),
+    ...(owner && { replicaSet: owner.name }),
+    ...(since && faultyNodesIn(pod).avoided.length > 0 && { awaitsOtherNodeSince: millisecondsOf(since) }),
   };
 }
 
@@ -100,20 +115,26 @@ function missingClaim(message: string): string | undefined {
   return (/persistentvolumeclaim "([^"]+)" not found/.exec(message) ?? lagging.exec(message))?.[1];
 }
 
-function unscheduled({ metadata, spec, status }: Pod): Problem | null {
+/** Unlike the operator's `storageClass` setting, a new default class also applies to claims that are already pending. */
+export const defaultClassCommand =
+  'kubectl annotate --overwrite storageclass NAME storageclass.kubernetes.io/is-default-class=true';
+
+function unscheduled(pod: Pod): Problem | null {
+  const { metadata, spec, status } = pod;
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.status !== 'False') return null;
   const reason = scheduled.reason === 'SchedulingGated' ? 'WaitingForQuota' : 'Unschedulable';
-  const message = shortened(scheduled.message ?? 'the pod cannot be scheduled');
-  const [, scarceResource] = /Insufficient (cpu|memory|ephemeral-storage)/.exec(message) ?? [];
-  if (metadata.labels?.[labels.role] === 'trainer' && scarceResource !== undefined) {
-    const requested = spec?.containers?.find(({ name }) => name === 'trainer')?.resources?.requests?.[scarceResource];
-    const remedy = `set spec.trainers.resources.requests.${scarceResource} to request less`;
-    return {
-      reason,
-      message: `${message}; each trainer requests ${scarceResource}: ${requested ?? 'its limit'}; ${remedy}`,
-    };
-  }
+  // The part about preemption counts the nodes a second time.
+  const fullMessage = (scheduled.message ?? 'the pod cannot be scheduled').replace(
+    / (no new claims to deallocate, )?preemption: .*/,
+    '',
+  );
+  const message = shortened(fullMessage);
+  const { avoided } = faultyNodesIn(pod);
+  if (avoided.length > 0) return { reason, message: `${message}; the pod avoids faulty nodes: ${avoided.join(', ')}` };
+  const trainer = spec?.containers?.find(({ name }) => name === 'trainer');
+  const obstacle = trainer && trainerObstacle(fullMessage, trainer.resources?.requests);
+  if (obstacle) return { reason, message: `${message}; ${obstacle}` };
   const missing = missingClaim(message);
   // The operator is about to create this claim.
   if (missing === defaultClaim) return null;
@@ -128,7 +149,7 @@ function unscheduled({ metadata, spec, status }: Pod): Problem | null {
   const claims = (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) => (claim ? [claim.claimName] : []));
   const command = `kubectl describe pvc ${claims.join(' ')} -n ${metadata.namespace}`;
   const storageClassHint = /unbound immediate/.test(message)
-    ? '. If there is no default StorageClass, set storageClass in the ConfigMap thaw-operator'
+    ? `. If there is no default StorageClass, run \`${defaultClassCommand}\``
     : '';
   return { reason, message: `${message}; run \`${command}\` for details${storageClassHint}` };
 }
