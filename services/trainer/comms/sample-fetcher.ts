@@ -111,7 +111,7 @@ function routes({ client, retryWindow, onUnreachable }: FetcherOptions) {
   const withRelay = semaphore(relaysMax);
   /** Once the server has been reached, its failures are outages, which must not move the traffic to the coordinator. */
   let hasRoute = false;
-  let unansweredSince: number | null = null;
+  let silentSince: number | null = null;
   let relayedUntil = 0;
   const isRelayed = (): boolean => !hasRoute && performance.now() < relayedUntil;
 
@@ -129,9 +129,9 @@ function routes({ client, retryWindow, onUnreachable }: FetcherOptions) {
       const before = attempt.received();
       const failure = await attempt.direct().catch((thrown: Error) => thrown);
       const hasReceived = attempt.received() > before;
-      const isAnswered = !failure || hasReceived || failure instanceof ServerBusy || isPermanent(failure);
-      unansweredSince = isAnswered ? null : (unansweredSince ?? performance.now());
-      const isRouteLost = unansweredSince !== null && performance.now() - unansweredSince > routeLostMilliseconds;
+      const hasReply = !failure || hasReceived || failure instanceof ServerBusy || isPermanent(failure);
+      silentSince = hasReply ? null : (silentSince ?? performance.now());
+      const isRouteLost = silentSince !== null && performance.now() - silentSince > routeLostMilliseconds;
       hasRoute = hasReceived || (hasRoute && !isRouteLost);
       if (!failure) return;
       if (isRefusal(failure, hasStamp)) return relay(sample, attempt);

@@ -56,7 +56,7 @@ export interface Session {
 
 /** How many of the latest bad-sample messages are retained. A message often has a single sample. */
 const badSamplesMessagesMax = 20_000;
-/** They are resent in few messages, each of which becomes an entry in the job's event log. */
+/** Bad samples are resent in few messages, each of which becomes an entry in the job's event log. */
 const resentSamplesMax = 500;
 
 export function createSession(identity: SessionIdentity, handlers: SessionHandlers): Session {

@@ -64,10 +64,8 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const probeOptions = { model, context, loadBlock, hasFixedPositions: hasFixedPositions(engineClass), cache };
   const probe = await runProbe({ ...probeOptions, isSkipped: skipped.has, tick: () => link.board.tick() });
   const runtimeDigest = await checkRuntime(context, loadBlock);
-  const [collective, stateCollective] = link.startCollectives(2, welcome).map((port) => collectiveClient(port)) as [
-    Collective,
-    Collective,
-  ];
+  const collectives = link.startCollectives(2, welcome).map((port) => collectiveClient(port));
+  const [collective, stateCollective] = collectives as [Collective, Collective];
   const { cacheDirectory, log } = options;
   const origin = originOf([probe.digest, runtimeDigest], cache);
   const { features, store, counts } = openFeatures(link, loaded, {
@@ -81,16 +79,8 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const { digest: probeDigest, stageDigests: stageProbeDigests } = probe;
   log.info({ probeDigest, engineClass, ...link.metrics }, 'ready');
   const { metricsPort } = link.metrics;
-  link.send({
-    ready: {
-      engineClass,
-      probeDigest,
-      stageProbeDigests: [...stageProbeDigests],
-      runtimeDigest,
-      uncheckedSamples: skipped.key,
-      metricsPort,
-    },
-  });
+  const checks = { probeDigest, stageProbeDigests: [...stageProbeDigests], runtimeDigest };
+  link.send({ ready: { ...checks, engineClass, uncheckedSamples: skipped.key, metricsPort } });
   const { graphDigest, weightsDigests, manifestDigest } = welcome;
   const rules = jobSettingsDigest(context.job, loaded.reader.key);
   const jobKey = { rules, graphDigest, weightsDigests, manifestDigest, program: stageProbeDigests[0] };

@@ -40,9 +40,12 @@ export function withFinished(
 ): Chunks {
   const done = new Set(finished);
   const unfinished = (chunks: readonly number[] = []): number[] => chunks.filter((chunk) => !done.has(chunk));
-  const held = unfinished(assigned[from]?.chunks);
-  const own = refusals ? { chunks: [], capacity: 0, refusals } : { chunks: held, capacity: Math.max(1, capacity) };
-  return { unassigned: [...(refusals ? held : []), ...unfinished(unassigned)], assigned: { ...assigned, [from]: own } };
+  const current = unfinished(assigned[from]?.chunks);
+  const own = refusals ? { chunks: [], capacity: 0, refusals } : { chunks: current, capacity: Math.max(1, capacity) };
+  return {
+    unassigned: [...(refusals ? current : []), ...unfinished(unassigned)],
+    assigned: { ...assigned, [from]: own },
+  };
 }
 
 /** Whether the store keeps refusing the writes of all trainers, so that the pass cannot finish. */

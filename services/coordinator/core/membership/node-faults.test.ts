@@ -33,7 +33,6 @@ for (const [what, nodes, isReplaced, codes, failure] of [
   ['the same error of all trainers of one node removes them', 'aaab', true, [disk, disk, disk], undefined],
   ['two faulty GPUs of the only node remove their trainers', 'aaa', true, ['Internal', 'Internal'], undefined],
   ['the same error of two nodes fails the job', 'abcd', true, [disk, disk], disk],
-  ['the same error of all trainers of the only node fails the job', 'aaa', true, [disk, disk, disk], disk],
   ['an error that would recur on any node fails the job at once', 'abcd', true, ['NonFinite'], 'NonFinite'],
   [
     'a bucket outage that outlasts the only trainer fails the job',
@@ -73,13 +72,14 @@ test('the same error of another node does not fail a job that has stored a check
   assert.deepEqual([play.state.failure, membersOf(play)], [null, [2]]);
 });
 
-test("the only trainer of a cluster job is replaced once, and its replacement's error fails the job", () => {
-  const { play, report, hello, start } = onNodes('a');
+test("the trainers of a job's only node are replaced once, and a replacement's error fails the job", () => {
+  const { play, report, hello, start } = onNodes('aa');
   start();
   report(0, disk);
-  assert.equal(play.state.phase, 'Gathering');
-  hello(1, 'a');
   report(1, disk);
+  assert.equal(play.state.phase, 'Gathering');
+  hello(2, 'a');
+  report(2, disk);
   assert.equal(play.state.failure?.code, disk);
 });
 

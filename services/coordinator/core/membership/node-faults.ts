@@ -17,13 +17,16 @@ export function nodeFaultOf(state: JobState, member: Member, code: ErrorCode, me
   if (!nodeFaultCodes.includes(code)) return null;
   const { chunks, restorePoints } = state;
   const sharesLeft = chunks ? Math.ceil(countUnfinished(chunks) / passChunks(state) / passShare) : 0;
+  const position = `${restorePoints[0]?.step ?? 0}/${sharesLeft}`;
+  const earlier = state.faults?.find((one) => one.node === (member.node ?? '') && one.position === position);
   return {
     incarnation: member.incarnation,
     trainer: member.name,
     node: member.node ?? '',
     code,
     message: message.slice(0, messageCharactersMax),
-    position: `${restorePoints[0]?.step ?? 0}/${sharesLeft}`,
+    position,
+    neighbors: earlier?.neighbors ?? state.members.filter(({ node }) => node === member.node).map(({ name }) => name),
   };
 }
 
@@ -44,5 +47,5 @@ export function isFatalFault(state: JobState, fault: NodeFault, isReplaced: bool
   if (earlier.some(({ node }) => node !== fault.node)) return true;
   if (others.some(({ ready, node = '' }) => ready || node !== fault.node)) return false;
   // The job has no other working trainer. One replacement is tried, unless the error has been retried already.
-  return earlier.length > 0 || fault.code === 'BucketUnavailable';
+  return !fault.neighbors.includes(fault.trainer) || fault.code === 'BucketUnavailable';
 }

@@ -48,4 +48,6 @@ export interface NodeFault {
   readonly message: string;
   /** The same for faults between which the job has not advanced. */
   readonly position: string;
+  /** The node's trainers at its first fault in this position. Any other trainer there is a replacement. */
+  readonly neighbors: readonly string[];
 }
