@@ -21,6 +21,7 @@ function unfrozenTable(results: readonly LargeVideoResult[]): string {
       run.hosts,
       run.gpuSlowdown ?? '',
       seconds(run.seconds),
+      run.lastStageSeconds ? seconds(run.lastStageSeconds) : '',
       ...[run.busy?.stage, run.busy?.steady].map((share) => (share ? `${Math.round(100 * share)}%` : '')),
       alone ? twoDecimals(alone.seconds / run.seconds) : '',
       run.plannedSeconds ? twoDecimals(run.plannedSeconds / run.seconds) : '',
@@ -33,6 +34,7 @@ function unfrozenTable(results: readonly LargeVideoResult[]): string {
     'hosts',
     'slowdown',
     'whole job',
+    'last stage',
     'GPU busy, last stage',
     'after its first epoch',
   ];
