@@ -31,6 +31,9 @@ export function onHello(state: JobState, now: number, hello: Hello__Output): Dec
       ],
     };
   }
+  // A trainer that has reported a fault may reconnect before its process ends.
+  if (state.faults?.some((fault) => fault.incarnation === incarnation))
+    return { state, effects: [{ kind: 'disconnect', to: incarnation }] };
   const refusal = refusalOf(state, hello);
   if (refusal) return refuse(state, now, { incarnation, name, ...refusal });
   const namesake = state.members.find((other) => other.name === name);

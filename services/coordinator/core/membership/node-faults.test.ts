@@ -109,3 +109,10 @@ test('a trainer whose determinism check lacked a deleted sample joins only with 
   }
   assert.deepEqual(play.state.engine, engine);
 });
+
+test('a trainer that reconnects after its fault is not admitted again', () => {
+  const { play, report, hello, start } = onNodes('ab');
+  start();
+  report(1, disk);
+  assert.deepEqual([hello(1, 'b'), play.state.members.length], [[{ kind: 'disconnect', to: incarnationOf(1) }], 1]);
+});
