@@ -21,22 +21,10 @@ export function publicTypes() {
     const config = path.join(folder, 'tsconfig.json');
     const compilerOptions = { noEmit: false, declaration: true, emitDeclarationOnly: true, stripInternal: true };
     // If resolved through node_modules, these packages would count as external and get no declarations.
-    const own = {
-      proto: 'proto',
-      common: 'services/common',
-      coordinator: 'services/coordinator',
-      fetching: 'services/fetching',
-      models: 'services/models',
-      datasets: 'services/datasets',
-      plan: 'services/plan',
-      pages: 'services/pages',
+    const paths = {
+      '@thaw/proto/*': [path.join(repositoryRoot, 'proto', '*')],
+      '@thaw/*': [path.join(repositoryRoot, 'services', '*')],
     };
-    const paths = Object.fromEntries(
-      Object.entries(own).map(([name, packageFolder]) => [
-        `@thaw/${name}/*`,
-        [path.join(repositoryRoot, packageFolder, '*')],
-      ]),
-    );
     const where = { paths, rootDir: repositoryRoot, outDir: path.join(folder, 'out') };
     const files = [path.join(repositoryRoot, 'services/api/index.ts')];
     const settings = { extends: '../../tsconfig.json', include: [], files };

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { latestDefaults } from '@thaw/common/job/defaults-version.ts';
-import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
+import { latestDefaults } from '@thaw/job/defaults-version.ts';
+import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import { repositoryRoot } from '../services/setup/locations.mjs';
 import { fragmentComments } from './tidy/comment-rules.ts';
@@ -109,7 +109,7 @@ const rules: readonly Rule[] = [
     broken: {
       'services/a.ts': 'const heldOut = putInPlace();\nconst isHeld = 1;\nf({ answers });',
       'services/chat/a.ts': 'f({ answers });',
-      'services/common/results/report.ts': 'f({ oldTask });',
+      'services/results/report.ts': 'f({ oldTask });',
     },
     expected: /^services\/a\.ts:2: isHeld; write [^\n]*\nservices\/a\.ts:3: answers; write [^\n]*$/,
   },
@@ -148,7 +148,7 @@ const rules: readonly Rule[] = [
   {
     name: 'only objectives compare label kinds',
     check: labelComparisons,
-    broken: { 'services/cli/a.ts': "labels === 'tags';", 'services/common/objectives/a.ts': "labels === 'tags';" },
+    broken: { 'services/cli/a.ts': "labels === 'tags';", 'services/tasks/objectives/a.ts': "labels === 'tags';" },
     expected: /^services\/cli\/a\.ts:1: use labelRules\(\)$/,
   },
   {

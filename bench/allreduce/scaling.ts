@@ -3,7 +3,7 @@
 
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { stepLog } from '../../test/support/step-log.ts';

@@ -5,7 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { parse, stringify } from 'yaml';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { type StepLog, stepLog } from '../../test/support/step-log.ts';

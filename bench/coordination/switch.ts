@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { type LoggedStep, type StepLog, stepLog } from '../../test/support/step-log.ts';
 import { eventsOf, killAll, runThaw, startThaw, type ThawProcess, until } from '../../test/support/thaw-process.ts';

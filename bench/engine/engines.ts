@@ -2,11 +2,11 @@
 // MobileNetV2 at 96 x 96: the frozen prefix on a block of images, and a micro-batch forward and backward through the
 // last two blocks and through the whole model. Decoding and gradient exchange are not measured.
 
-import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { EngineModel } from '@thaw/trainer/engine/engine.ts';
 import { digitsJob } from '../../test/support/digits-job.ts';

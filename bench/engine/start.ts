@@ -6,7 +6,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { hubFolder } from '../../test/support/hub-logits.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { runThaw, startThaw } from '../../test/support/thaw-process.ts';

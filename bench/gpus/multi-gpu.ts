@@ -6,8 +6,8 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
-import { advisedLocalStepsMax } from '@thaw/common/schedule/local-steps-advice.ts';
 import type { GpuScaling } from '@thaw/plan/gpu-scaling.ts';
+import { advisedLocalStepsMax } from '@thaw/schedule/local-steps-advice.ts';
 import { nullGpu } from '../../test/gpu/null-gpu.ts';
 import type { ThawOptions } from '../../test/support/thaw-process.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';

@@ -4,8 +4,8 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { cpus } from 'node:os';
 import path from 'node:path';
-import type { ActivitySeconds } from '@thaw/common/results/activities.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import type { ActivitySeconds } from '@thaw/results/activities.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { hostEstimateFor, withHostPeak } from '../../test/gpu/host-memory.ts';
 import { nullGpu } from '../../test/gpu/null-gpu.ts';
 import { reportIn } from '../../test/support/determinism.ts';

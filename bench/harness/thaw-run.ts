@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Report } from '@thaw/common/results/report.ts';
+import type { Report } from '@thaw/results/report.ts';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { reportIn } from '../../test/support/determinism.ts';
 import { ownCache } from '../../test/support/own-cache.ts';

@@ -4,9 +4,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { stringify } from 'yaml';
 import { runThaw } from '../../test/support/thaw-process.ts';
 import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';

@@ -7,7 +7,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { cpuSeconds } from '../../test/support/cpu-seconds.ts';
 import { freePorts } from '../../test/support/free-ports.ts';
 import { type Python, pythonWith } from '../../test/support/python.ts';

@@ -2,8 +2,8 @@
 // times as much data as a trainer can cache.
 
 import { readFileSync } from 'node:fs';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { workspaceStoreBytes } from '@thaw/plan/feature-space.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
 import type { RunOptions, Setup } from './scenarios.ts';
 
 export const a100Tflops = 156;

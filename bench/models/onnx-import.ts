@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
+import { blocksOf } from '@thaw/graph/stages/blocks.ts';
 import { timmArchitectures } from '@thaw/models/families.ts';
 import { writePieces } from '@thaw/models/large-fields.ts';
 import { onnxProgram } from '@thaw/models/onnx/onnx-program.ts';

@@ -1,17 +1,17 @@
 // Runs an imported ONNX model on two images, and trains a head and the last block on them.
 
 import * as tf from '@tensorflow/tfjs-core';
-import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { initialHeadWeights, replaceHead } from '@thaw/common/model/head.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import { initialHeadWeights, replaceHead } from '@thaw/graph/head.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import type { Model } from '@thaw/models/program/model-program.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { startingWeights } from '@thaw/models/sources/pretrained-head.ts';
+import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import type { Engine } from '@thaw/trainer/engine/engine.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
 

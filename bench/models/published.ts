@@ -3,14 +3,14 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import { initialHeadWeights, replaceHead } from '@thaw/common/model/head.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import { initialHeadWeights, replaceHead } from '@thaw/graph/head.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { startingWeights } from '@thaw/models/sources/pretrained-head.ts';
 import { readTorchConfig } from '@thaw/models/torch/read-config.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { Engine } from '@thaw/trainer/engine/engine.ts';
 import { ofTimm, writeSyntheticModel } from '../../test/support/fixtures/synthetic-family.ts';

@@ -1,7 +1,7 @@
 // The cases of the local-steps benchmark that compare the defaults for large datasets with 8 shards and no local steps
 // (`defaults: 3`). Each dataset is just above a threshold, where an epoch has the fewest steps.
 
-import type { Report } from '@thaw/common/results/report.ts';
+import type { Report } from '@thaw/results/report.ts';
 import type { Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { type DatasetSource, largerDatasets } from './datasets.ts';
 

@@ -5,9 +5,9 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Report } from '@thaw/common/results/report.ts';
-import { advisedLocalStepsMax, commonLocalSteps } from '@thaw/common/schedule/local-steps-advice.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { advisedLocalStepsMax, commonLocalSteps } from '@thaw/schedule/local-steps-advice.ts';
 import { reportIn } from '../../test/support/determinism.ts';
 import type { Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { ownCache } from '../../test/support/own-cache.ts';

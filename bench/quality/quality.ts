@@ -4,12 +4,12 @@
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { allFolds } from '@thaw/common/job/fold.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
-import { metricsIn } from '@thaw/common/results/metric-text.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { guessJob } from '@thaw/datasets/guessing/guess-job.ts';
+import { allFolds } from '@thaw/job/fold.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
+import { metricsIn } from '@thaw/results/metric-text.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import type { Python } from '../../test/support/python.ts';
 import { videoPython, visionPython } from '../../test/support/torch.ts';

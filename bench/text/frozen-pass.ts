@@ -4,8 +4,8 @@
 
 import path from 'node:path';
 import { splitNames } from '@thaw/common/data/manifest.ts';
-import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
+import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { visionPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';

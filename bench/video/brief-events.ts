@@ -3,11 +3,11 @@
 
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import { metricsIn } from '@thaw/common/results/metric-text.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
+import { metricsIn } from '@thaw/results/metric-text.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { ffmpeg } from '../../test/support/fixtures/small-video.ts';
 import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { timedCommand } from '../harness/thaw-run.ts';

@@ -4,11 +4,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { copyFile, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { ClipDecoding } from '@thaw/common/modalities/clips/clip-decoding.ts';
-import type { ClipFrames } from '@thaw/common/modalities/clips/clip-frames.ts';
-import { decodeClip } from '@thaw/common/modalities/clips/decode-clip.ts';
-import { sampleTimes, samplingText, spansOf } from '@thaw/common/modalities/clips/sampling.ts';
-import { DecodingShells, decodingLimits } from '@thaw/common/modalities/ffmpeg/decoding-shells.ts';
+import { ClipDecoding } from '@thaw/tasks/modalities/clips/clip-decoding.ts';
+import type { ClipFrames } from '@thaw/tasks/modalities/clips/clip-frames.ts';
+import { decodeClip } from '@thaw/tasks/modalities/clips/decode-clip.ts';
+import { sampleTimes, samplingText, spansOf } from '@thaw/tasks/modalities/clips/sampling.ts';
+import { DecodingShells, decodingLimits } from '@thaw/tasks/modalities/ffmpeg/decoding-shells.ts';
 import { ffmpeg } from '../../test/support/fixtures/small-video.ts';
 import type { Python } from '../../test/support/python.ts';
 import { videoPython } from '../../test/support/torch.ts';

@@ -3,13 +3,13 @@
 
 import path from 'node:path';
 import { splitNames } from '@thaw/common/data/manifest.ts';
-import type { Windowing } from '@thaw/common/modalities/modality.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import type { PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
 import { timeContext } from '@thaw/inference/prediction/time-context.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
+import type { PredictedSegment } from '@thaw/tasks/objectives/action-detection/action-segment.ts';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
 import { predictWindows } from '@thaw/trainer/engine/sliding-windows.ts';
 import { openFeatures } from '../harness/job-features.ts';

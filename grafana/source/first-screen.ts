@@ -3,9 +3,9 @@
 
 import { BigValueTextMode, ReduceDataOptionsBuilder } from '@grafana/grafana-foundation-sdk/common';
 import type { DashboardBuilder } from '@grafana/grafana-foundation-sdk/dashboard';
-import { type Bottleneck, operations } from '@thaw/common/results/outlook.ts';
-import { isTerminalPhase, phases } from '@thaw/common/results/phase.ts';
-import { metricRules } from '@thaw/common/tasks.ts';
+import { type Bottleneck, operations } from '@thaw/results/outlook.ts';
+import { isTerminalPhase, phases } from '@thaw/results/phase.ts';
+import { metricRules } from '@thaw/tasks/tasks.ts';
 import { inState, jobMetric, lastScraped, latest, rate } from './job-queries.ts';
 import {
   type Limits,

@@ -2,7 +2,7 @@
 
 import { BigValueTextMode, ReduceDataOptionsBuilder } from '@grafana/grafana-foundation-sdk/common';
 import { taskNames } from '@thaw/common/task-names.ts';
-import { metricRules, objectiveOf } from '@thaw/common/tasks.ts';
+import { metricRules, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { withFirstScreen } from './first-screen.ts';
 import { dashboardOfJob, jobMetric, rate } from './job-queries.ts';
 import { annotation, quotient, row, stackedSeries, stat, table, timeSeries } from './panels.ts';

@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { onlyNamespaces } from '@thaw/common/cluster/watched-namespaces.ts';
+import { onlyNamespaces } from '@thaw/cluster/watched-namespaces.ts';
 import { type Document, parse, parseAllDocuments, stringify } from 'yaml';
 import { chartValues, valuePath } from './helm-values.ts';
 

@@ -1,6 +1,6 @@
 // values.yaml of the Helm chart, with the defaults of the manifests.
 
-import { architectureSelector, defaultArchitecture } from '@thaw/common/cluster/restricted-pod.ts';
+import { architectureSelector, defaultArchitecture } from '@thaw/cluster/restricted-pod.ts';
 import { stringify } from 'yaml';
 
 /** Keys of the operator's ConfigMap that have a different name in values.yaml. */

@@ -2,15 +2,13 @@
 // a small instance of each and applies the same checks as a real run.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
-import { builtinNames } from '@thaw/common/model/builtin-models.ts';
-import { type Format, formatNames } from '@thaw/common/model/export-formats.ts';
-import { findFeatureMap } from '@thaw/common/model/feature-map.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
-import { type HeadLayer, replaceHead } from '@thaw/common/model/head.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { builtinNames } from '@thaw/graph/builtin-models.ts';
+import { type Format, formatNames } from '@thaw/graph/export-formats.ts';
+import { findFeatureMap } from '@thaw/graph/feature-map.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf, outputShapeOf } from '@thaw/graph/grid.ts';
+import { type HeadLayer, replaceHead } from '@thaw/graph/head.ts';
 import { architectureOf } from '@thaw/models/builtin/architectures.ts';
 import { timmArchitectures, transformerFamilies, transformersClasses } from '@thaw/models/families.ts';
 import { lastName } from '@thaw/models/keras/stored-layer.ts';
@@ -25,6 +23,8 @@ import {
 } from '@thaw/models/transformers/family.ts';
 import { imageGraph } from '@thaw/models/transformers/image-graph.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
+import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { tableOf } from './markdown-table.ts';
 
 const size = { height: 224, width: 224 };

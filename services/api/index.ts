@@ -1,6 +1,6 @@
 // The public API (`import … from 'thaw'`). Like the CLI, it stays compatible across releases.
 
-export type { RunEnded } from '@thaw/common/results/run-ended.ts';
+export type { RunEnded } from '@thaw/results/run-ended.ts';
 export type { CommonOptions } from './command.ts';
 export type { Job } from './job-file.ts';
 export { type Answer, type LoadOptions, load, type Model, predict, type Sample } from './model.ts';

@@ -1,8 +1,8 @@
 // The training API: starts and resumes runs.
 
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import type { RunEnded, RunUnfinished } from '@thaw/common/results/run-ended.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
+import type { RunEnded, RunUnfinished } from '@thaw/results/run-ended.ts';
 import { type CommonOptions, startCommand } from './command.ts';
 import { type Job, withJobFile } from './job-file.ts';
 import { ThawError } from './thaw-error.ts';

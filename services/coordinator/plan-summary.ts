@@ -3,21 +3,17 @@
 
 import { type ClassCounts, classCounts } from '@thaw/common/data/class-counts.ts';
 import type { PerSplit } from '@thaw/common/data/manifest.ts';
-import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
-import { epochsOf, type HeadSearchPlan, type WindowCounts } from '@thaw/common/job/job-plan.ts';
-import { totalTestViews } from '@thaw/common/job/total-test-views.ts';
-import type { ThroughputUnit } from '@thaw/common/modalities/modality.ts';
-import type { TestViews } from '@thaw/common/modalities/test-views.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { isCachedEarlier, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
-import { rankedCount, withBlocksBySize, withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
-import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
-import { defaultTopology, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
 import { standardName } from '@thaw/common/schema/aliases.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { isCachedEarlier, prefixComputes, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
+import { rankedCount, withBlocksBySize, withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
+import { parametersOf } from '@thaw/graph/weights/parameters.ts';
+import { distinctViews } from '@thaw/job/duplicate-views.ts';
+import { epochsOf, type HeadSearchPlan, type WindowCounts } from '@thaw/job/job-plan.ts';
+import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { type ClipCost, clipCosts } from '@thaw/plan/clip-costs.ts';
 import { type GpuBatches, gpuBatches, type TargetGpu } from '@thaw/plan/gpu-batches.ts';
 import { type GpuFeeding, gpuFeeding } from '@thaw/plan/gpu-feeding.ts';
@@ -27,6 +23,10 @@ import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
 import { exchangeSize, networkBytesPerStep } from '@thaw/plan/stage-exchange.ts';
 import { cachedSamples, stageBytes, type TrainerNeeds, trainerNeeds, viewsUsed } from '@thaw/plan/trainer-needs.ts';
 import { type TrainingMethod, trainingMethods } from '@thaw/plan/training-methods.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { defaultTopology, type Topology } from '@thaw/schedule/scale-estimate.ts';
+import type { ThroughputUnit } from '@thaw/tasks/modalities/modality.ts';
+import type { TestViews } from '@thaw/tasks/modalities/test-views.ts';
 import { maxJobSeconds } from './core/progress/remaining-time.ts';
 
 export interface PlanSummary {

@@ -3,18 +3,13 @@
 
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
-import {
-  clusterFolders,
-  isInClusterFolder,
-  type JobSource,
-  uncheckedFileSources,
-} from '@thaw/common/cluster/job-sources.ts';
+import { clusterFolders, isInClusterFolder, type JobSource, uncheckedFileSources } from '@thaw/cluster/job-sources.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { HubUnreachable } from '@thaw/fetching/hub/hub-listing.ts';
 import { PackageUnreachable } from '@thaw/fetching/packages/fetch-package.ts';
 import { isUploading } from '@thaw/fetching/upload-markers.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import type { JobText } from './output/saved-job.ts';
 
 /** Throws NotUploaded if a source is missing or incomplete, and JobInvalid. */

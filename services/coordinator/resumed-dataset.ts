@@ -5,8 +5,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { type BadSampleLimit, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type ChangedSample, firstChangedSample } from '@thaw/datasets/changed-sample.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
@@ -14,9 +12,11 @@ import { folderOf, locate } from '@thaw/datasets/locate-source.ts';
 import { changedObjects } from '@thaw/datasets/remote/changed-object.ts';
 import { filesOf } from '@thaw/datasets/remote/remote-files.ts';
 import { bucketRoot, webRoot } from '@thaw/fetching/remote-root.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import type { PrepareOptions } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { StoredDataset } from '@thaw/plan/stored-dataset.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import {
   datasetOf,
   findManifest,

@@ -3,19 +3,19 @@
 
 import { readFile } from 'node:fs/promises';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { PausePoint } from '@thaw/common/job/job-plan.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { isRemoteData } from '@thaw/datasets/remote/remote-files.ts';
+import type { PausePoint } from '@thaw/job/job-plan.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { engineTimes } from '@thaw/plan/engine-times.ts';
 import { cacheWarning } from '@thaw/plan/feature-space.ts';
 import { stageSecondsByTrainers } from '@thaw/plan/gpu-step-time.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { unfreezingCost, unfreezingText } from '@thaw/plan/unfreezing-cost.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { checkPackBucket } from './adapters/pack-bucket.ts';
 import type { JobState } from './core/state/state.ts';
 import { jobFolder, withMovedHint } from './output/job-folder.ts';

@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ServerWritableStream } from '@grpc/grpc-js';
-import { waitingState } from '@thaw/common/cluster/names.ts';
+import { waitingState } from '@thaw/cluster/names.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type RunningServer, startServer } from '@thaw/common/wire/server/start-server.ts';
 import type { JobUpdate } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Layer } from '@thaw/common/layers/layer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { aPreparedJob } from './testing/a-prepared-job.ts';
 import { weightBlobs } from './weight-blobs.ts';
 

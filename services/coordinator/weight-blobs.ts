@@ -1,10 +1,10 @@
 // Splits a job's initial weights into the blobs that trainers download. The same model yields the same blobs in every
 // job.
 
-import { adapterKernels } from '@thaw/common/model/adapters/adapters.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
+import { adapterKernels } from '@thaw/graph/adapters/adapters.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
 
 /** A blob is closed once it has this many values. */
 const blobFloats = 2 ** 27;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../../test/support/fixtures/tiny-job.ts';

@@ -6,11 +6,11 @@ import { type DataManifest, fileNameOf, type SplitName, splitNames, timeRangeOf 
 import { contentOf, readSampleFile, requireOpenable, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { mirroredClassWarnings } from '@thaw/common/labels/mirrored-classes.ts';
-import type { ChosenAugmentation } from '@thaw/common/modalities/images/input-fields.ts';
-import { readConcurrency } from '@thaw/common/modalities/read-concurrency.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
+import type { ChosenAugmentation } from '@thaw/tasks/modalities/images/input-fields.ts';
+import { readConcurrency } from '@thaw/tasks/modalities/read-concurrency.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { type ChunkingOptions, openChunkerFor, type UnchunkedData } from './chunking/chunk-samples.ts';
 import { dataSpecOf } from './data-spec.ts';
 import { flipWarnings } from './formats/annotations/keypoints/flip-warnings.ts';

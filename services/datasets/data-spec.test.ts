@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { dataSpecOf } from './data-spec.ts';
 

@@ -1,10 +1,10 @@
 // Extracts the job settings that are needed to list a dataset.
 
 import { badSampleLimitOf } from '@thaw/common/data/bad-sample-limit.ts';
-import { hasFifthDefaults, hasFirstDefaults } from '@thaw/common/job/defaults-version.ts';
-import { resolveSplit } from '@thaw/common/job/resolve.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { hasFifthDefaults, hasFirstDefaults } from '@thaw/job/defaults-version.ts';
+import { resolveSplit } from '@thaw/job/resolve.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { DataSpec } from './list-samples.ts';
 
 export function dataSpecOf({

@@ -3,7 +3,7 @@
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { DataFormat, ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
+import type { DataFormat, ResolvedSplit } from '@thaw/job/resolved-job.ts';
 import { InputLedger } from './formats/accounting/input-ledger.ts';
 import { unusedWarnings } from './formats/accounting/unused-warnings.ts';
 import { DataPath } from './formats/data-path.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { SampleColumns } from '@thaw/common/data/manifest.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { inspectUnlessPassed, sampleWarnings } from './sample-warnings.ts';

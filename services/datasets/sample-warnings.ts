@@ -4,7 +4,7 @@ import { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { type DataManifest, splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { readSampleFile, sampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
-import type { Modality } from '@thaw/common/modalities/modality.ts';
+import type { Modality } from '@thaw/tasks/modalities/modality.ts';
 import { isRefusal, withFaultsAsBadSamples } from './remote/object-faults.ts';
 
 /** Number of samples inspected per split. All splits together take a few tenths of a second. */

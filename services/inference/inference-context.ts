@@ -5,12 +5,12 @@ import { readdir, rm } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { unlessStopped } from '@thaw/common/command/unless-stopped.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import { isRunning } from '@thaw/common/system/running-process.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { unlessStopped } from '@thaw/terminal/command/unless-stopped.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { InputBuckets } from './inputs/input-buckets.ts';
 import { InputDownloads } from './inputs/input-downloads.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { layerChain } from '@thaw/graph/testing/layer-chain.ts';
 import { withAdapterWeights } from './adapted-model.ts';
 
 const weightsOf = (name: string) => new Map([[name, { shape: [1], data: new Float32Array(1) }]]);

@@ -1,11 +1,11 @@
 // Adds LoRA adapters to the job's model: new ones from the job's settings, or trained ones from a PEFT folder.
 
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
-import type { ResolvedModel } from '@thaw/common/job/resolved-job.ts';
-import { adaptersFor } from '@thaw/common/model/adapters/adapted-layers.ts';
-import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { adaptersFor } from '@thaw/graph/adapters/adapted-layers.ts';
+import { withAdapters } from '@thaw/graph/adapters/adapters.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { ResolvedModel } from '@thaw/job/resolved-job.ts';
 import { type PeftOptions, readPeftAdapters } from './peft/peft-adapters.ts';
 import type { ModelSource } from './sources/model-source.ts';
 

@@ -1,9 +1,9 @@
 // A trained model with the metadata that other tools need. Every export format is written from this type.
 
-import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
 
 export interface ExportableModel {
   readonly task: TaskName;

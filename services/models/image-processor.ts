@@ -1,6 +1,6 @@
 // Exports the image preprocessing as an image processor config for transformers and transformers.js.
 
-import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
+import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 
 /** PIL's number of the bicubic filter. */
 const bicubic = 3;

@@ -1,10 +1,10 @@
 // Counts a model's multiply-accumulate operations (MACs), to estimate run time before anything runs. Pure.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { sequencesOf } from '@thaw/common/layers/layer-config.ts';
-import { kindOf } from '@thaw/common/layers/layers.ts';
-import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import { elementsOf, type Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph, Partition } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { sequencesOf } from '@thaw/graph/layers/layer-config.ts';
+import { kindOf } from '@thaw/graph/layers/layers.ts';
 
 /** MACs per second of one thread, measured with distilgpt2 on a 2 GHz CPU. */
 export const typicalMacsPerThreadSecond = 25e9;

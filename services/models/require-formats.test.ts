@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { chain, layerCases } from '../../test/support/layer-cases.ts';
 import { tokenCases } from '../../test/support/token-cases.ts';
 import { startRecording } from './program/recording.ts';

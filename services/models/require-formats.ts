@@ -1,13 +1,13 @@
 // Rejects export formats that cannot represent a model or would compute different outputs, before training starts.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { kindOf } from '@thaw/common/layers/layers.ts';
-import type { Format } from '@thaw/common/model/export-formats.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { withoutPackedAttention } from '@thaw/common/model/packed-attention.ts';
-import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import type { HeadChoice } from '@thaw/common/schema/head-layer.ts';
+import type { Format } from '@thaw/graph/export-formats.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { kindOf } from '@thaw/graph/layers/layers.ts';
+import { withoutPackedAttention } from '@thaw/graph/packed-attention.ts';
+import { parametersOf } from '@thaw/graph/weights/parameters.ts';
 import type { ExportableModel } from './exportable-model.ts';
 import { ggufProblem } from './gguf/gguf-files.ts';
 import { protobufBytesMax } from './large-fields.ts';

@@ -3,15 +3,15 @@
 import { copyFile, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
-import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
-import { stopTokensOf, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import type { Format } from '@thaw/common/model/export-formats.ts';
-import { headInput } from '@thaw/common/model/head.ts';
-import { kerasName } from '@thaw/common/model/keras-name.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
-import { labelRulesOf } from '@thaw/common/tasks.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
+import type { Format } from '@thaw/graph/export-formats.ts';
+import { headInput } from '@thaw/graph/head.ts';
+import { kerasName } from '@thaw/graph/keras-name.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
+import { stopTokensOf, type TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
+import { labelRulesOf } from '@thaw/tasks/tasks.ts';
 import type { ExportableModel } from './exportable-model.ts';
 import { writeGguf } from './gguf/gguf-files.ts';
 import { writeKerasArchive } from './keras/write-archive.ts';
@@ -49,7 +49,7 @@ export async function writeModel(out: string, model: ExportableModel, options: E
 
 /** Writes tokenizer_config.json, with the changes that transformers needs to tokenize exactly like Thaw. */
 async function writeTokenizerConfig(source: TokenizerFiles, file: string, isChat: boolean): Promise<void> {
-  const { openTokenizer } = await import('@thaw/common/modalities/texts/tokenize.ts');
+  const { openTokenizer } = await import('@thaw/tasks/modalities/texts/tokenize.ts');
   const { endToken, dividesNumbers } = await openTokenizer(source);
   const settings = JSON.parse(await readFile(source.config, 'utf8')) as { readonly tokenizer_class?: string };
   // transformers 5 rebuilds tokenizers of this class and drops per-digit splitting, which SmolLM2 uses.

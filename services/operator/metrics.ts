@@ -1,8 +1,8 @@
 // The operator's Prometheus metrics: the state of every job, even after its pods are gone, and API server requests. A
 // job's namespace is in `finetunejob_namespace`, because Prometheus sets `namespace` to the operator's.
 
-import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
+import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { callbackCounters, labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
 import type { Registry } from 'prom-client';
 import { sweepMetrics } from './sweep-metrics.ts';

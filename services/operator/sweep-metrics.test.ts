@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { Registry } from 'prom-client';
 import { sweepMetrics } from './sweep-metrics.ts';
 import { aJob } from './testing/some-facts.ts';

@@ -1,8 +1,8 @@
 // Prometheus metrics for sweeps: their progress and their trials' validation metrics.
 
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
-import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
+import { trialName } from '@thaw/sweep/parse-sweep.ts';
 import type { Registry } from 'prom-client';
 
 const sweepLabels = ['finetunesweep', 'finetunesweep_namespace'] as const;

@@ -1,9 +1,9 @@
 // Charts of losses, accuracies and the learning rate over the epochs, with the stages as a background. The report and
 // the live page share them.
 
-import type { ClassifierMetrics } from '@thaw/common/evaluation/measurements.ts';
-import { mainMetric, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import { shortText } from '@thaw/common/text/number-text.ts';
+import { mainMetric, namedMetricsIn } from '@thaw/results/metric-text.ts';
+import type { ClassifierMetrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { legend } from './chart/legend.ts';
 import { type Band, type LineChart, lineChart, type Series } from './chart/line-chart.ts';
 import type { Point } from './chart/thin-points.ts';

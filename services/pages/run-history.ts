@@ -1,8 +1,8 @@
 // Reconstructs all epochs of a run from the event log, preferring the retained epoch records. If an epoch was trained
 // twice after a coordinator restart, the later one counts.
 
-import type { EpochRecord, Metrics, Retention, StepParts } from '@thaw/common/evaluation/measurements.ts';
-import type { LogEntry } from '@thaw/common/results/job-event.ts';
+import type { LogEntry } from '@thaw/results/job-event.ts';
+import type { EpochRecord, Metrics, Retention, StepParts } from '@thaw/tasks/evaluation/measurements.ts';
 
 export interface RunHistory {
   /** The epochs in order; `epoch` counts from 0 over the whole job. */

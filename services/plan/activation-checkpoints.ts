@@ -1,8 +1,8 @@
 // Gives activation checkpoints to the stages of a video job that would not fit on a GPU with 24 GB (ADR 41). They can change
 // the rounding, so they depend on the job and never on the GPU or the trainers. Pure.
 
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
+import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { gpuMemoryBytes, type SizedJob } from './gpu-memory.ts';
 import type { PreparedStage } from './prepared-job.ts';
 

@@ -1,10 +1,10 @@
 // Counts the floats that a model's layers produce for one sample, for the estimates of memory and time. Pure.
 
-import { attentionScores, scoresMax } from '@thaw/common/layers/attention.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { outputLayer } from '@thaw/common/model/model-output.ts';
-import { floatsOf } from '@thaw/common/model/stages/partition.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { attentionScores, scoresMax } from '@thaw/graph/layers/attention.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { outputLayer } from '@thaw/graph/model-output.ts';
+import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
 /** Paths of the layers whose outputs have one value per token of the vocabulary, in a language model. */

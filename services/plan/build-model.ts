@@ -2,21 +2,21 @@
 // adapters.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Modality } from '@thaw/common/modalities/modality.ts';
-import { initialAdapterWeights } from '@thaw/common/model/adapters/adapters.ts';
-import { withDropout } from '@thaw/common/model/dropout.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { outputShapeOf } from '@thaw/common/model/grid.ts';
-import { initialHeadWeights, replaceHead } from '@thaw/common/model/head.ts';
-import { withoutStandardization } from '@thaw/common/model/standardization.ts';
-import { modalityOf, objectiveOf, withTargets } from '@thaw/common/tasks.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { initialAdapterWeights } from '@thaw/graph/adapters/adapters.ts';
+import { withDropout } from '@thaw/graph/dropout.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { outputShapeOf } from '@thaw/graph/grid.ts';
+import { initialHeadWeights, replaceHead } from '@thaw/graph/head.ts';
+import { withoutStandardization } from '@thaw/graph/standardization.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { type AdaptedModel, adaptedModel, withAdapterWeights } from '@thaw/models/adapted-model.ts';
 import { requireFormats } from '@thaw/models/require-formats.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { startingWeights, withPretrainedHead } from '@thaw/models/sources/pretrained-head.ts';
+import type { Modality } from '@thaw/tasks/modalities/modality.ts';
+import { modalityOf, objectiveOf, withTargets } from '@thaw/tasks/tasks.ts';
 import { locateAdaptersField, locateHeadField, withJobLocation } from './error-locations.ts';
 import type { Pretrained } from './open-pretrained.ts';
 

@@ -1,10 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  noStatistics,
-  type StageStatistics,
-  type StatisticsLayout,
-} from '@thaw/common/model/stages/batch-statistics.ts';
+import { noStatistics, type StageStatistics, type StatisticsLayout } from '@thaw/graph/stages/batch-statistics.ts';
 import { checkStatistics, type MeasuredStage } from './check-statistics.ts';
 
 const some: StatisticsLayout = { entries: [], length: 20 };

@@ -3,13 +3,13 @@
 
 import { shardSize } from '@thaw/common/data/shards.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { stepMetrics } from '@thaw/common/evaluation/step-metrics.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import type { StageStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
-import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { fitsAnnouncement } from '@thaw/common/wire/frames/announcement.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import type { StageStatistics } from '@thaw/graph/stages/batch-statistics.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { stepsPerEpoch } from '@thaw/schedule/steps.ts';
+import { stepMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 
 export interface MeasuredStage {
   readonly stage: Pick<ResolvedStage, 'name' | 'batchNorm' | 'microBatch' | 'localSteps'>;

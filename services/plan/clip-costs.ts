@@ -1,9 +1,9 @@
 // Estimates the forward pass time per clip, for the job's settings and for more frames or pixels. Pure.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { totalFrames } from '@thaw/common/modalities/clips/sampling.ts';
-import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { forwardMacs } from '@thaw/models/mac-count.ts';
+import { totalFrames } from '@thaw/tasks/modalities/clips/sampling.ts';
+import type { ClipSettings } from '@thaw/tasks/modalities/clips/settings.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { hasTypicalSpeed, typicalMacsPerSecond } from './time-estimates.ts';
 

@@ -3,18 +3,18 @@
 import { timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { fileLocation, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
-import { hasFourthDefaults } from '@thaw/common/job/defaults-version.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { coverageWarning, defaultSampling, needsDurations } from '@thaw/common/modalities/clips/default-sampling.ts';
-import { type ClipSettings, clipSizeOf, type StatedSampling } from '@thaw/common/modalities/clips/settings.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 import { withHeaderCopy } from '@thaw/datasets/remote/local-copy.ts';
 import { withFaultsAsBadSamples } from '@thaw/datasets/remote/object-faults.ts';
 import { remoteSample } from '@thaw/datasets/remote/remote-files.ts';
+import { hasFourthDefaults } from '@thaw/job/defaults-version.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import { coverageWarning, defaultSampling, needsDurations } from '@thaw/tasks/modalities/clips/default-sampling.ts';
+import { type ClipSettings, clipSizeOf, type StatedSampling } from '@thaw/tasks/modalities/clips/settings.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { pMapIterable } from 'p-map';
 
 export interface SamplingOptions {
@@ -52,7 +52,7 @@ const concurrentVideosMax = 4;
 
 /** Returns the upper quartile of the durations of evenly spaced training samples, or undefined if none has one. */
 export async function typicalSeconds({ manifest, root, remote }: IndexedDataset): Promise<number | undefined> {
-  const { clipDecoding } = await import('@thaw/common/modalities/clips/clip-decoding.ts');
+  const { clipDecoding } = await import('@thaw/tasks/modalities/clips/clip-decoding.ts');
   const { train } = manifest.sets;
   const objects = remote && withFaultsAsBadSamples(remote, manifest);
   const ifBad = (thrown: unknown) => (thrown instanceof BadSample ? undefined : Promise.reject(thrown));

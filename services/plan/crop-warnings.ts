@@ -1,9 +1,9 @@
 // Warns about a center crop that hides much of the typical training image or video frame from the model.
 
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { ImageGeometry } from '@thaw/common/modalities/images/decoding/decode-image.ts';
-import type { Modality, UnreadSample } from '@thaw/common/modalities/modality.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { ImageGeometry } from '@thaw/tasks/modalities/images/decoding/decode-image.ts';
+import type { Modality, UnreadSample } from '@thaw/tasks/modalities/modality.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 
 /** Minimum share of the longer side that fits the input's shape. A square has 67 % of 3:2, and 56 % of 16:9. */
 const lengthShareMin = 0.6;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it } from 'node:test';
-import { partitionFor } from '@thaw/common/model/stages/partition.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { partitionFor } from '@thaw/graph/stages/partition.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyDetr } from '../../test/support/fixtures/tiny-detr.ts';

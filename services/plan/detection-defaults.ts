@@ -1,11 +1,11 @@
 // The default head, loss and schedule of object detection, for a pretrained detector and for the built-in head.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { hasFirstDefaults } from '@thaw/common/job/defaults-version.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { normalizedConvolutions } from '@thaw/common/objectives/convolutional-head.ts';
+import { hasFirstDefaults } from '@thaw/job/defaults-version.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
+import { normalizedConvolutions } from '@thaw/tasks/objectives/convolutional-head.ts';
 import {
   cosineSchedule,
   headLayers,

@@ -1,8 +1,8 @@
 // The time estimates of a running job on GPUs or on an engine of unknown speed. They count matrix multiplications, so the
 // measured speed of the frozen layers can calibrate them. Pure.
 
-import type { EstimatedTimes } from '@thaw/common/job/job-plan.ts';
-import { hostCosts, referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
+import type { EstimatedTimes } from '@thaw/job/job-plan.ts';
+import { hostCosts, referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import { passTimes, sampleWork } from './gpu-pass-time.ts';
 import { defaultHardware } from './gpu-step-time.ts';
 import type { PreparedJob } from './prepared-job.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
 import {
   locateAdaptersField,
   locateDataField,

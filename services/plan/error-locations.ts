@@ -1,9 +1,9 @@
 // Adds the job file's name, line and column to errors that are found only after the model and data are loaded.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
-import { type HeadLayer, headNames } from '@thaw/common/model/head.ts';
 import type { FieldPath } from '@thaw/common/schema/problem.ts';
+import { type HeadLayer, headNames } from '@thaw/graph/head.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
 
 /** Finds the path of the job's field that an error is about; null if it is not known. */
 export type FieldLocator = (error: ThawError, parsed: ParsedJob) => FieldPath | null;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
-import { floatsOf } from '@thaw/common/model/stages/partition.ts';
+import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { gpuBatches, gpuReserveBytes } from './gpu-batches.ts';

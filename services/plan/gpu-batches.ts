@@ -1,8 +1,8 @@
 // Advises data.shards and train.microBatch for a GPU job, at the same batch size. Each local shard costs a full set of
 // kernel launches and holds a gradient until the step ends, so the fewest shards whose micro-batch fits are best. Pure.
 
-import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
-import { localStepsOf, localStepsShardsMax } from '@thaw/common/schedule/rounds.ts';
+import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import { localStepsOf, localStepsShardsMax } from '@thaw/schedule/rounds.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
 import { oversizedTensor } from './gpu-tensors.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';

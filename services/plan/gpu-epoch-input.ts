@@ -1,7 +1,7 @@
 // Estimates what it takes to feed a stage's epochs. A row is on the trainer's disk, comes from the shared store, or is a
 // cache miss that is downloaded, decoded and computed again. Only that computation does not overlap with training. Pure.
 
-import { podCacheBytesMax } from '@thaw/common/schedule/cost-constants.ts';
+import { podCacheBytesMax } from '@thaw/schedule/cost-constants.ts';
 import { decodingCores, featureStoreOf, type StageFeatures, storeBytesOf, transferSeconds } from './gpu-pass-time.ts';
 import { type GpuLayout, type Hardware, largestShare } from './gpu-step-time.ts';
 import type { PreparedJob } from './prepared-job.ts';

@@ -1,13 +1,13 @@
 // Estimates the CPU cores and memory that a trainer needs to keep its GPU busy in the first stage, which decodes every
 // sample. Decoding costs were measured on an AMD EPYC. Pure.
 
-import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
-import { type ClipSampling, totalFrames } from '@thaw/common/modalities/clips/sampling.ts';
-import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
-import { downloadedBytesMax, loaderCoresMax, loaderLayout } from '@thaw/common/modalities/loader-layout.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { podCoresMax, referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { distinctViews } from '@thaw/job/duplicate-views.ts';
+import { podCoresMax, referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import { type ClipSampling, totalFrames } from '@thaw/tasks/modalities/clips/sampling.ts';
+import type { ClipSettings } from '@thaw/tasks/modalities/clips/settings.ts';
+import { downloadedBytesMax, loaderCoresMax, loaderLayout } from '@thaw/tasks/modalities/loader-layout.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost, inputValues, readsFeatures } from './gpu-times.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 

@@ -1,10 +1,10 @@
 // Estimates the host memory of a trainer with a GPU, without its data loader. Activations and gradients are on the GPU.
 // The constants were measured under the null driver (test/gpu/memory.gpu.ts, `npm run bench -- gpu`). Pure.
 
-import { readAheadBytes } from '@thaw/common/modalities/loader-layout.ts';
-import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
 import { isStoredAsHalf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import { readAheadBytes } from '@thaw/tasks/modalities/loader-layout.ts';
 import { gpuBytesNeeded } from './gpu-batches.ts';
 import { stateVectors } from './gpu-memory.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';

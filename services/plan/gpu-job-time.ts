@@ -2,13 +2,13 @@
 // its fastest number of them, and the export. Pure.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
-import { jobCosts } from '@thaw/common/schedule/cost-constants.ts';
-import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
-import { type StepTime, trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
-import { expectedSteps } from '@thaw/common/schedule/steps.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { parametersOf } from '@thaw/graph/weights/parameters.ts';
+import { jobCosts } from '@thaw/schedule/cost-constants.ts';
+import { localStepsOf } from '@thaw/schedule/rounds.ts';
+import { type StepTime, trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
+import { expectedSteps } from '@thaw/schedule/steps.ts';
 import { type EpochInput, epochInput } from './gpu-epoch-input.ts';
 import { stateVectors } from './gpu-memory.ts';
 import {

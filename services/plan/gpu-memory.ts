@@ -3,17 +3,17 @@
 // test/gpu/memory.gpu.ts compares the estimate with the allocator. Video jobs get their activation checkpoints from this
 // estimate, so a change that moves those needs a new version of `spec.defaults`.
 
-import { attentionScores } from '@thaw/common/layers/attention.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { floatsOf } from '@thaw/common/model/stages/partition.ts';
-import { rankedCount } from '@thaw/common/model/stages/ranked.ts';
-import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
-import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
 import { isStoredAsHalf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { attentionScores } from '@thaw/graph/layers/attention.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { floatsOf } from '@thaw/graph/stages/partition.ts';
+import { rankedCount } from '@thaw/graph/stages/ranked.ts';
+import { parametersOf } from '@thaw/graph/weights/parameters.ts';
+import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
+import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { largestLive, withLossPositions } from './activation-sizes.ts';
 import { chunkShares } from './gpu-tensors.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';

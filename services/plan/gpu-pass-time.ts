@@ -3,13 +3,13 @@
 
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
-import { totalTestViews } from '@thaw/common/job/total-test-views.ts';
-import { loaderCoresMax } from '@thaw/common/modalities/loader-layout.ts';
-import { isCachedEarlier, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
-import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
-import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
-import { jobCosts } from '@thaw/common/schedule/cost-constants.ts';
-import { linkSeconds, nodesFor } from '@thaw/common/schedule/scale-estimate.ts';
+import { isCachedEarlier, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
+import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
+import { totalTestViews } from '@thaw/job/total-test-views.ts';
+import { jobCosts } from '@thaw/schedule/cost-constants.ts';
+import { linkSeconds, nodesFor } from '@thaw/schedule/scale-estimate.ts';
+import { loaderCoresMax } from '@thaw/tasks/modalities/loader-layout.ts';
 import { workspaceStoreBytes } from './feature-space.ts';
 import { decodeSecondsOf } from './gpu-feeding.ts';
 import { type GpuLayout, type Hardware, topologyOf } from './gpu-step-time.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { sumOf } from '@thaw/common/data/sum.ts';
-import { defaultTopology } from '@thaw/common/schedule/scale-estimate.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
+import { defaultTopology } from '@thaw/schedule/scale-estimate.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { gpuBatches, gpuReserveBytes } from './gpu-batches.ts';

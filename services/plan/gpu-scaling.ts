@@ -1,16 +1,16 @@
 // Estimates a GPU job's time by number of GPUs, in one machine and across nodes: as configured, and with the shards,
 // micro-batch size and local steps that suit each number. Pure.
 
-import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
+import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import {
   adviseLocalSteps,
   commonLocalSteps,
   type LocalStepsLimit,
   savedShareMin,
-} from '@thaw/common/schedule/local-steps-advice.ts';
-import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
-import { exchangeSeconds, trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
+} from '@thaw/schedule/local-steps-advice.ts';
+import { localStepsOf } from '@thaw/schedule/rounds.ts';
+import { exchangeSeconds, trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { fitsGpu, keepsDefaultBatch, withAdvisedShards, withLocalSteps } from './gpu-batches.ts';
 import { fastest, type GpuGroup, type GpuJobTime, type GpuStageTime, gpuJobTime, stageTimes } from './gpu-job-time.ts';
 import { sampleWork } from './gpu-pass-time.ts';

@@ -1,6 +1,6 @@
 // Chooses the settings with which a new job finishes soonest on one machine's GPUs. Pure.
 
-import { trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
+import { trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
 import { fitsGpu, keepsDefaultBatch, withAdvisedShards, withShards } from './gpu-batches.ts';
 import { type GpuGroup, gpuJobTime } from './gpu-job-time.ts';
 import { sampleWork } from './gpu-pass-time.ts';

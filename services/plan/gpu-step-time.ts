@@ -1,7 +1,7 @@
 // Estimates the time of a stage's training step on a group of GPUs, including the exchange. Pure.
 
-import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
-import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
+import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
+import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import {
   defaultTopology,
   type MeasuredStage,
@@ -9,8 +9,8 @@ import {
   type StepTime,
   stepTime,
   type Topology,
-} from '@thaw/common/schedule/scale-estimate.ts';
-import { expectedSteps } from '@thaw/common/schedule/steps.ts';
+} from '@thaw/schedule/scale-estimate.ts';
+import { expectedSteps } from '@thaw/schedule/steps.ts';
 import type { TargetGpu } from './gpu-batches.ts';
 import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost } from './gpu-times.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';

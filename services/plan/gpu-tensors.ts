@@ -2,15 +2,15 @@
 // in inference. A job with a tensor above the GPU's limit is rejected. Pure.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { attentionScores, scoresMax } from '@thaw/common/layers/attention.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
 import { gpuElementsMax, gpuRowsPerChunk } from '@thaw/common/tensors/gpu-limits.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { attentionScores, scoresMax } from '@thaw/graph/layers/attention.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { floatsOf } from '@thaw/graph/stages/partition.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { logitLayers } from './activation-sizes.ts';
 import type { PreparedStage } from './prepared-job.ts';
 

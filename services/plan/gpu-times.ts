@@ -1,16 +1,16 @@
 // Estimates a trainer's compute times on the reference GPU, from the layers' FLOPs and memory traffic and from the
 // host's overhead. Pure.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { prefixComputes } from '@thaw/common/model/stages/feature-levels.ts';
-import { floatsOf } from '@thaw/common/model/stages/partition.ts';
-import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
-import { hostCosts, memoryPasses, referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
-import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
-import type { StepCost } from '@thaw/common/schedule/scale-estimate.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { prefixComputes } from '@thaw/graph/stages/feature-levels.ts';
+import { floatsOf } from '@thaw/graph/stages/partition.ts';
+import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
 import { forwardMacs, stepMacs } from '@thaw/models/mac-count.ts';
+import { hostCosts, memoryPasses, referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import { localStepsOf } from '@thaw/schedule/rounds.ts';
+import type { StepCost } from '@thaw/schedule/scale-estimate.ts';
 import { outputsOf, withLossPositions } from './activation-sizes.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
 import { tinyGraph } from '../../test/support/fixtures/tiny-graph.ts';
 import { jobWarnings } from './job-warnings.ts';
 import { mixesInput, mixWarnings } from './mixing.ts';

@@ -1,13 +1,13 @@
 // Warnings about job settings that are valid but probably unintended.
 
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { mirroredClassWarnings } from '@thaw/common/labels/mirrored-classes.ts';
-import { flipAxes } from '@thaw/common/modalities/images/augmentation/flips.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { modelOutput } from '@thaw/common/model/model-output.ts';
-import { selectionProblem } from '@thaw/common/model/stages/select.ts';
 import { flipWarnings } from '@thaw/datasets/formats/annotations/keypoints/flip-warnings.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { modelOutput } from '@thaw/graph/model-output.ts';
+import { selectionProblem } from '@thaw/graph/stages/select.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { flipAxes } from '@thaw/tasks/modalities/images/augmentation/flips.ts';
 import { mixWarnings } from './mixing.ts';
 
 interface WarningContext {

@@ -1,13 +1,13 @@
 // Warns about stages whose learning rate is likely to destroy pretrained features.
 
-import { hasFirstDefaults } from '@thaw/common/job/defaults-version.ts';
-import { fineTuningRate } from '@thaw/common/job/fit-preset.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { adapterLayers } from '@thaw/common/model/adapters/adapters.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { localLearningRateMax } from '@thaw/common/schedule/local-steps-advice.ts';
 import { shortText } from '@thaw/common/text/number-text.ts';
+import { adapterLayers } from '@thaw/graph/adapters/adapters.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { hasFirstDefaults } from '@thaw/job/defaults-version.ts';
+import { fineTuningRate } from '@thaw/job/fit-preset.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
+import { localLearningRateMax } from '@thaw/schedule/local-steps-advice.ts';
 import type { PreparedStage } from './prepared-job.ts';
 
 export function isTransformer({ layers }: Graph): boolean {

@@ -1,14 +1,14 @@
 // The adapters of the preset `lp-lora`, as far as the job file does not set them (ADR 40).
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { hasLoraPreset } from '@thaw/common/job/lora-preset.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { adaptersFor } from '@thaw/common/model/adapters/adapted-layers.ts';
-import { adapterKernels, withAdapters } from '@thaw/common/model/adapters/adapters.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
-import { partitionFor } from '@thaw/common/model/stages/partition.ts';
-import { layersMatching } from '@thaw/common/model/stages/select.ts';
+import { adaptersFor } from '@thaw/graph/adapters/adapted-layers.ts';
+import { adapterKernels, withAdapters } from '@thaw/graph/adapters/adapters.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { blocksOf } from '@thaw/graph/stages/blocks.ts';
+import { partitionFor } from '@thaw/graph/stages/partition.ts';
+import { layersMatching } from '@thaw/graph/stages/select.ts';
+import { hasLoraPreset } from '@thaw/job/lora-preset.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 
 const defaultRank = 16;
 const projections = ['query', 'key', 'value', 'output'].map((name) => `backbone/block_*_${name}`);

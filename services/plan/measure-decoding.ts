@@ -4,9 +4,9 @@
 import { timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { fileLocation, readSampleFile, sampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
-import type { Sample } from '@thaw/common/modalities/modality.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
 import { withFaultsAsBadSamples } from '@thaw/datasets/remote/object-faults.ts';
+import type { Sample } from '@thaw/tasks/modalities/modality.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
 const samplesMax = 6;

@@ -2,9 +2,9 @@
 // feature cache.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { boundaryGrids } from '@thaw/common/model/grid.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { boundaryGrids } from '@thaw/graph/grid.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { PreparedStage } from './prepared-job.ts';
 
 /** Throws JobInvalid if CutMix applies at a cache boundary that has no height and width, or is not yet known. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { layerChain } from '@thaw/graph/testing/layer-chain.ts';
 import { tinyGraph } from '../../test/support/fixtures/tiny-graph.ts';
 import { modelSummary } from './model-summary.ts';
 

@@ -2,17 +2,17 @@
 // preprocessing. Pure.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Modality, ModelFacts } from '@thaw/common/modalities/modality.ts';
-import { sequenceLengthMax } from '@thaw/common/modalities/texts/text-settings.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { replaceHead } from '@thaw/common/model/head.ts';
-import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
-import { blocksOf, cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
-import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
-import { modalities } from '@thaw/common/tasks.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import { replaceHead } from '@thaw/graph/head.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { contextLengthOf } from '@thaw/graph/sequence-length.ts';
+import { blocksOf, cutPointsOf } from '@thaw/graph/stages/blocks.ts';
+import { parametersOf } from '@thaw/graph/weights/parameters.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
+import type { Modality, ModelFacts } from '@thaw/tasks/modalities/modality.ts';
+import { sequenceLengthMax } from '@thaw/tasks/modalities/texts/text-settings.ts';
+import { modalities } from '@thaw/tasks/tasks.ts';
 
 export interface ModelSummary {
   readonly source: string;

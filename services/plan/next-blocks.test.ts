@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { partitionFor } from '@thaw/common/model/stages/partition.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { partitionFor } from '@thaw/graph/stages/partition.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
 import { tinyGraph } from '../../test/support/fixtures/tiny-graph.ts';
 import { nextBlocks } from './next-blocks.ts';

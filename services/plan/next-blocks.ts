@@ -1,9 +1,9 @@
 // Predicts the likely follow-up job, which unfreezes one more block. Its cache boundary is earlier, so it would reread
 // all samples unless this job caches those features too. Pure.
 
-import { prefixComputes } from '@thaw/common/model/stages/feature-levels.ts';
-import { selectionProblem } from '@thaw/common/model/stages/select.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { prefixComputes } from '@thaw/graph/stages/feature-levels.ts';
+import { selectionProblem } from '@thaw/graph/stages/select.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
 type Planned = Pick<PreparedJob, 'job' | 'graph'> & {

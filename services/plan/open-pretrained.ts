@@ -1,23 +1,23 @@
 // Loads a job's pretrained model and adapts its input to the job's samples.
 
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
-import { sampleSettingsOf } from '@thaw/common/job/cross-checks.ts';
-import { allowsLinearProbe } from '@thaw/common/job/linear-probe.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import type { ResolvedSamples } from '@thaw/common/modalities/modality.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { replaceHead } from '@thaw/common/model/head.ts';
-import { withBlocksUpTo } from '@thaw/common/model/head-search/candidates.ts';
-import { timeLine, withTimeLine } from '@thaw/common/model/windows.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import { replaceHead } from '@thaw/graph/head.ts';
+import { withBlocksUpTo } from '@thaw/graph/head-search/candidates.ts';
+import { timeLine, withTimeLine } from '@thaw/graph/windows.ts';
+import { sampleSettingsOf } from '@thaw/job/cross-checks.ts';
+import { allowsLinearProbe } from '@thaw/job/linear-probe.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { inflateForClips, inSegments } from '@thaw/models/sources/inflate-for-clips.ts';
 import type { ModelSource, OpenOptions } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { withGrid } from '@thaw/models/sources/with-grid.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import type { ResolvedSamples } from '@thaw/tasks/modalities/modality.ts';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { type SamplingOptions, withSampling } from './clip-sampling.ts';
 import { keepsDetector } from './detection-defaults.ts';
 import { locateModelField, withJobLocation } from './error-locations.ts';

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { smallVideo } from '../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
-import { outputShapeOf } from '@thaw/common/model/grid.ts';
+import { outputShapeOf } from '@thaw/graph/grid.ts';
 import { writeVideo } from '../../test/support/fixtures/small-video.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../../test/support/fixtures/tiny-job.ts';

@@ -3,19 +3,19 @@
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
-import type { JobPlan, StagePlan } from '@thaw/common/job/job-plan.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { WeightSpec } from '@thaw/common/layers/layer.ts';
-import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
-import type { HeldOutQuestion } from '@thaw/common/modalities/texts/held-out-questions.ts';
-import type { Graph, Partition } from '@thaw/common/model/graph.ts';
-import type { StageStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
-import type { PretrainedFiles } from '@thaw/common/results/report.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { UnavailableSample } from '@thaw/datasets/remote/changed-object.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
+import type { Graph, Partition } from '@thaw/graph/graph.ts';
+import type { WeightSpec } from '@thaw/graph/layers/layer.ts';
+import type { StageStatistics } from '@thaw/graph/stages/batch-statistics.ts';
+import type { JobPlan, StagePlan } from '@thaw/job/job-plan.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { OriginModule } from '@thaw/models/peft/peft-modules.ts';
+import type { PretrainedFiles } from '@thaw/results/report.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
+import type { HeldOutQuestion } from '@thaw/tasks/modalities/texts/held-out-questions.ts';
 
 export interface PreparedJob {
   readonly job: ResolvedJob;

@@ -5,12 +5,7 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { contentDigits, type SampleColumns } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { RetentionPlan } from '@thaw/common/job/job-plan.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { previousTaskClasses, previousTaskGraph } from '@thaw/common/model/previous-task.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
@@ -20,7 +15,12 @@ import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 import { listSamplesAt } from '@thaw/datasets/list-samples.ts';
 import { type IndexOptions, locate } from '@thaw/datasets/locate-source.ts';
 import { type ListedSample, timeRangesOf } from '@thaw/datasets/sample-list.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { previousTaskClasses, previousTaskGraph } from '@thaw/graph/previous-task.ts';
+import type { RetentionPlan } from '@thaw/job/job-plan.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 
 export interface PreviousTask {
   readonly graph: Graph;

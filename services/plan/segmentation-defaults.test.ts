@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it } from 'node:test';
-import { outputShapeOf } from '@thaw/common/model/grid.ts';
-import { partitionFor } from '@thaw/common/model/stages/partition.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { outputShapeOf } from '@thaw/graph/grid.ts';
+import { partitionFor } from '@thaw/graph/stages/partition.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { writeShapes } from '../../test/support/fixtures/tiny-shapes.ts';
 import { prepareJob } from './prepare-job.ts';

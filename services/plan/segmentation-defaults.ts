@@ -1,8 +1,8 @@
 // The default head, loss and schedule of semantic segmentation: a feature pyramid on the frozen backbone (ADR 32).
 
-import { hasFourthDefaults, hasThirdDefaults } from '@thaw/common/job/defaults-version.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
-import { pyramidDecoder } from '@thaw/common/objectives/convolutional-head.ts';
+import { hasFourthDefaults, hasThirdDefaults } from '@thaw/job/defaults-version.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
+import { pyramidDecoder } from '@thaw/tasks/objectives/convolutional-head.ts';
 import { cosineSchedule, newHeadPresets } from './cosine-presets.ts';
 
 /**

@@ -2,15 +2,15 @@
 // boundary in float16, or the decoded frames (ADR 41). The choice affects the weights, so it depends only on the job. Pure.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
-import { prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
-import { floatsOf } from '@thaw/common/model/stages/partition.ts';
-import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
-import type { ResolvedStage, StageBoundary } from '@thaw/common/schedule/resolved-stage.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
+import { prefixComputes, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
+import { floatsOf } from '@thaw/graph/stages/partition.ts';
+import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { forwardMacs } from '@thaw/models/mac-count.ts';
+import type { ResolvedStage, StageBoundary } from '@thaw/schedule/resolved-stage.ts';
 
 /** A prefix with at most this share of the model's operations is not worth caching. */
 const cheapShareMax = 0.2;

@@ -1,9 +1,9 @@
 // Determines how much a stage's all-reduces send, and how often. Pure.
 
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
-import { exchangesPerStep, networkBytes, type StageSize, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { localStepsOf } from '@thaw/schedule/rounds.ts';
+import { exchangesPerStep, networkBytes, type StageSize, type Topology } from '@thaw/schedule/scale-estimate.ts';
 import type { PreparedStage } from './prepared-job.ts';
 
 export type ExchangeSize = Omit<StageSize, 'passes'>;

@@ -1,16 +1,16 @@
 // Estimates how long each part of a job takes on one typical trainer. The remaining time is these estimates scaled by
 // the observed speed, because later stages may be much slower than the current one. Pure.
 
-import type { EstimatedTimes, JobPlan } from '@thaw/common/job/job-plan.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { totalTestViews } from '@thaw/common/job/total-test-views.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { isCachedEarlier, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
-import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
-import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
-import { jobCosts } from '@thaw/common/schedule/cost-constants.ts';
-import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { isCachedEarlier, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
+import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { parametersOf } from '@thaw/graph/weights/parameters.ts';
+import type { EstimatedTimes, JobPlan } from '@thaw/job/job-plan.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { forwardMacs, stepMacs, typicalMacsPerThreadSecond } from '@thaw/models/mac-count.ts';
+import { jobCosts } from '@thaw/schedule/cost-constants.ts';
+import type { MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { cachedSamples, viewsUsed } from './trainer-needs.ts';

@@ -3,7 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
-import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { layerChain } from '@thaw/graph/testing/layer-chain.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { prepareJob } from './prepare-job.ts';

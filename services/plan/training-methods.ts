@@ -2,16 +2,16 @@
 // from MACs at a typical CPU's speed, or at the speed from `thaw plan --measure`. Pure.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { epochsOf } from '@thaw/common/job/job-plan.ts';
-import { adaptersFor, defaultAdaptedLayers } from '@thaw/common/model/adapters/adapted-layers.ts';
-import { withAdapters, withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
-import type { Graph, Partition } from '@thaw/common/model/graph.ts';
-import { partitionFor } from '@thaw/common/model/stages/partition.ts';
-import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
-import { allAdapters, selectTrainable } from '@thaw/common/model/stages/select.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
-import { defaultTopology, stepTime, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { adaptersFor, defaultAdaptedLayers } from '@thaw/graph/adapters/adapted-layers.ts';
+import { withAdapters, withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
+import type { Graph, Partition } from '@thaw/graph/graph.ts';
+import { partitionFor } from '@thaw/graph/stages/partition.ts';
+import { rankableBlocks } from '@thaw/graph/stages/ranked.ts';
+import { allAdapters, selectTrainable } from '@thaw/graph/stages/select.ts';
+import { epochsOf } from '@thaw/job/job-plan.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { defaultTopology, stepTime, type Topology } from '@thaw/schedule/scale-estimate.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { exchangeSize, networkBytesPerStep } from './stage-exchange.ts';
 import { estimateForwardSeconds, estimateShardSeconds, hasTypicalSpeed } from './time-estimates.ts';

@@ -1,9 +1,9 @@
 // Estimates the LoRA stage of the preset `lp-lora`, for all epochs and the whole backbone. The stage takes longer if
 // trainers have fewer cores for decoding than the estimate assumes. Pure.
 
-import { epochsOf } from '@thaw/common/job/job-plan.ts';
-import { referenceGpu } from '@thaw/common/schedule/cost-constants.ts';
 import { plural, roughTimeText } from '@thaw/common/text/number-text.ts';
+import { epochsOf } from '@thaw/job/job-plan.ts';
+import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import { engineTimes } from './engine-times.ts';
 import { stageTimes } from './gpu-job-time.ts';
 import { sampleWork } from './gpu-pass-time.ts';

@@ -2,21 +2,21 @@
 // the LoRA stage (ADRs 39 and 40). They follow from the job file, the model and the number of training clips. The runs of
 // a recurring job are compared with each other, so its defaults do not depend on the dataset.
 
-import { hasFifthDefaults } from '@thaw/common/job/defaults-version.ts';
-import type { JobFacts } from '@thaw/common/job/job-facts.ts';
-import { allowsLinearProbe } from '@thaw/common/job/linear-probe.ts';
-import { hasLoraPreset } from '@thaw/common/job/lora-preset.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { presetOf } from '@thaw/common/job/schema/train.ts';
-import type { ClipAugmentation } from '@thaw/common/modalities/clips/augment-clip.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import type { ClipInput } from '@thaw/common/modalities/clips/input-fields.ts';
-import type { ResolvedSamples } from '@thaw/common/modalities/modality.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { type HeadSearch, shallowerCuts } from '@thaw/common/model/head-search/candidates.ts';
-import { poolingsFor } from '@thaw/common/model/head-search/clip-pooling.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { type HeadSearch, shallowerCuts } from '@thaw/graph/head-search/candidates.ts';
+import { poolingsFor } from '@thaw/graph/head-search/clip-pooling.ts';
+import { hasFifthDefaults } from '@thaw/job/defaults-version.ts';
+import type { JobFacts } from '@thaw/job/job-facts.ts';
+import { allowsLinearProbe } from '@thaw/job/linear-probe.ts';
+import { hasLoraPreset } from '@thaw/job/lora-preset.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
+import { presetOf } from '@thaw/job/schema/train.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
+import type { ClipAugmentation } from '@thaw/tasks/modalities/clips/augment-clip.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import type { ClipInput } from '@thaw/tasks/modalities/clips/input-fields.ts';
+import type { ResolvedSamples } from '@thaw/tasks/modalities/modality.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { canTrainLora } from './lora-defaults.ts';
 
 /** The number of training clips from which each default applies. */

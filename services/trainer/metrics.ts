@@ -2,7 +2,7 @@
 
 import { callbackCounters, callbackGauges, labeledCallbackCounter } from '@thaw/common/metrics/callback-metrics.ts';
 import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
-import { resources } from '@thaw/common/results/outlook.ts';
+import { resources } from '@thaw/results/outlook.ts';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Observation } from './comms/messages.ts';
 import { type BoardField, type ProgressBoard, phases } from './comms/progress-board.ts';

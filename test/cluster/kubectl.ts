@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { V1Pod } from '@kubernetes/client-node';
-import { type ConditionType, conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { type ConditionType, conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 
 export const state = process.env.THAW_K8S_STATE || '/tmp/thaw-k8s';
 /** The environment for programs that connect to the test cluster. */

@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import type { RepeatStatus } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { RepeatStatus } from '@thaw/cluster/fine-tune-job.ts';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { clusterEnvironment, kubectl, readJob, until } from './kubectl.ts';
 

@@ -1,6 +1,6 @@
 // Invariants that every status of a job must satisfy, whatever happens to its pods.
 
-import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 
 /** Returns a message for each violation. `history` contains the versions of one or more jobs, in order. */
 export function brokenRules(history: readonly FineTuneJob[]): string[] {

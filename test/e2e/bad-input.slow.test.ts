@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { access, chmod, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
+import type { Report } from '@thaw/results/report.ts';
 import { reportIn, trainedBy } from '../support/determinism.ts';
 import { writeClipModel } from '../support/fixtures/clip-models.ts';
 import { smallVideo } from '../support/fixtures/small-video.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
+import type { Report } from '@thaw/results/report.ts';
 import { trainedBy } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';

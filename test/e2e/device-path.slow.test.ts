@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { describe, it } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { taskWorkload, writeWorkload } from '../gpu/workloads.ts';
 import { seededRandom } from '../sim/random.ts';
 import { trainedBy } from '../support/determinism.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { describe, it } from 'node:test';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { trainedBy } from '../support/determinism.ts';
 import { adapterStages, unfreezingStages, writeFamilyJob } from '../support/fixtures/synthetic-family.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { pathWithBroker } from '../support/broker-on-path.ts';
 import { aRunUnderWay, assertNothingLeft, markOf, writeEndlessJob } from '../support/endless-run.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';

@@ -1,12 +1,12 @@
 // Fields outside the stage keys do not affect a stage's weights. A run that changes all of them is compared with a run
 // that changes none, and a run that shares the first one's stage cache trains nothing.
-// services/common/job/every-field.test.ts checks the list of these fields against the schema.
+// services/job/every-field.test.ts checks the list of these fields against the schema.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
+import type { Report } from '@thaw/results/report.ts';
 import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeImages } from '../support/fixtures/tiny-images.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
+import type { Report } from '@thaw/results/report.ts';
 import { syntheticFamilies, writeSyntheticModel } from '../support/fixtures/synthetic-family.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';

@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import type { Report } from '@thaw/common/results/report.ts';
+import type { Report } from '@thaw/results/report.ts';
 import { trainedBy } from '../support/determinism.ts';
 import { smallVideo } from '../support/fixtures/small-video.ts';
 import { spotColors, writeSpots } from '../support/fixtures/spots.ts';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { cp, readdir, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
+import type { Report } from '@thaw/results/report.ts';
 import { chromiumFile, withPage } from '../support/chromium.ts';
 import { writeClipModel } from '../support/fixtures/clip-models.ts';
 import { writeVideo } from '../support/fixtures/small-video.ts';

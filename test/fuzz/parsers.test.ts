@@ -9,7 +9,6 @@ import { createContext, Script } from 'node:vm';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
 import { encodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { ClassIndices } from '@thaw/datasets/formats/annotations/classes/class-indices.ts';
 import { objectOf } from '@thaw/datasets/formats/annotations/coco/coco-object.ts';
 import { convertAnnotations } from '@thaw/datasets/formats/annotations/convert-annotations.ts';
@@ -26,6 +25,7 @@ import { operations, requireOperations } from '@thaw/models/onnx/reading/operati
 import type { NodeRow } from '@thaw/models/onnx/reading/testing/an-onnx-file.ts';
 import { anOnnxFile } from '@thaw/models/onnx/reading/testing/an-onnx-file.ts';
 import { translate } from '@thaw/models/onnx/reading/translate.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import { tarEntry, tarFile } from '../support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { Mutator } from './mutations.ts';

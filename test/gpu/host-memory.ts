@@ -3,10 +3,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { trainerNeeds } from '@thaw/plan/trainer-needs.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { eventsOf } from '../support/thaw-process.ts';
 
 const pollMilliseconds = 200;

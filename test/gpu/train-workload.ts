@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type Ended, eventsOf, runThaw } from '../support/thaw-process.ts';
 import { type NullGpu, nullGpu, type Observed } from './null-gpu.ts';

@@ -5,7 +5,7 @@ import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
-import { operations } from '@thaw/common/results/outlook.ts';
+import { operations } from '@thaw/results/outlook.ts';
 import { temporaryFolder, writeFiles } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutPrometheus } from '../support/prometheus.ts';
 import { allPanels, filled, firstScreen, readDashboard } from './dashboard-data.ts';

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { philox } from '@thaw/common/random/stream.ts';
 import { encodeHeader, type FrameHeader, identity64, stateTransferStage } from '@thaw/common/wire/frames/frame.ts';
 import { generationSubjects } from '@thaw/common/wire/frames/subjects.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { tensorSetOf } from '@thaw/trainer/collective/announce.ts';
 import type { Collective, Generation, StepResult } from '@thaw/trainer/collective/collective.ts';
 import { connectNats } from '@thaw/trainer/nats/nats-client.ts';

@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict';
 import { after, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { serveLivePage } from '@thaw/coordinator/live/serve-live-page.ts';
 import { showRun } from '@thaw/coordinator/live/testing/shown-run.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { MessageChannel } from 'node:worker_threads';
 import { writeCertificates } from '@thaw/cli/certificates/write-certificates.ts';
 import { readCertificates } from '@thaw/common/certificates/read-certificates.ts';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { collectiveClient } from '@thaw/trainer/collective/client.ts';
 import { startCollectiveServer } from '@thaw/trainer/collective/server.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';

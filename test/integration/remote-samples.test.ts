@@ -7,7 +7,6 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
 import { instantRetries } from '@thaw/common/testing/instant-retries.ts';
 import { connectSamples } from '@thaw/common/wire/client/connect.ts';
 import { startServer } from '@thaw/common/wire/server/start-server.ts';
@@ -16,6 +15,7 @@ import { createSampleService } from '@thaw/coordinator/adapters/sample-service.t
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { indexDataset } from '@thaw/datasets/index-dataset.ts';
 import { thawProto } from '@thaw/proto/load.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { bucketClient } from '@thaw/trainer/comms/bucket-client.ts';
 import { sampleFetcher } from '@thaw/trainer/comms/sample-fetcher.ts';
 import { tarFile } from '../support/fixtures/tar-file.ts';

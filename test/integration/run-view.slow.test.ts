@@ -10,8 +10,8 @@ import { historyLines } from '@thaw/cli/view/history.ts';
 import { simulateRun } from '@thaw/cli/view/testing/simulated-run.ts';
 import { TerminalScreen } from '@thaw/cli/view/testing/terminal-screen.ts';
 import { initialViewState } from '@thaw/cli/view/view-state.ts';
-import { plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
-import { paint } from '@thaw/common/terminal/styled-line.ts';
+import { plainText, wrapText } from '@thaw/terminal/display-width.ts';
+import { paint } from '@thaw/terminal/styled-line.ts';
 
 const hasScript = spawnSync('script', ['--version']).status === 0;
 const skip = hasScript || process.env.CI ? false : 'script is missing: install bsdutils';

@@ -3,15 +3,15 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import { builtinNames, smallestImage } from '@thaw/common/model/builtin-models.ts';
-import { type HeadLayer, replaceHead } from '@thaw/common/model/head.ts';
-import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import { builtinNames, smallestImage } from '@thaw/graph/builtin-models.ts';
+import { type HeadLayer, replaceHead } from '@thaw/graph/head.ts';
+import { initialWeights } from '@thaw/graph/weights/initial-weights.ts';
 import { architectureOf } from '@thaw/models/builtin/architectures.ts';
 import { classifierCut } from '@thaw/models/sources/classifier-cut.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 

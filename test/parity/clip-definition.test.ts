@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import type { Layer } from '@thaw/common/layers/layer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { clipCases, frozenClipCases } from '../support/clip-cases.ts';
 import { registerClipKernels } from '../support/clip-kernels.ts';
 import type { LayerCase } from '../support/layer-cases.ts';

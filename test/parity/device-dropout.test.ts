@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Layer } from '@thaw/common/layers/layer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { deviceDropout } from '@thaw/trainer/engine/device/device-dropout.ts';
 import { compileGraphs } from '@thaw/trainer/engine/tensorflow/compile-graph.ts';
 import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import { layerKinds } from '@thaw/common/layers/layers.ts';
+import { layerKinds } from '@thaw/graph/layers/layers.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { runEagerly } from '@thaw/trainer/engine/tensor-function.ts';
 import { compileGraphs } from '@thaw/trainer/engine/tensorflow/compile-graph.ts';

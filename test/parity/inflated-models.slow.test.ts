@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inflate } from '@thaw/common/model/inflate.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inflate } from '@thaw/graph/inflate.ts';
 import { type Architecture, architectures } from '@thaw/models/builtin/architectures.ts';
 import { runEagerly } from '@thaw/trainer/engine/tensor-function.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';

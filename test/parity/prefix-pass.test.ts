@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import type { Partition } from '@thaw/common/model/graph.ts';
-import { stageCuts, upcomingBoundaries } from '@thaw/common/model/stages/feature-levels.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import type { Partition } from '@thaw/graph/graph.ts';
+import { stageCuts, upcomingBoundaries } from '@thaw/graph/stages/feature-levels.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
 import { imageSettingsOf } from '../support/fixtures/image-settings.ts';

@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { Engine, EngineModel, StageProgram } from '@thaw/trainer/engine/engine.ts';
 import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-model.ts';

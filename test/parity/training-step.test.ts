@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
+import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
 import { liveDeviceTensors } from '@thaw/trainer/engine/device/device.ts';
 import { smallGraph } from '@thaw/trainer/testing/small-model.ts';
 import { invalidStatistics } from '@thaw/trainer/train/state/batch-statistics.ts';

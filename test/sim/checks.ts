@@ -1,11 +1,11 @@
 // Invariants that are checked throughout a run, with a global view that no process has. The fault-free run is the
 // reference for states and decisions. It runs the same code, so step numbers and sample counts are checked without it.
 
-import type { Round } from '@thaw/common/schedule/rounds.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
+import type { Round } from '@thaw/schedule/rounds.ts';
 import { InvariantViolation } from './journal.ts';
 import { hasNan, samplesOf } from './small-model.ts';
 import type { TrainerProcess } from './trainer-process.ts';

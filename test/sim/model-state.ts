@@ -3,9 +3,9 @@
 // step changes all later states.
 
 import { createHash } from 'node:crypto';
-import type { HeadCandidate } from '@thaw/common/model/head-search/candidates.ts';
-import { noStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
+import { noStatistics } from '@thaw/graph/stages/batch-statistics.ts';
 import type { MicroBatch, MicroBatchGradient, WeightsSnapshot } from '@thaw/trainer/engine/engine.ts';
 import type { Replica } from '@thaw/trainer/train/rounds/replica.ts';
 import type { TrainedStages, TrainingStage } from '@thaw/trainer/train/stage/training-stage.ts';

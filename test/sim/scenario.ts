@@ -1,10 +1,10 @@
 // The scenario that a seed generates: a job, latencies, and the kinds and duration of faults. It is sampled before the
 // run; the timing of individual events is sampled during the run.
 
-import type { JobPlan, StagePlan } from '@thaw/common/job/job-plan.ts';
-import { clipPoolings } from '@thaw/common/model/head-search/clip-pooling.ts';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { aPlan, aStage } from '@thaw/coordinator/testing/builders.ts';
+import { clipPoolings } from '@thaw/graph/head-search/clip-pooling.ts';
+import type { JobPlan, StagePlan } from '@thaw/job/job-plan.ts';
+import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import { type SeededRandom, seededRandom } from './random.ts';
 
 export const faultKinds = [

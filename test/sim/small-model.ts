@@ -2,9 +2,9 @@
 // Magnitudes range from zero through denormals to ordinary values, with an occasional NaN, to cover every scaling and
 // rounding path.
 
-import type { WeightRole } from '@thaw/common/layers/layer.ts';
-import { type LayoutEntry, type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { WeightRole } from '@thaw/graph/layers/layer.ts';
+import { type LayoutEntry, type TensorLayout, tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 
 const specs: readonly { readonly name: string; readonly shape: readonly number[]; readonly role: WeightRole }[] = [
   { name: 'head/kernel', shape: [3, 4], role: 'kernel' },

@@ -1,12 +1,12 @@
 // The simulated work of a trainer: batches, features, evaluation and ranking. Each takes virtual time and checks for new
 // directives where the real one does. Results are functions of the weights.
 
-import { addTotals } from '@thaw/common/evaluation/totals.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { someEvaluated } from '@thaw/coordinator/testing/builders.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { HeadScore } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
+import { addTotals } from '@thaw/tasks/evaluation/totals.ts';
 import type { ChunkExtractor } from '@thaw/trainer/train/pass/extract-chunks.ts';
 import type { EpochBatches } from '@thaw/trainer/train/step/epoch-batches.ts';
 import { type Assignment, type Membership, ownedShards } from '@thaw/trainer/train/step/epoch-work.ts';

@@ -1,7 +1,7 @@
 // One small model for every supported 3D layer and option, like layer-cases.ts for images. Case names seed the test
 // data.
 
-import { addLayer } from '@thaw/common/model/infer.ts';
+import { addLayer } from '@thaw/graph/infer.ts';
 import { chain, graphOf, type LayerCase, type Step, startOf } from './layer-cases.ts';
 
 const clip = [5, 7, 6, 3];

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { startThaw } from './thaw-process.ts';
 
 /** Takes the path of the run's folder, whole or in segments. */

@@ -3,10 +3,10 @@
 
 import os from 'node:os';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { openImageReader } from '@thaw/common/modalities/images/open-reader.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { openImageReader } from '@thaw/tasks/modalities/images/open-reader.ts';
 import { createRowSource, type RowSource } from '@thaw/trainer/data/row-source.ts';
 import { imageSettingsOf } from './fixtures/image-settings.ts';
 

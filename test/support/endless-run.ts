@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { writeTinyJob } from './fixtures/tiny-job.ts';
 import { eventsOf, type Relative, startThaw, type ThawProcess, until } from './thaw-process.ts';
 

@@ -1,9 +1,9 @@
 // Runs real exchanges over an in-memory network that drops, duplicates, reorders and corrupts frames from a seed. Time
 // is simulated, and every frame goes through the real codec.
 
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { addFixedPoint, sumVectors, toFixedPoint } from '@thaw/common/wire/frames/announcement.ts';
 import { decodeFrame, encodeHeader, type FrameHeader, phases } from '@thaw/common/wire/frames/frame.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { createExchange, type Effect, type Exchange } from '@thaw/trainer/collective/core/exchange.ts';
 import { type GeometryOptions, geometryOf, sendOrder } from '@thaw/trainer/collective/core/geometry.ts';
 import { maximaOf, quantizeRange } from '@thaw/trainer/collective/core/gradient-sum.ts';

@@ -1,12 +1,12 @@
 // One small model for every supported layer type and option. The parity suite runs them on every engine, and the kernel
 // lists are checked against them. Case names seed the test data.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { activations } from '@thaw/common/layers/layer-config.ts';
-import { addFeaturePyramid } from '@thaw/common/model/feature-pyramid.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { graphVersion } from '@thaw/common/model/graph.ts';
-import { addLayer } from '@thaw/common/model/infer.ts';
+import { addFeaturePyramid } from '@thaw/graph/feature-pyramid.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { graphVersion } from '@thaw/graph/graph.ts';
+import { addLayer } from '@thaw/graph/infer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { activations } from '@thaw/graph/layers/layer-config.ts';
 
 export interface LayerCase {
   readonly name: string;

@@ -2,10 +2,10 @@
 // fixed linear function of the output.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { WeightSpec } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { WeightSpec } from '@thaw/graph/layers/layer.ts';
 import { type Feed, runEagerly } from '@thaw/trainer/engine/tensor-function.ts';
 import { batchMoments } from '@thaw/trainer/model/batch-moments.ts';
 import { dropoutMask } from '@thaw/trainer/model/dropout-mask.ts';

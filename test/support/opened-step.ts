@@ -1,12 +1,12 @@
 // Opens the TrainingStep of a small CNN on the host path or on the device path. Both run on the CPU here.
 
 import assert from 'node:assert/strict';
-import { unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
-import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { stageStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
+import { stageStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
+import { unpackMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { singleMemberCollective, singleMemberGeneration } from '@thaw/trainer/collective/single-member.ts';
 import {
   randomPixels,

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { Boxes } from '@thaw/common/labels/label.ts';
-import type { Report } from '@thaw/common/results/report.ts';
 import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
 import { indexDataset } from '@thaw/datasets/index-dataset.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
+import type { Report } from '@thaw/results/report.ts';
 import { runThaw } from './thaw-process.ts';
 
 type Edges = readonly [left: number, top: number, right: number, bottom: number];

@@ -1,7 +1,7 @@
 // Reference implementations of the primitive-operation layers, elementwise in float64. A sample is a list of rows along
 // its last axis.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 
 type Rows = readonly (readonly number[])[];
 

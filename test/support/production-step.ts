@@ -1,8 +1,8 @@
 // A production training step in one process: frozen-prefix features, per-shard gradients, quantization with a shared
 // scale, summation and the update.
 
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { maximaOf, quantizeRange } from '@thaw/trainer/collective/core/gradient-sum.ts';
 import { scaleOf } from '@thaw/trainer/collective/core/scale.ts';
 import { writeSum } from '@thaw/trainer/collective/core/vector-kernels.ts';

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { reportIn } from './determinism.ts';
 import { holdAfterStep } from './pacing.ts';
 import { stepLog } from './step-log.ts';

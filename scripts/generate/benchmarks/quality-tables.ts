@@ -1,6 +1,6 @@
 // Tables of the quality benchmark.
 
-import { metricTitle } from '@thaw/common/results/metric-text.ts';
+import { metricTitle } from '@thaw/results/metric-text.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
 import {
   datasets,

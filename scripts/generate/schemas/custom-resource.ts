@@ -1,12 +1,12 @@
 // Generates the FineTuneJob CRD from the job schema, so that the same YAML is a local job file and a cluster object.
 // Kubernetes applies the same defaults and validation as the schema.
 
-import { nameLengthMax } from '@thaw/common/cluster/names.ts';
+import { nameLengthMax } from '@thaw/cluster/names.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { podFields } from '@thaw/common/job/schema/cluster.ts';
-import { defaultShards } from '@thaw/common/job/schema/data.ts';
-import { jobKind } from '@thaw/common/job/schema/job.ts';
-import { jobJsonSchema } from '@thaw/common/job/schema/json-schema.ts';
+import { podFields } from '@thaw/job/schema/cluster.ts';
+import { defaultShards } from '@thaw/job/schema/data.ts';
+import { jobKind } from '@thaw/job/schema/job.ts';
+import { jobJsonSchema } from '@thaw/job/schema/json-schema.ts';
 import { definitionYaml } from './resource-definition.ts';
 import { statusSchema } from './status-schema.ts';
 import { atMostOne, type CelRule, exactlyOne, type RulesAt, structural } from './structural-schema.ts';
@@ -124,5 +124,5 @@ export function customResourceYaml(): string {
       labelSelectorPath: '.status.trainers.selector',
     },
   };
-  return definitionYaml(resource, 'services/common/job/schema');
+  return definitionYaml(resource, 'services/job/schema');
 }

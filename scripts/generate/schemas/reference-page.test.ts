@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type JsonSchema, jobJsonSchema } from '@thaw/common/job/schema/json-schema.ts';
+import { type JsonSchema, jobJsonSchema } from '@thaw/job/schema/json-schema.ts';
 import { referencePage } from './reference-page.ts';
 import { isSupported } from './supported.ts';
 

@@ -1,7 +1,7 @@
 // Generates docs/job-file.md from the job schema: every field with its type, default and description. Values that the
 // schema accepts but Thaw does not support are omitted, and repeated content links to its first occurrence.
 
-import { isChoice, type JsonSchema, jobJsonSchema } from '@thaw/common/job/schema/json-schema.ts';
+import { isChoice, type JsonSchema, jobJsonSchema } from '@thaw/job/schema/json-schema.ts';
 import { isSupported, type SchemaPath } from './supported.ts';
 import { typeText } from './type-text.ts';
 
@@ -14,7 +14,7 @@ const longListValuesMin = 8;
 /** Lists whose items Kubernetes defines. Their row names the fields. */
 const podLists = ['tolerations', 'envFrom'];
 
-const intro = `<!-- Generated from services/common/job/schema by \`npm run generate\`. Do not edit. -->
+const intro = `<!-- Generated from services/job/schema by \`npm run generate\`. Do not edit. -->
 
 # The job file
 

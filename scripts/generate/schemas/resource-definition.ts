@@ -1,6 +1,6 @@
 // The parts that the FineTuneJob and FineTuneSweep CRDs have in common.
 
-import { apiVersion } from '@thaw/common/job/schema/job.ts';
+import { apiVersion } from '@thaw/job/schema/job.ts';
 import { stringify } from 'yaml';
 import type { StructuralSchema } from './structural-schema.ts';
 

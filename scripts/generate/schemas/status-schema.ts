@@ -8,7 +8,7 @@ import type {
   PausedStatus,
   RepeatStatus,
   ServingStatus,
-} from '@thaw/common/cluster/fine-tune-job.ts';
+} from '@thaw/cluster/fine-tune-job.ts';
 import { count, type FieldsOf, list, number, object, text, texts, time } from './status-fields.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 

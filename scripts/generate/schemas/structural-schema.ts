@@ -3,7 +3,7 @@
 // get a CEL rule.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { isChoice, type JsonSchema } from '@thaw/common/job/schema/json-schema.ts';
+import { isChoice, type JsonSchema } from '@thaw/job/schema/json-schema.ts';
 
 export interface CelRule {
   readonly rule: string;

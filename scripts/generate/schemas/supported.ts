@@ -2,9 +2,9 @@
 // on a minimal job with that value, so the reference page never lists an unsupported value.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { notSupported } from '@thaw/common/job/not-supported.ts';
-import { apiVersion, jobKind, jobSchema } from '@thaw/common/job/schema/job.ts';
-import { isChoice, type JsonSchema, jobJsonSchema } from '@thaw/common/job/schema/json-schema.ts';
+import { notSupported } from '@thaw/job/not-supported.ts';
+import { apiVersion, jobKind, jobSchema } from '@thaw/job/schema/job.ts';
+import { isChoice, type JsonSchema, jobJsonSchema } from '@thaw/job/schema/json-schema.ts';
 
 /** Path of a field in the schema: keys from the root; `[]` stands for the first entry of a list. */
 export type SchemaPath = readonly string[];

@@ -1,7 +1,7 @@
 // The fields of a sweep's `spec` as rows for the manual: name, default and meaning.
 
-import type { JsonSchema } from '@thaw/common/job/schema/json-schema.ts';
-import { sweepSchema } from '@thaw/common/sweep/schema.ts';
+import type { JsonSchema } from '@thaw/job/schema/json-schema.ts';
+import { sweepSchema } from '@thaw/sweep/schema.ts';
 import { z } from 'zod';
 
 export function sweepFields(): string[][] {

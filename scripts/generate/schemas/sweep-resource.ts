@@ -1,10 +1,10 @@
 // Generates the FineTuneSweep CRD from the sweep schema. The operator validates the embedded job, together with each
 // trial's hyperparameter values.
 
-import type { FineTuneSweepStatus, TrialStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import type { JsonSchema } from '@thaw/common/job/schema/json-schema.ts';
-import type { Standing } from '@thaw/common/sweep/compare-trials.ts';
-import { sweepKind, sweepSchema } from '@thaw/common/sweep/schema.ts';
+import type { FineTuneSweepStatus, TrialStatus } from '@thaw/cluster/fine-tune-sweep.ts';
+import type { JsonSchema } from '@thaw/job/schema/json-schema.ts';
+import type { Standing } from '@thaw/sweep/compare-trials.ts';
+import { sweepKind, sweepSchema } from '@thaw/sweep/schema.ts';
 import { z } from 'zod';
 import { definitionYaml, type ResourceKind } from './resource-definition.ts';
 import { count, type FieldsOf, list, number, numbers, object, text, time } from './status-fields.ts';
@@ -112,5 +112,5 @@ export function sweepResourceYaml(): string {
       'x-kubernetes-preserve-unknown-fields': true,
     },
   };
-  return definitionYaml(resource, 'services/common/sweep/schema.ts');
+  return definitionYaml(resource, 'services/sweep/schema.ts');
 }

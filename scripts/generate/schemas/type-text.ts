@@ -1,6 +1,6 @@
 // Formats the type column of the job file reference: a field's type, bounds and allowed values.
 
-import type { JsonSchema } from '@thaw/common/job/schema/json-schema.ts';
+import type { JsonSchema } from '@thaw/job/schema/json-schema.ts';
 import { isSupported, type SchemaPath } from './supported.ts';
 
 export function typeText(field: JsonSchema, path: SchemaPath): string {

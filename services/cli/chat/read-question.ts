@@ -2,8 +2,8 @@
 // Ctrl-C sends a signal and type-ahead is buffered.
 
 import { createInterface } from 'node:readline';
-import type { World } from '@thaw/common/command/world.ts';
-import { setBracketedPaste, writeText } from '@thaw/common/terminal/write-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { setBracketedPaste, writeText } from '@thaw/terminal/write-text.ts';
 
 /** Returns a function that prompts for the next message. It resolves to null when the user ends the chat. */
 export function questionReader({ stdin, stderr }: Pick<World, 'stdin' | 'stderr'>): () => Promise<string | null> {

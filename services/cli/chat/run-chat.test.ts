@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import type { Inference } from '@thaw/inference/process/inference-process.ts';
+import type { Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { runChat } from './run-chat.ts';
 

@@ -1,14 +1,14 @@
 // Runs an interactive chat in the terminal. Ctrl-C stops a reply, and Ctrl-D ends the chat.
 
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { assistantRole, type Turn, withSystemPrompt } from '@thaw/common/modalities/texts/conversation.ts';
-import { wrapText } from '@thaw/common/terminal/display-width.ts';
-import { line } from '@thaw/common/terminal/styled-line.ts';
-import { writeLines, writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { Inference } from '@thaw/inference/process/inference-process.ts';
 import type { Notice, TextRequest } from '@thaw/inference/process/messages.ts';
+import { assistantRole, type Turn, withSystemPrompt } from '@thaw/tasks/modalities/texts/conversation.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { wrapText } from '@thaw/terminal/display-width.ts';
+import { line } from '@thaw/terminal/styled-line.ts';
+import { writeLines, writeText } from '@thaw/terminal/write-text.ts';
 import { questionReader } from './read-question.ts';
 import { streamingWrapper } from './streaming-wrapper.ts';
 

@@ -1,6 +1,6 @@
 // Word-wraps streamed text, so that the terminal does not break lines inside words.
 
-import { displayWidth } from '@thaw/common/terminal/display-width.ts';
+import { displayWidth } from '@thaw/terminal/display-width.ts';
 
 export interface StreamingWrapper {
   /** Adds the next chunk and returns the text that is ready to print. An incomplete word is buffered. */

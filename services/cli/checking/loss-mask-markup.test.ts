@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ChatSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import type { ChatSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { lossMaskMarkup } from './loss-mask-markup.ts';
 
 /** Renders a sequence of digit tokens, with dashes for padding. `learned` is the loss mask. */

@@ -1,9 +1,9 @@
 // Renders tokenized conversations, including special tokens, and highlights the tokens that count toward the loss.
 
 import type { Mask } from '@thaw/common/labels/label.ts';
-import { type ChatSettings, stopTokensOf } from '@thaw/common/modalities/texts/text-settings.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
+import { type ChatSettings, stopTokensOf } from '@thaw/tasks/modalities/texts/text-settings.ts';
 
 export const lossMaskStyle = `
 .mistakes.talks{grid-template-columns:repeat(auto-fill,minmax(min(440px,100%),1fr))}

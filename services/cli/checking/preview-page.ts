@@ -2,20 +2,20 @@
 // labels and augmentations that hide the subject.
 
 import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
-import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
 import { annotationsOfLabel, isSpatial } from '@thaw/common/labels/annotations.ts';
 import type { Label, Mask } from '@thaw/common/labels/label.ts';
 import { labelCaption } from '@thaw/common/labels/label.ts';
-import type { Modality, Overlay } from '@thaw/common/modalities/modality.ts';
-import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
-import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { withLocalSamples } from '@thaw/datasets/remote/local-samples.ts';
+import { distinctViews } from '@thaw/job/duplicate-views.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 import { note, sectionMarkup } from '@thaw/pages/parts.ts';
 import { standalonePage } from '@thaw/pages/standalone-page.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import type { Modality, Overlay } from '@thaw/tasks/modalities/modality.ts';
+import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
+import { openTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
+import { labelRulesOf, modalityOf } from '@thaw/tasks/tasks.ts';
 import type { SampleRef } from '@thaw/trainer/cache/level.ts';
 import { labelsOf } from '@thaw/trainer/data/labels.ts';
 import { createRowSource } from '@thaw/trainer/data/row-source.ts';

@@ -8,13 +8,13 @@ import { columnsOf, fileNameOf, splitNames } from '@thaw/common/data/manifest.ts
 import { readSamplePieces, type SampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
-import { epochsOf } from '@thaw/common/job/job-plan.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
 import type { ReadFindings } from '@thaw/datasets/check-data.ts';
 import { withLocalCopy } from '@thaw/datasets/remote/local-copy.ts';
 import { withFaultsAsBadSamples } from '@thaw/datasets/remote/object-faults.ts';
 import { remoteSample } from '@thaw/datasets/remote/remote-files.ts';
+import { epochsOf } from '@thaw/job/job-plan.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { refKey, type SampleRef } from '@thaw/trainer/cache/level.ts';
 import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
 import { createRowSource, type UnreadableSample } from '@thaw/trainer/data/row-source.ts';

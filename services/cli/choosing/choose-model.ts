@@ -1,10 +1,10 @@
 // Chooses the model of a new job. Some tasks have two models, each far better on some datasets, so the second is tried on
 // a bounded number of samples outside the test set. It replaces the default only if the trial favors it (ADR 26).
 
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { GuessedJob } from '@thaw/datasets/guessing/guess-job.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { detectorTrial } from './detector-trial.ts';
 import type { ModelTrial, NewJob } from './model-trial.ts';
 import { probeTrial } from './probe-trial.ts';

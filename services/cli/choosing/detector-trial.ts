@@ -1,26 +1,26 @@
 // The model trial of object detection. A pretrained detector is far better on objects that it can already
 // locate, and far worse than a new head on others, so it is tried on a few training images.
 
-import { downloadReporter } from '@thaw/common/command/download-progress.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { sampleFile } from '@thaw/common/data/sample-file.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { Boxes } from '@thaw/common/labels/label.ts';
-import { gridInput } from '@thaw/common/modalities/images/grid-input.ts';
-import { outputShapeOf } from '@thaw/common/model/grid.ts';
-import { boxIou } from '@thaw/common/objectives/object-detection/fcos.ts';
-import { type Box, iouThresholds } from '@thaw/common/objectives/object-detection/match-boxes.ts';
-import { hungarianMatching } from '@thaw/common/objectives/object-detection/set-prediction/hungarian.ts';
-import { type Query, queriesOf } from '@thaw/common/objectives/object-detection/set-prediction/queries.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
 import { indexDataset } from '@thaw/datasets/index-dataset.ts';
+import { outputShapeOf } from '@thaw/graph/grid.ts';
 import { prepareDevice } from '@thaw/inference/model/device-choice.ts';
 import { withInference } from '@thaw/inference/process/inference-process.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
+import { gridInput } from '@thaw/tasks/modalities/images/grid-input.ts';
+import { boxIou } from '@thaw/tasks/objectives/object-detection/fcos.ts';
+import { type Box, iouThresholds } from '@thaw/tasks/objectives/object-detection/match-boxes.ts';
+import { hungarianMatching } from '@thaw/tasks/objectives/object-detection/set-prediction/hungarian.ts';
+import { type Query, queriesOf } from '@thaw/tasks/objectives/object-detection/set-prediction/queries.ts';
+import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
 import type { ModelTrial, NewJob, TrialResult } from './model-trial.ts';
 

@@ -1,7 +1,7 @@
 // The interface of a trial, which measures whether another model suits a dataset better than the task's default.
 
-import type { World } from '@thaw/common/command/world.ts';
 import type { GuessedJob } from '@thaw/datasets/guessing/guess-job.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 
 export interface ModelTrial {
   /** The source of the other model. */

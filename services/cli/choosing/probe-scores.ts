@@ -3,12 +3,14 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { sparseOfMap } from '@thaw/common/evaluation/sparse-counts.ts';
 import { type Annotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { ignoreIndex } from '@thaw/common/labels/label.ts';
-import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
-import { classIous } from '@thaw/common/objectives/semantic-segmentation/mean-iou.ts';
-import type { Matrix } from '@thaw/common/probes/matrix.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
+import type { ImagePoint } from '@thaw/inference/process/messages.ts';
+import { sparseOfMap } from '@thaw/tasks/evaluation/sparse-counts.ts';
+import { argmax } from '@thaw/tasks/objectives/classification/argmax.ts';
+import { classIous } from '@thaw/tasks/objectives/semantic-segmentation/mean-iou.ts';
+import type { Matrix } from '@thaw/tasks/probes/matrix.ts';
 import {
   canCrossValidate,
   type Example,
@@ -16,10 +18,8 @@ import {
   predictLabels,
   probeAccuracy,
   probeAveragePrecision,
-} from '@thaw/common/probes/probe-score.ts';
-import type { TaskName } from '@thaw/common/task-names.ts';
-import { labelRulesOf } from '@thaw/common/tasks.ts';
-import type { ImagePoint } from '@thaw/inference/process/messages.ts';
+} from '@thaw/tasks/probes/probe-score.ts';
+import { labelRulesOf } from '@thaw/tasks/tasks.ts';
 import type { ExtractedSample } from '../comparing/extract-features.ts';
 
 export interface Probe {

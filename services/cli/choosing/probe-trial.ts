@@ -1,17 +1,17 @@
 // Compares two frozen backbones by a cross-validated linear probe on a few samples. The features go through the job's own
 // feature cache, so training reuses those of the chosen backbone.
 
-import { ensureEngine } from '@thaw/common/command/ensure-components.ts';
-import type { World } from '@thaw/common/command/world.ts';
-import { isWithin, parseJobFile } from '@thaw/common/job/parse.ts';
-import { setField } from '@thaw/common/job/set-fields.ts';
-import type { StatedSampling } from '@thaw/common/modalities/clips/settings.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
-import { progressLine } from '@thaw/common/terminal/progress-line.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { isWithin, parseJobFile } from '@thaw/job/parse.ts';
+import { setField } from '@thaw/job/set-fields.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import type { StatedSampling } from '@thaw/tasks/modalities/clips/settings.ts';
+import { labelRulesOf, modalityOf } from '@thaw/tasks/tasks.ts';
+import { ensureEngine } from '@thaw/terminal/command/ensure-components.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { progressLine } from '@thaw/terminal/progress-line.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { prepareFile } from '../commands/prepare-file.ts';
 import { foldsOfJob } from '../comparing/compare-models.ts';
 import { extractFeatures } from '../comparing/extract-features.ts';

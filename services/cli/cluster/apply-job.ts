@@ -1,9 +1,9 @@
 // Applies a job or sweep to the cluster. Sends the parsed object instead of the file's text, because kubectl parses
 // some YAML scalars differently.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
 import { type ClusterObject, type ObjectRef, readObject, sweepResource, terminalCondition } from './cluster-job.ts';
 
 export interface ApplyOptions {

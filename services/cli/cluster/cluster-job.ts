@@ -2,21 +2,16 @@
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import {
-  type Condition,
-  conditionOf,
-  type FineTuneJob,
-  type WithConditions,
-} from '@thaw/common/cluster/fine-tune-job.ts';
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { readJobText } from '@thaw/common/command/options.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import { type Condition, conditionOf, type FineTuneJob, type WithConditions } from '@thaw/cluster/fine-tune-job.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
-import { jobKind } from '@thaw/common/job/schema/job.ts';
-import { isSweep as isSweepFile, sweepIdentity } from '@thaw/common/sweep/parse-sweep.ts';
-import { sweepKind } from '@thaw/common/sweep/schema.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
+import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
+import { jobKind } from '@thaw/job/schema/job.ts';
+import { isSweep as isSweepFile, sweepIdentity } from '@thaw/sweep/parse-sweep.ts';
+import { sweepKind } from '@thaw/sweep/schema.ts';
+import { readJobText } from '@thaw/terminal/command/options.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { type ClusterTarget, createKubectl, type Kubectl } from './kubectl.ts';
 
 export const resource = 'finetunejobs.thaw.dev';

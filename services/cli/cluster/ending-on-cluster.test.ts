@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { labels } from '@thaw/common/cluster/names.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { labels } from '@thaw/cluster/names.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { goldenFile } from '../../../test/support/golden.ts';

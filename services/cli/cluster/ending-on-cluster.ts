@@ -1,16 +1,16 @@
 // Reports the outcome of a cluster job like a local `thaw run`. Uses the coordinator's last message or the FineTuneJob,
 // plus the files in the workspace.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { labels, resultFolder, workspaceFolder } from '@thaw/common/cluster/names.ts';
-import { claimOf } from '@thaw/common/cluster/result-location.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { labels, resultFolder, workspaceFolder } from '@thaw/cluster/names.ts';
+import { claimOf } from '@thaw/cluster/result-location.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { inferenceCommand } from '@thaw/common/tasks.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { inferenceCommand } from '@thaw/tasks/tasks.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { refused } from '../commands/run-ending.ts';
 import { withCommandName } from '../error-text.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Stopping } from '@thaw/common/command/signals.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { startViewServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
+import type { Stopping } from '@thaw/terminal/command/signals.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { fakeKubectl } from '../testing/fake-kubectl.ts';
 import { withoutPauses } from '../testing/scripted-processes.ts';

@@ -4,14 +4,14 @@
 
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { type Condition, conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
-import { labels, ports } from '@thaw/common/cluster/names.ts';
-import type { Stopping } from '@thaw/common/command/signals.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { type Condition, conditionOf } from '@thaw/cluster/fine-tune-job.ts';
+import { labels, ports } from '@thaw/cluster/names.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
+import type { Stopping } from '@thaw/terminal/command/signals.ts';
 import { subscribeToJob } from '../job-control/watch-job.ts';
 import type { RunView } from '../view/run-view.ts';
 import { oneLineStatus } from '../view/status-lines.ts';

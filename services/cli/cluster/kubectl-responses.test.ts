@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { isOperator, servesAll } from '../commands/k8s/operators.ts';
 import { untilRolledOut } from '../commands/k8s/rollout.ts';

@@ -3,9 +3,9 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { kubectlError } from './kubectl-error.ts';
 
 export interface ClusterTarget {

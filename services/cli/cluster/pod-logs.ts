@@ -2,8 +2,8 @@
 // followed.
 
 import { createInterface } from 'node:readline';
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { labels } from '@thaw/common/cluster/names.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
+import { labels } from '@thaw/cluster/names.ts';
 import { containerOf } from '@thaw/operator/core/pod-facts.ts';
 import type { Pod } from '@thaw/operator/objects/kubernetes.ts';
 import { matchesProcess, type TimedLine } from '../logs/log-files.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FineTuneJob, RepeatStatus } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { FineTuneJob, RepeatStatus } from '@thaw/cluster/fine-tune-job.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { fakeKubectl } from '../testing/fake-kubectl.ts';
 import { resource } from './cluster-job.ts';

@@ -2,13 +2,13 @@
 // not stop the job.
 
 import path from 'node:path';
-import { type FineTuneJob, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
-import { fileSources } from '@thaw/common/cluster/job-sources.ts';
-import { type FieldOptions, fieldOverrides, readJobText } from '@thaw/common/command/options.ts';
-import { type Stopping, watchSignals } from '@thaw/common/command/signals.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import { type FineTuneJob, isRepeating } from '@thaw/cluster/fine-tune-job.ts';
+import { fileSources } from '@thaw/cluster/job-sources.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
+import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
+import { type FieldOptions, fieldOverrides, readJobText } from '@thaw/terminal/command/options.ts';
+import { type Stopping, watchSignals } from '@thaw/terminal/command/signals.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { refused } from '../commands/run-ending.ts';
 import { withCommandName } from '../error-text.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import * as client from '@kubernetes/client-node';
-import { workspaceAffinity } from '@thaw/common/cluster/restricted-pod.ts';
+import { workspaceAffinity } from '@thaw/cluster/restricted-pod.ts';
 import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { parseAllDocuments } from 'yaml';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';

@@ -2,15 +2,15 @@
 // location and the operator's image from the cluster, and changes nothing.
 
 import path from 'node:path';
-import { isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
-import { defaultClaim, resultFolder } from '@thaw/common/cluster/names.ts';
-import { claimOf } from '@thaw/common/cluster/result-location.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import { isRepeating } from '@thaw/cluster/fine-tune-job.ts';
+import { defaultClaim, resultFolder } from '@thaw/cluster/names.ts';
+import { claimOf } from '@thaw/cluster/result-location.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { type DeviceChoice, requireGpuEngine } from '@thaw/inference/model/device-choice.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { stringify } from 'yaml';
 import { nameOnCluster, readJob, terminalCondition } from './cluster-job.ts';
 import type { ClusterTarget } from './kubectl.ts';

@@ -1,7 +1,7 @@
 // Builds the Deployment and Service that serve a trained model from a workspace. Pure.
 
 import path from 'node:path';
-import { labels } from '@thaw/common/cluster/names.ts';
+import { labels } from '@thaw/cluster/names.ts';
 import {
   architectureSelector,
   type PodUsers,
@@ -9,7 +9,7 @@ import {
   restrictedPod,
   workspaceAffinity,
   workspaceLabel,
-} from '@thaw/common/cluster/restricted-pod.ts';
+} from '@thaw/cluster/restricted-pod.ts';
 import { pullSecretsOf } from '@thaw/operator/objects/pull-secrets.ts';
 import { gpuName, gpuTolerations } from '@thaw/operator/objects/trainer-size.ts';
 

@@ -1,11 +1,11 @@
 // The commands `thaw cache ls` and `thaw cache gc`, which list cache entries and remove the least recently used ones.
 
-import type { World } from '@thaw/common/command/world.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { byteQuantityPattern, bytesOfQuantity } from '@thaw/common/text/byte-quantity.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { stageBytesDefault, stageMillisecondsMax } from '@thaw/coordinator/adapters/stage-cache/stage-cache.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { type CacheEntry, installedFolders, ownedEntries, readCache, toRemove } from '../cache/cache-contents.ts';
 

@@ -4,11 +4,11 @@
 import path from 'node:path';
 import { certificateFiles } from '@thaw/common/certificates/read-certificates.ts';
 import { roles } from '@thaw/common/certificates/role.ts';
-import { positiveInteger } from '@thaw/common/command/options.ts';
-import { shownPath, typedPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { positiveInteger } from '@thaw/terminal/command/options.ts';
+import { shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, InvalidArgumentError } from 'commander';
 
 interface CertsOptions {

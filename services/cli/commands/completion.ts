@@ -1,8 +1,8 @@
 // The command `thaw completion SHELL`, which prints a shell completion script. The script is generated from the
 // registered commands and options, so it is always complete.
 
-import type { World } from '@thaw/common/command/world.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Argument, Command, Help } from 'commander';
 
 /** The subcommands and options that may follow a command. */

@@ -1,10 +1,10 @@
 // The commands `thaw scale`, `suspend`, `resume` and `cancel`, which wait until the request has taken effect. A stopped
 // run has no coordinator, so it is resumed with `thaw run --resume` instead.
 
-import { positiveInteger } from '@thaw/common/command/options.ts';
-import type { World } from '@thaw/common/command/world.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { positiveInteger } from '@thaw/terminal/command/options.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions, type OptionScopes } from '../cluster/cluster-options.ts';
 import { openRunHandle } from '../job-control/find-run.ts';

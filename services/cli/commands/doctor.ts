@@ -2,10 +2,10 @@
 // it is missing. It changes nothing, and exits with status 1 if a required component is missing. With --gpu it runs the
 // GPU self-test instead.
 
-import type { World } from '@thaw/common/command/world.ts';
 import { installedImage } from '@thaw/common/environment/installed-image.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { isCheckout } from '../../setup/locations.mjs';
 import { type Check, fetchAdvice } from '../doctor/check.ts';

@@ -1,13 +1,13 @@
 // The command `thaw embed MODEL INPUT… --out FILE`, which writes an embedding for each sample in a format that NumPy
 // and vector databases read. Similar samples have embeddings with high cosine similarity.
 
-import { positiveInteger, setOption } from '@thaw/common/command/options.ts';
-import type { World } from '@thaw/common/command/world.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import type { EmbedOptions } from '@thaw/inference/embeddings/embed-samples.ts';
 import { partOption } from '@thaw/inference/inputs/input-parts.ts';
 import { inferenceGpusOption } from '@thaw/inference/model/device-choice.ts';
 import { engineOption } from '@thaw/inference/model/engine-choice.ts';
+import { positiveInteger, setOption } from '@thaw/terminal/command/options.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 
 export function embedCommand(world: World): Command {

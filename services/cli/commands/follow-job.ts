@@ -5,14 +5,14 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Metadata } from '@grpc/grpc-js';
-import type { Stopping } from '@thaw/common/command/signals.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
-import { isTerminalPhase, type JobEnd } from '@thaw/common/results/phase.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import type { ReportExitRequest } from '@thaw/proto/gen/thaw/v1/ReportExitRequest.ts';
+import { isTerminalPhase, type JobEnd } from '@thaw/results/phase.ts';
+import type { Stopping } from '@thaw/terminal/command/signals.ts';
 import { watchJob } from '../job-control/watch-job.ts';
 import { createAutoscaler } from '../processes/autoscaler.ts';
 import { processLostError } from '../processes/child.ts';

@@ -1,8 +1,8 @@
 // Describes the hardware that GPU estimates assume, from this machine and the command line.
 
-import { defaultTopology, type Topology } from '@thaw/common/schedule/scale-estimate.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import type { Hardware } from '@thaw/plan/gpu-step-time.ts';
+import { defaultTopology, type Topology } from '@thaw/schedule/scale-estimate.ts';
 import type { Gpu } from '../../setup/gpus.mjs';
 
 interface GivenTopology extends Partial<Omit<Topology, 'coresPerTrainer'>> {

@@ -1,9 +1,9 @@
 // Formats the job file that `thaw init` writes for a dataset, with common settings as commented-out lines.
 
 import { manualPage } from '@thaw/common/environment/manual-page.ts';
-import { benefitsFromUnfreezing, fineTuningSamplesMin } from '@thaw/common/job/fine-tuning-stage.ts';
 import { roughTimeText } from '@thaw/common/text/number-text.ts';
 import type { GuessedJob } from '@thaw/datasets/guessing/guess-job.ts';
+import { benefitsFromUnfreezing, fineTuningSamplesMin } from '@thaw/job/fine-tuning-stage.ts';
 import type { BatchSettings, GpuSettings } from '@thaw/plan/gpu-settings.ts';
 import { Document, type Scalar } from 'yaml';
 

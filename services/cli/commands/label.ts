@@ -1,11 +1,11 @@
 // The command `thaw label OUT FILE… --to FOLDER`, which pre-labels unlabeled files in an annotation tool's format. The
 // least confident predictions come first, so that annotators correct those first.
 
-import { positiveInteger, scoreNumber } from '@thaw/common/command/options.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import type { LabelOptions } from '@thaw/inference/labeling/label-inputs.ts';
 import { inferenceGpusOption } from '@thaw/inference/model/device-choice.ts';
 import { engineOption } from '@thaw/inference/model/engine-choice.ts';
+import { positiveInteger, scoreNumber } from '@thaw/terminal/command/options.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { Command } from 'commander';
 
 export function labelCommand(world: World): Command {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { h100, scriptGpus } from '../../../test/support/fixtures/scripted-gpus.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';

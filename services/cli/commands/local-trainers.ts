@@ -1,8 +1,8 @@
 // Fits a job's trainers to this machine's GPUs, and points out a GPU that the job would leave idle.
 
-import { assignGpus, availableGpu } from '@thaw/common/command/trainer-gpus.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
+import { assignGpus, availableGpu } from '@thaw/terminal/command/trainer-gpus.ts';
 import type { RunOptions } from './run-options.ts';
 
 export interface LocalTrainers {

@@ -1,6 +1,6 @@
 // The command `thaw logs JOB`, which prints the logs of all processes of a run, merged by timestamp.
 
-import type { World } from '@thaw/common/command/world.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
 import { openRunHandle } from '../job-control/find-run.ts';

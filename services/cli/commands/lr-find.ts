@@ -1,24 +1,24 @@
 // The command `thaw lr-find JOB`, a learning-rate range test of the job's first stage. It trains from the job's initial
 // weights while increasing the learning rate every step, reports the loss curve, and saves nothing.
 
-import { ensureEngine } from '@thaw/common/command/ensure-components.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
+import { systemClock } from '@thaw/common/system/clock.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
+import { testRange } from '@thaw/inference/process/inference-process.ts';
+import type { Notice, RangeResult } from '@thaw/inference/process/messages.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import {
   defaultRateRange,
   type RateRange,
   rangeStepsMax,
   rangeStepsMin,
   suggestedRate,
-} from '@thaw/common/schedule/range-test.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
-import { systemClock } from '@thaw/common/system/clock.ts';
-import { progressLine } from '@thaw/common/terminal/progress-line.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
-import { plural } from '@thaw/common/text/number-text.ts';
-import { testRange } from '@thaw/inference/process/inference-process.ts';
-import type { Notice, RangeResult } from '@thaw/inference/process/messages.ts';
-import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+} from '@thaw/schedule/range-test.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { ensureEngine } from '@thaw/terminal/command/ensure-components.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { progressLine } from '@thaw/terminal/progress-line.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, InvalidArgumentError } from 'commander';
 import { type RangeTestResult, rangeTestJson, rangeTestText } from '../planning/lr-range-text.ts';
 import { prepareFile, requireLocalData } from './prepare-file.ts';

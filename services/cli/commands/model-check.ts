@@ -2,17 +2,17 @@
 // outputs with Thaw's. Other commands run the same check after they write an export.
 
 import path from 'node:path';
-import { positiveInteger } from '@thaw/common/command/options.ts';
-import { typedPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { questionsMax } from '@thaw/common/modalities/texts/held-out-questions.ts';
-import type { Format } from '@thaw/common/model/export-formats.ts';
-import type { ExportCheck } from '@thaw/common/results/export-check.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import type { Format } from '@thaw/graph/export-formats.ts';
 import { type EngineChoice, engineOption } from '@thaw/inference/model/engine-choice.ts';
 import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
+import type { ExportCheck } from '@thaw/results/export-check.ts';
+import { questionsMax } from '@thaw/tasks/modalities/texts/held-out-questions.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
+import { positiveInteger } from '@thaw/terminal/command/options.ts';
+import { typedPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, Option } from 'commander';
 import { checkExports, programsOf, promptsAfterExport } from '../export-check/check-exports.ts';
 import { checkText, faultOf, isFault } from '../export-check/check-text.ts';

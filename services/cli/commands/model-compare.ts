@@ -1,11 +1,11 @@
 // The command `thaw model compare JOB [SOURCE...]`, which ranks pretrained backbones on the job's dataset without
 // fine-tuning them. Their frozen features are cached for the following run.
 
-import { positiveInteger, setOption } from '@thaw/common/command/options.ts';
-import { unlessStopped } from '@thaw/common/command/unless-stopped.ts';
-import type { World } from '@thaw/common/command/world.ts';
-import { defaultColumns } from '@thaw/common/terminal/text-columns.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { positiveInteger, setOption } from '@thaw/terminal/command/options.ts';
+import { unlessStopped } from '@thaw/terminal/command/unless-stopped.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { defaultColumns } from '@thaw/terminal/text-columns.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, InvalidArgumentError } from 'commander';
 import { defaultComparisons } from '../comparing/candidates.ts';
 import { compareModels } from '../comparing/compare-models.ts';

@@ -2,18 +2,18 @@
 // retraining. A language model's export is then checked in its target runtime.
 
 import path from 'node:path';
-import { shownPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type Format, formatNames } from '@thaw/common/model/export-formats.ts';
-import { type ResultFiles, resultFiles } from '@thaw/common/results/result-files.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { type Format, formatNames } from '@thaw/graph/export-formats.ts';
 import { openForExport } from '@thaw/inference/model/open-for-export.ts';
 import type { ExportableModel } from '@thaw/models/exportable-model.ts';
 import { onnxFilesOf } from '@thaw/models/onnx/onnx-files.ts';
 import { requireFormats } from '@thaw/models/require-formats.ts';
 import { writeFormats } from '@thaw/models/write-model.ts';
+import { type ResultFiles, resultFiles } from '@thaw/results/result-files.ts';
+import { shownPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, InvalidArgumentError } from 'commander';
 import { checkNewExports } from './model-check.ts';
 

@@ -1,10 +1,10 @@
 // The command `thaw nearest EMBEDDINGS QUERY…`, a nearest-neighbor search over the output of `thaw embed`.
 
-import { positiveInteger } from '@thaw/common/command/options.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import type { NearestOptions } from '@thaw/inference/embeddings/show-nearest.ts';
 import { inferenceGpusOption } from '@thaw/inference/model/device-choice.ts';
 import { engineOption } from '@thaw/inference/model/engine-choice.ts';
+import { positiveInteger } from '@thaw/terminal/command/options.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { Command } from 'commander';
 
 export function nearestCommand(world: World): Command {

@@ -3,13 +3,13 @@
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { shownPath, typedPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { runName } from '@thaw/common/repeat/run-names.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { isRunAlive, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { runsOf } from '@thaw/coordinator/repeat/conclude-run.ts';
+import { runName } from '@thaw/job/run-names.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 
 /**
  * Returns an unused folder name with a timestamp. `link` is the job's configured output folder. Throws OutputConflict

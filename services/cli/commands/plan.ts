@@ -1,23 +1,7 @@
 // The command `thaw plan JOB`, which shows a job's stages and estimates their cost without training.
 
-import { ensureEngine } from '@thaw/common/command/ensure-components.ts';
-import {
-  addFieldOptions,
-  type FieldOptions,
-  fieldOverrides,
-  linkSpeed,
-  positiveInteger,
-} from '@thaw/common/command/options.ts';
-import { availableGpus } from '@thaw/common/command/trainer-gpus.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { classSummary } from '@thaw/common/data/class-counts.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
-import { testViewsText } from '@thaw/common/modalities/test-views.ts';
-import { defaultTopology, type MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
-import { modalityOf, nounOf } from '@thaw/common/tasks.ts';
-import { wrapText } from '@thaw/common/terminal/display-width.ts';
-import { defaultColumns } from '@thaw/common/terminal/text-columns.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import {
   bytesText,
   durationText,
@@ -39,6 +23,22 @@ import { measureDecoding } from '@thaw/plan/measure-decoding.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { relativeSpeedOf } from '@thaw/plan/time-estimates.ts';
 import { unfreezingCost, unfreezingText } from '@thaw/plan/unfreezing-cost.ts';
+import { defaultTopology, type MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
+import { testViewsText } from '@thaw/tasks/modalities/test-views.ts';
+import { modalityOf, nounOf } from '@thaw/tasks/tasks.ts';
+import { ensureEngine } from '@thaw/terminal/command/ensure-components.ts';
+import {
+  addFieldOptions,
+  type FieldOptions,
+  fieldOverrides,
+  linkSpeed,
+  positiveInteger,
+} from '@thaw/terminal/command/options.ts';
+import { availableGpus } from '@thaw/terminal/command/trainer-gpus.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { wrapText } from '@thaw/terminal/display-width.ts';
+import { defaultColumns } from '@thaw/terminal/text-columns.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, Option } from 'commander';
 import type { Gpu } from '../../setup/gpus.mjs';
 import { batchLines, feedingLines } from '../planning/gpu-advice-lines.ts';

@@ -1,12 +1,12 @@
 // The command `thaw predict OUT FILE…`, which runs inference with a trained model. Samples are preprocessed as in
 // training. Unreadable files are reported and set the exit status to 1; the other files still get predictions.
 
-import { positiveInteger, scoreNumber } from '@thaw/common/command/options.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { partOption } from '@thaw/inference/inputs/input-parts.ts';
 import { inferenceGpusOption } from '@thaw/inference/model/device-choice.ts';
 import { engineOption } from '@thaw/inference/model/engine-choice.ts';
 import type { PredictOptions } from '@thaw/inference/prediction/predict-inputs.ts';
+import { positiveInteger, scoreNumber } from '@thaw/terminal/command/options.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { Command } from 'commander';
 
 export function predictCommand(world: World): Command {

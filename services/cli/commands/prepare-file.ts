@@ -1,13 +1,13 @@
 // Loads a job file with its model and dataset, with the same validation as `thaw run`.
 
 import path from 'node:path';
-import { downloadReporter } from '@thaw/common/command/download-progress.ts';
-import { readJobText } from '@thaw/common/command/options.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
+import { readJobText } from '@thaw/terminal/command/options.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
 
 /**

@@ -2,7 +2,7 @@
 // exited better than its exit status does.
 
 import { type ErrorCode, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
-import { newEvents } from '@thaw/common/results/job-event.ts';
+import { newEvents } from '@thaw/results/job-event.ts';
 
 export interface Refused {
   readonly code: ErrorCode;

@@ -3,23 +3,23 @@
 
 import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { defaultClaim, resultFolder } from '@thaw/common/cluster/names.ts';
-import { claimOf } from '@thaw/common/cluster/result-location.ts';
-import { shownPath, typedPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
+import { defaultClaim, resultFolder } from '@thaw/cluster/names.ts';
+import { claimOf } from '@thaw/cluster/result-location.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { mainMetric, metricText } from '@thaw/common/results/metric-text.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { inferenceCommand } from '@thaw/common/tasks.ts';
-import { progressLine } from '@thaw/common/terminal/progress-line.ts';
-import { widest } from '@thaw/common/terminal/text-columns.ts';
-import { writeLines, writeText } from '@thaw/common/terminal/write-text.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { claimOutput, type JobMarker, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { mainMetric, metricText } from '@thaw/results/metric-text.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { inferenceCommand } from '@thaw/tasks/tasks.ts';
+import { shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { progressLine } from '@thaw/terminal/progress-line.ts';
+import { widest } from '@thaw/terminal/text-columns.ts';
+import { writeLines, writeText } from '@thaw/terminal/write-text.ts';
 import { Command, Option } from 'commander';
 import {
   nameOnCluster,

@@ -2,17 +2,17 @@
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { fieldOverrides, readJobText } from '@thaw/common/command/options.ts';
-import { resumeHint, shownPath, typedPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
-import { epochsField } from '@thaw/common/job/set-fields.ts';
-import { jobOfRun } from '@thaw/common/repeat/run-names.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { inferenceCommand } from '@thaw/common/tasks.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
+import { jobOfRun } from '@thaw/job/run-names.ts';
+import { epochsField } from '@thaw/job/set-fields.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { inferenceCommand } from '@thaw/tasks/tasks.ts';
+import { fieldOverrides, readJobText } from '@thaw/terminal/command/options.ts';
+import { resumeHint, shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { withCommandName } from '../error-text.ts';
 import { reportedExitReason } from '../processes/exit-reason.ts';
 import type { LostProcess } from '../processes/local-run.ts';

@@ -1,11 +1,11 @@
 // The options and exit statuses of `thaw run`, and the context of a local run.
 
-import type { FieldOptions } from '@thaw/common/command/options.ts';
-import type { Stopping } from '@thaw/common/command/signals.ts';
-import type { World } from '@thaw/common/command/world.ts';
-import type { PausePoint } from '@thaw/common/job/job-plan.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
+import type { PausePoint } from '@thaw/job/job-plan.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
+import type { FieldOptions } from '@thaw/terminal/command/options.ts';
+import type { Stopping } from '@thaw/terminal/command/signals.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import type { Child } from '../processes/child.ts';
 import type { RunView } from '../view/run-view.ts';

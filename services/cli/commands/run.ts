@@ -3,13 +3,13 @@
 // are the coordinator's.
 
 import path from 'node:path';
-import { addFieldOptions, fieldOverrides, listenAddress, positiveInteger } from '@thaw/common/command/options.ts';
-import { outputFolder, shownPath, typedPath } from '@thaw/common/command/paths.ts';
-import { watchSignals } from '@thaw/common/command/signals.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { addFieldOptions, fieldOverrides, listenAddress, positiveInteger } from '@thaw/terminal/command/options.ts';
+import { outputFolder, shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
+import { watchSignals } from '@thaw/terminal/command/signals.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { addClusterOptions } from '../cluster/cluster-options.ts';
 import { trainOnCluster } from '../cluster/run-on-cluster.ts';

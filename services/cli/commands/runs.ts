@@ -2,15 +2,15 @@
 // of runs or of a sweep's trials.
 
 import path from 'node:path';
-import { shownPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { metricTitle } from '@thaw/common/results/metric-text.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { defaultColumns, elideEnd } from '@thaw/common/terminal/text-columns.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { metricTitle } from '@thaw/results/metric-text.ts';
+import { shownPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
+import { defaultColumns, elideEnd } from '@thaw/terminal/text-columns.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { comparePage } from '../runs/compare-page.ts';
 import { type ListedRun, listRuns } from '../runs/list-runs.ts';

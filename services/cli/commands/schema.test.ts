@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { JsonSchema } from '@thaw/common/job/schema/json-schema.ts';
+import type { JsonSchema } from '@thaw/job/schema/json-schema.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { schemaCommand } from './schema.ts';
 

@@ -1,8 +1,8 @@
 // The command `thaw schema`, which prints the JSON Schema of the job file for completion and validation in editors.
 
-import type { World } from '@thaw/common/command/world.ts';
-import { editorSchema } from '@thaw/common/job/schema/json-schema.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { editorSchema } from '@thaw/job/schema/json-schema.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 
 export function schemaCommand(world: World): Command {

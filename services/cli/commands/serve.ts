@@ -2,13 +2,8 @@
 // Kubernetes manifests for serving instead.
 
 import path from 'node:path';
-import { listenAddress, origins, positiveInteger } from '@thaw/common/command/options.ts';
-import { watchSignals } from '@thaw/common/command/signals.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { type ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
-import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { type DeviceChoice, inferenceGpusOption, prepareDevice } from '@thaw/inference/model/device-choice.ts';
 import { engineOption } from '@thaw/inference/model/engine-choice.ts';
 import { openTrainedModel, readsPairs, type TrainedModel } from '@thaw/inference/model/open-trained-model.ts';
@@ -20,6 +15,11 @@ import type { ModelQueueOptions } from '@thaw/inference/serving/model-queue.ts';
 import { type ModelServer, type Route, startModelServer } from '@thaw/inference/serving/model-server.ts';
 import { predictRoute } from '@thaw/inference/serving/predict-route.ts';
 import { openPredictionQueue } from '@thaw/inference/serving/prediction-queue.ts';
+import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
+import { listenAddress, origins, positiveInteger } from '@thaw/terminal/command/options.ts';
+import { watchSignals } from '@thaw/terminal/command/signals.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
 import { serveOnCluster } from '../cluster/serve-on-cluster.ts';

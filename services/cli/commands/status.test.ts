@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { it, type TestContext } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { type ServedOptions, serveRun } from '../testing/served-run.ts';

@@ -1,7 +1,7 @@
 // The command `thaw status JOB`, which shows a run's progress or outcome. With --watch it updates until the run ends.
 
-import type { World } from '@thaw/common/command/world.ts';
-import { writeLines, writeText } from '@thaw/common/terminal/write-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeLines, writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
 import { openRunHandle } from '../job-control/find-run.ts';

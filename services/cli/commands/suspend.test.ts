@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { World } from '@thaw/common/command/world.ts';
 import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import type { Command } from 'commander';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';

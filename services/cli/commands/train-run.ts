@@ -1,10 +1,10 @@
 // Starts the processes of a local run, follows them until the run ends, and always shuts them down in order.
 
 import path from 'node:path';
-import { fieldOverrides } from '@thaw/common/command/options.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { fieldOverrides } from '@thaw/terminal/command/options.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { type LocalRun, startLocalRun, stopInOrder, type WireOptions } from '../processes/local-run.ts';
 import type { RunEnding } from '../view/run-view.ts';
 import { type FollowOutcome, followJob } from './follow-job.ts';

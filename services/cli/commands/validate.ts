@@ -2,19 +2,19 @@
 // no run and writes no output folder. Errors include the file, line and column.
 
 import path from 'node:path';
-import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '@thaw/common/command/options.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { type ClassCounts, classCounts, classSummary } from '@thaw/common/data/class-counts.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import type { Digest } from '@thaw/common/data/digest.ts';
-import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
-import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { nounOf } from '@thaw/common/tasks.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
+import { nounOf } from '@thaw/tasks/tasks.ts';
+import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '@thaw/terminal/command/options.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { planSweep } from '../sweep/plan-sweep.ts';
 import { readSweepFile } from '../sweep/read-sweep.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { candidatesFor, defaultComparisons } from './candidates.ts';
 
 function candidates(job: string, typed: readonly string[], set: readonly string[] = []) {

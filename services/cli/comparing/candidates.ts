@@ -1,14 +1,14 @@
 // Selects the models to compare for a job, with the `--set` overrides that switch the job to each.
 
 import path from 'node:path';
-import { asSource } from '@thaw/common/command/options.ts';
-import { isWithin, type ParsedJob } from '@thaw/common/job/parse.ts';
-import { valueAt } from '@thaw/common/job/problems.ts';
-import { setField } from '@thaw/common/job/set-fields.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
 import { sourceOfPage } from '@thaw/fetching/hub/hub-name.ts';
+import { isWithin, type ParsedJob } from '@thaw/job/parse.ts';
+import { valueAt } from '@thaw/job/problems.ts';
+import { setField } from '@thaw/job/set-fields.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
+import { asSource } from '@thaw/terminal/command/options.ts';
 import { stringify } from 'yaml';
 
 export interface Candidate {

@@ -1,12 +1,12 @@
 // Formats a model comparison: a ranked table, a recommendation and the command to run next. Only the command may exceed
 // the terminal width, so that it can be copied.
 
-import { metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
-import { plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
-import { table } from '@thaw/common/terminal/text-columns.ts';
 import { bytesText, plural, shortText } from '@thaw/common/text/number-text.ts';
+import { metricText, metricTitle } from '@thaw/results/metric-text.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
+import { plainText, wrapText } from '@thaw/terminal/display-width.ts';
+import { table } from '@thaw/terminal/text-columns.ts';
 import type { ComparedMetric } from './fold-metrics.ts';
 import type { RankedModel, Ranking } from './ranking.ts';
 

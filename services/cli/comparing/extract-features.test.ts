@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
+import { stageCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { mockMachine } from '../processes/testing/mock-machine.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { type ExtractionOptions, extractFeatures } from './extract-features.ts';

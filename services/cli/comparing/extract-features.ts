@@ -1,18 +1,18 @@
 // Extracts one model's features for a comparison. Samples are split across as many processes as fit on the machine,
 // each computing like a trainer of the job.
 
-import type { World } from '@thaw/common/command/world.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import { withLocalSamples } from '@thaw/datasets/remote/local-samples.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { computeFeatures } from '@thaw/inference/process/inference-process.ts';
 import type { ImagePoint, Notice } from '@thaw/inference/process/messages.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import type { SampleRef } from '@thaw/trainer/cache/level.ts';
 import { firstView } from '@thaw/trainer/train/stage/train-refs.ts';
 import type { FeatureSample } from './fold-metrics.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import { spreadOf } from '@thaw/common/sweep/tested-metrics.ts';
+import { spreadOf } from '@thaw/sweep/tested-metrics.ts';
 import { type ComparedMetric, comparedMetric, type FeatureSample, foldMetrics } from './fold-metrics.ts';
 
 interface Made {

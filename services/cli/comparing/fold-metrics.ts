@@ -1,11 +1,11 @@
 // Scores a model's frozen features with a linear probe: one metric value per fold.
 
-import { sparseOfMap } from '@thaw/common/evaluation/sparse-counts.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
-import { confusionMetrics } from '@thaw/common/objectives/classification/metrics.ts';
-import { outOfFoldPredictions } from '@thaw/common/probes/linear-probe.ts';
-import { labelRulesOf } from '@thaw/common/tasks.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
+import { sparseOfMap } from '@thaw/tasks/evaluation/sparse-counts.ts';
+import { argmax } from '@thaw/tasks/objectives/classification/argmax.ts';
+import { confusionMetrics } from '@thaw/tasks/objectives/classification/metrics.ts';
+import { outOfFoldPredictions } from '@thaw/tasks/probes/linear-probe.ts';
+import { labelRulesOf } from '@thaw/tasks/tasks.ts';
 
 export type ComparedMetric = 'accuracy' | 'balancedAccuracy' | 'macroF1' | 'mae';
 

@@ -1,16 +1,16 @@
 // Prepares the job with every candidate model before any computation, so that a mistyped name is reported within
 // seconds and before weights are downloaded.
 
-import { downloadReporter } from '@thaw/common/command/download-progress.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { allowsLinearProbe } from '@thaw/common/job/linear-probe.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
+import { parametersOf } from '@thaw/graph/weights/parameters.ts';
+import { allowsLinearProbe } from '@thaw/job/linear-probe.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { requireKnownModel } from '@thaw/models/hub/hub-model.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { prepareFile, requireLocalData } from '../commands/prepare-file.ts';
 import type { Candidate } from './candidates.ts';
 

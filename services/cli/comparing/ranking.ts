@@ -1,8 +1,8 @@
 // Ranks models by their metric, marks those that do not differ significantly from the best, and recommends one. Pure.
 
-import { studentT } from '@thaw/common/objectives/confidence-intervals.ts';
-import { spreadOf } from '@thaw/common/sweep/tested-metrics.ts';
-import { isLowerBetter } from '@thaw/common/tasks.ts';
+import { spreadOf } from '@thaw/sweep/tested-metrics.ts';
+import { studentT } from '@thaw/tasks/objectives/confidence-intervals.ts';
+import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 
 export interface MeasuredModel {
   readonly source: string;

@@ -5,9 +5,9 @@
 import { constants } from 'node:fs';
 import { open, readdir, realpath } from 'node:fs/promises';
 import path from 'node:path';
-import type { World } from '@thaw/common/command/world.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { versions } from '@thaw/common/system/version.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { checkAll } from '../commands/doctor.ts';
 import { connectToRun, type FoundRun, readLiveness } from '../job-control/running-job.ts';
 import { readStoppedRun } from '../job-control/stopped-run.ts';

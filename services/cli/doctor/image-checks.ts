@@ -1,7 +1,7 @@
 // Checks the components that a container image's programs need. They were installed when the image was built.
 
-import type { World } from '@thaw/common/command/world.ts';
 import type { InstalledImage } from '@thaw/common/environment/installed-image.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { type Check, fetchAdvice, imageAdvice } from './check.ts';
 import { checkImageEngines } from './engine-checks.ts';
 import { checkFfmpeg, checkNatsServer, checkNodeVersion, checkSharp } from './installed-components.ts';

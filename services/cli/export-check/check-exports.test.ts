@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { after, it, type TestContext } from 'node:test';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { checkCommand, checkNewExports, withExportChecks } from '../commands/model-check.ts';
 import { capturedWorld } from '../testing/captured-world.ts';

@@ -6,25 +6,25 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { engineComponents, ensureComponents } from '@thaw/common/command/ensure-components.ts';
-import { watchSignals } from '@thaw/common/command/signals.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Format } from '@thaw/graph/export-formats.ts';
+import { contextLengthOf } from '@thaw/graph/sequence-length.ts';
+import { chosenEngine, type EngineChoice } from '@thaw/inference/model/engine-choice.ts';
+import { openTrainedModel, type TrainedModel } from '@thaw/inference/model/open-trained-model.ts';
+import { withInference } from '@thaw/inference/process/inference-process.ts';
+import type { Difference, ExportCheck } from '@thaw/results/export-check.ts';
+import { readGraph } from '@thaw/results/read-graph.ts';
+import { readVersionedFile } from '@thaw/results/read-json-file.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import {
   type HeldOutQuestion,
   storedQuestionsSchema,
   storedQuestionsVersion,
-} from '@thaw/common/modalities/texts/held-out-questions.ts';
-import { stopTokensOf, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import type { Format } from '@thaw/common/model/export-formats.ts';
-import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
-import type { Difference, ExportCheck } from '@thaw/common/results/export-check.ts';
-import { readGraph } from '@thaw/common/results/read-graph.ts';
-import { readVersionedFile } from '@thaw/common/results/read-json-file.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { chosenEngine, type EngineChoice } from '@thaw/inference/model/engine-choice.ts';
-import { openTrainedModel, type TrainedModel } from '@thaw/inference/model/open-trained-model.ts';
-import { withInference } from '@thaw/inference/process/inference-process.ts';
+} from '@thaw/tasks/modalities/texts/held-out-questions.ts';
+import { stopTokensOf, type TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
+import { engineComponents, ensureComponents } from '@thaw/terminal/command/ensure-components.ts';
+import { watchSignals } from '@thaw/terminal/command/signals.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import type { TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
 import { compareOutput, comparePrompt, type TokenDecoder } from './compare-outputs.ts';
 import type { ExportRuntime, RuntimeOutput, RuntimeRequest } from './export-runtime.ts';
@@ -142,7 +142,7 @@ async function compareAll(world: World, result: TrainedModel, comparing: Compari
 }
 
 async function tokenDecoderOf({ tokenizer, chat }: Required<TextSettings>): Promise<TokenDecoder> {
-  const { openTokenizer } = await import('@thaw/common/modalities/texts/tokenize.ts');
+  const { openTokenizer } = await import('@thaw/tasks/modalities/texts/tokenize.ts');
   const { decode, end } = await openTokenizer(tokenizer);
   return { decode, ends: [end, ...(chat ? stopTokensOf(chat) : [])].filter((token) => token !== undefined) };
 }

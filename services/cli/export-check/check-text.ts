@@ -1,8 +1,8 @@
 // Formats the results of export checks.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Difference, ExportCheck } from '@thaw/common/results/export-check.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { Difference, ExportCheck } from '@thaw/results/export-check.ts';
 
 const faults: Readonly<Record<Difference['fault'], string>> = {
   template: 'the chat template',

@@ -1,9 +1,9 @@
 // Interface to a third-party runtime that loads an export. The runtime applies the exported chat template and tokenizer
 // itself, as it would for its users; it never receives tokens from Thaw.
 
-import type { HeldOutQuestion } from '@thaw/common/modalities/texts/held-out-questions.ts';
-import type { Format } from '@thaw/common/model/export-formats.ts';
-import type { ResultFiles } from '@thaw/common/results/result-files.ts';
+import type { Format } from '@thaw/graph/export-formats.ts';
+import type { ResultFiles } from '@thaw/results/result-files.ts';
+import type { HeldOutQuestion } from '@thaw/tasks/modalities/texts/held-out-questions.ts';
 import type { TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
 
 export interface ExportRuntime {

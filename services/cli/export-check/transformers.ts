@@ -2,7 +2,7 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { fixedDate } from '@thaw/common/modalities/texts/chat-template.ts';
+import { fixedDate } from '@thaw/tasks/modalities/texts/chat-template.ts';
 import type { ExportRuntime, RuntimeOutput } from './export-runtime.ts';
 import { missingCode, withExternalProcess } from './external-process.ts';
 

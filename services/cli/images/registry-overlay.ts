@@ -3,7 +3,7 @@
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { defaultArchitecture, ownArchitecture } from '@thaw/common/cluster/restricted-pod.ts';
+import { defaultArchitecture, ownArchitecture } from '@thaw/cluster/restricted-pod.ts';
 import type { ImageName } from './image-list.ts';
 
 export interface PushedImage {

@@ -2,9 +2,9 @@
 // trials, and older operators only suspend the sweep.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { labels } from '@thaw/common/cluster/names.ts';
+import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
+import { labels } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import {
   type ClusterObject,

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { paint } from '@thaw/common/terminal/styled-line.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { paint } from '@thaw/terminal/styled-line.ts';
 import type { Command } from 'commander';
 import { aFakeCluster } from '../cluster/testing/fake-cluster.ts';
 import { cancelCommand, resumeCommand, scaleCommand, suspendCommand } from '../commands/control.ts';

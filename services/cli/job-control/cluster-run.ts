@@ -1,13 +1,13 @@
 // Controls a job or sweep on a cluster by patching its custom resource, which the operator reconciles. The resource's
 // status is less detailed than the coordinator's, but outlives the pods.
 
-import { conditionOf, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations } from '@thaw/common/cluster/names.ts';
-import { unlessStopped } from '@thaw/common/command/unless-stopped.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import { conditionOf, isRepeating } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { trainersLimit } from '@thaw/common/job/schema/job.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { trainersLimit } from '@thaw/job/schema/job.ts';
+import { unlessStopped } from '@thaw/terminal/command/unless-stopped.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import {
   type ClusterObject,
   isSweep,

@@ -1,7 +1,7 @@
 // Resolves a command's argument to the run of a job or sweep, locally or, with --kube, on a cluster.
 
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { nameOnCluster, readJob, readObject, sweepResource } from '../cluster/cluster-job.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import type { ClusterTarget } from '../cluster/kubectl.ts';

@@ -2,18 +2,18 @@
 // does. Once the coordinator has exited, the outcome is read from the output folder.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { resumeHint, shownPath, typedPath } from '@thaw/common/command/paths.ts';
-import type { Stopping } from '@thaw/common/command/signals.ts';
-import { unlessStopped } from '@thaw/common/command/unless-stopped.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { adviceText, idleText, slowExchangeText } from '@thaw/common/results/advice-text.ts';
-import { bucketWaitReason, describePhase } from '@thaw/common/results/describe-phase.ts';
-import { isTerminalPhase } from '@thaw/common/results/phase.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { line } from '@thaw/common/terminal/styled-line.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
+import { adviceText, idleText, slowExchangeText } from '@thaw/results/advice-text.ts';
+import { bucketWaitReason, describePhase } from '@thaw/results/describe-phase.ts';
+import { isTerminalPhase } from '@thaw/results/phase.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { resumeHint, shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
+import type { Stopping } from '@thaw/terminal/command/signals.ts';
+import { unlessStopped } from '@thaw/terminal/command/unless-stopped.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { line } from '@thaw/terminal/styled-line.ts';
 import { openLogFiles, processesIn, requireLog } from '../logs/log-files.ts';
 import type { Printer } from '../logs/print-logs.ts';
 import { progressText } from '../view/progress-text.ts';

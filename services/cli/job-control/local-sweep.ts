@@ -1,16 +1,16 @@
 // Controls a local sweep. Its status and logs are read from its folder, and its process responds only to signals.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { sweepProgress } from '@thaw/common/cluster/sweep-progress.ts';
-import { resumeHint, typedPath } from '@thaw/common/command/paths.ts';
-import { unlessStopped } from '@thaw/common/command/unless-stopped.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import { sweepProgress } from '@thaw/cluster/sweep-progress.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { type SweepPlan, sweepPlan } from '@thaw/common/sweep/advance.ts';
-import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { settingsText } from '@thaw/common/sweep/settings-text.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { sweepFiles } from '@thaw/results/sweep-files.ts';
+import { type SweepPlan, sweepPlan } from '@thaw/sweep/advance.ts';
+import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
+import { settingsText } from '@thaw/sweep/settings-text.ts';
+import { resumeHint, typedPath } from '@thaw/terminal/command/paths.ts';
+import { unlessStopped } from '@thaw/terminal/command/unless-stopped.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { type LogFiles, matchesProcess, openLogFiles, processesIn, requireLog } from '../logs/log-files.ts';
 import type { Printer } from '../logs/print-logs.ts';
 import { readSweepRecord, type SweepRecord } from '../sweep/sweep-folder.ts';

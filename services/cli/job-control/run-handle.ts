@@ -2,7 +2,7 @@
 // local-sweep.ts for a local sweep, and cluster-run.ts for a cluster. Requests resolve once they have taken effect.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Line } from '@thaw/common/terminal/styled-line.ts';
+import type { Line } from '@thaw/terminal/styled-line.ts';
 import type { Printer } from '../logs/print-logs.ts';
 import type { StatusFacts } from '../view/status-lines.ts';
 

@@ -3,8 +3,8 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { runOfJob } from './run-of-job.ts';
 

@@ -2,8 +2,8 @@
 
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { isRunAlive, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 
 interface RunOfJob {
   readonly out: string;

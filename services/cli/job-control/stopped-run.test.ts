@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readStoppedRun } from './stopped-run.ts';
 

@@ -2,12 +2,12 @@
 // event.
 
 import { readFile } from 'node:fs/promises';
-import type { Metrics } from '@thaw/common/evaluation/measurements.ts';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { metricsIn } from '@thaw/common/results/metric-text.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { JobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
+import { metricsIn } from '@thaw/results/metric-text.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 
 export interface StoppedRun {
   readonly name: string;

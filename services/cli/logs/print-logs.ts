@@ -1,8 +1,8 @@
 // Prints log lines for people, or as JSON for programs.
 
-import type { World } from '@thaw/common/command/world.ts';
-import { type Line, type Style, span } from '@thaw/common/terminal/styled-line.ts';
-import { writeLines, writeText } from '@thaw/common/terminal/write-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { type Line, type Style, span } from '@thaw/terminal/styled-line.ts';
+import { writeLines, writeText } from '@thaw/terminal/write-text.ts';
 import type { TimedLine } from './log-files.ts';
 import type { Level } from './log-line.ts';
 

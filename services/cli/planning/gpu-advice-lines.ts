@@ -1,9 +1,9 @@
 // Formats the advice of `thaw plan` for a GPU job: CPU cores per GPU, shards and micro-batch size.
 
-import { loaderCoresMax } from '@thaw/common/modalities/loader-layout.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import type { GpuBatches } from '@thaw/plan/gpu-batches.ts';
 import type { GpuFeeding } from '@thaw/plan/gpu-feeding.ts';
+import { loaderCoresMax } from '@thaw/tasks/modalities/loader-layout.ts';
 
 const capReasons = {
   nodeSize: 'and also uses idle cores',

@@ -1,15 +1,15 @@
 // Formats the part of `thaw plan` that estimates a GPU job's time by number of GPUs, and advises its settings.
 
-import { defaultShards } from '@thaw/common/job/schema/data.ts';
-import { localLearningRateMax } from '@thaw/common/schedule/local-steps-advice.ts';
-import type { Topology } from '@thaw/common/schedule/scale-estimate.ts';
-import { wrapText } from '@thaw/common/terminal/display-width.ts';
-import { defaultColumns, elideEnd } from '@thaw/common/terminal/text-columns.ts';
 import { linkSpeedText, plural, roughTimeText, shortText } from '@thaw/common/text/number-text.ts';
+import { defaultShards } from '@thaw/job/schema/data.ts';
 import type { GpuStageTime } from '@thaw/plan/gpu-job-time.ts';
 import type { PassTimes } from '@thaw/plan/gpu-pass-time.ts';
 import { type AdvisedStageTime, type GpuEstimate, type GpuScaling, gainSecondsMin } from '@thaw/plan/gpu-scaling.ts';
 import type { Placement } from '@thaw/plan/gpu-step-time.ts';
+import { localLearningRateMax } from '@thaw/schedule/local-steps-advice.ts';
+import type { Topology } from '@thaw/schedule/scale-estimate.ts';
+import { wrapText } from '@thaw/terminal/display-width.ts';
+import { defaultColumns, elideEnd } from '@thaw/terminal/text-columns.ts';
 
 const [headCells, valueCells] = [24, 8];
 const placementNames: Readonly<Record<Placement, string>> = { machine: 'in one machine', nodes: 'across nodes' };

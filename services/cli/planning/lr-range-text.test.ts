@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { rangeRateAt } from '@thaw/common/schedule/range-test.ts';
-import { displayWidth } from '@thaw/common/terminal/display-width.ts';
+import { rangeRateAt } from '@thaw/schedule/range-test.ts';
+import { displayWidth } from '@thaw/terminal/display-width.ts';
 import { fc } from '../../../test/support/fast-check.ts';
 import { type RangeTestResult, rangeTestJson, rangeTestText } from './lr-range-text.ts';
 

@@ -1,10 +1,10 @@
 // Formats a learning-rate range test as JSON, or as a suggestion, table and ASCII chart of at most 80 columns.
 
-import type { RangePoint, RateRange } from '@thaw/common/schedule/range-test.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { lossCell } from '@thaw/common/terminal/metric-cells.ts';
-import { defaultColumns } from '@thaw/common/terminal/text-columns.ts';
 import { shortText } from '@thaw/common/text/number-text.ts';
+import type { RangePoint, RateRange } from '@thaw/schedule/range-test.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
+import { lossCell } from '@thaw/terminal/metric-cells.ts';
+import { defaultColumns } from '@thaw/terminal/text-columns.ts';
 
 export interface RangeTestResult {
   readonly name: string;

@@ -1,9 +1,9 @@
 // Formats a model summary for an 80-column terminal. Blocks come first, because jobs select layers by block.
 
-import { displayWidth } from '@thaw/common/terminal/display-width.ts';
-import { type Row, table } from '@thaw/common/terminal/text-columns.ts';
 import { bytesText, groupedText } from '@thaw/common/text/number-text.ts';
 import type { BlockSummary, LayerSummary, ModelSummary } from '@thaw/plan/model-summary.ts';
+import { displayWidth } from '@thaw/terminal/display-width.ts';
+import { type Row, table } from '@thaw/terminal/text-columns.ts';
 
 export interface ModelTextLayout {
   /** How many columns the terminal has. */

@@ -1,6 +1,8 @@
 // Formats the scaling estimates of `thaw plan --measure`: first-pass and epoch times by number of trainers, the
 // bottleneck, and the fastest number of trainers.
 
+import { bytesText, durationText, plural, secondsText } from '@thaw/common/text/number-text.ts';
+import type { PlanSummary, StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import {
   bestTrainers,
   estimateStage,
@@ -9,10 +11,8 @@ import {
   passSeconds,
   type StageEstimate,
   trainersToCompare,
-} from '@thaw/common/schedule/scale-estimate.ts';
-import { elideEnd, widest } from '@thaw/common/terminal/text-columns.ts';
-import { bytesText, durationText, plural, secondsText } from '@thaw/common/text/number-text.ts';
-import type { PlanSummary, StageSummary } from '@thaw/coordinator/plan-summary.ts';
+} from '@thaw/schedule/scale-estimate.ts';
+import { elideEnd, widest } from '@thaw/terminal/text-columns.ts';
 
 export interface ScaleSummary {
   /** Time for one trainer to read and decode a sample. */

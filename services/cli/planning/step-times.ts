@@ -1,8 +1,8 @@
 // The part of `thaw plan` that estimates each stage's step time and gradient exchange by number of trainers.
 
-import { type StepCost, stepTime, type Topology, trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
 import { linkSpeedText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
+import { type StepCost, stepTime, type Topology, trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
 import { scaleTable } from './scale-text.ts';
 
 export interface StageStepTimes {

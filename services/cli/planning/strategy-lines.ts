@@ -1,9 +1,9 @@
 // Formats the part of `thaw plan` that compares fine-tuning strategies (last blocks, adapters, all layers) and
 // recommends one.
 
-import { defaultTopology } from '@thaw/common/schedule/scale-estimate.ts';
 import { bytesText, durationText, linkSpeedText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import { recommendedMethod, type TrainingMethod } from '@thaw/plan/training-methods.ts';
+import { defaultTopology } from '@thaw/schedule/scale-estimate.ts';
 
 /** Returns lines of at most 80 columns, or none if there is only one strategy. */
 export function strategyLines(

@@ -4,8 +4,8 @@
 import { fileURLToPath } from 'node:url';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { JobEnd } from '@thaw/common/results/phase.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
+import type { JobEnd } from '@thaw/results/phase.ts';
 import { type Child, type ChildOptions, describeExit, processLostError } from './child.ts';
 
 export interface CoordinatorChild {

@@ -3,10 +3,10 @@
 import { spawn } from 'node:child_process';
 import { open, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { watchSignals } from '@thaw/common/command/signals.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { makeFolder } from '@thaw/common/system/write-file.ts';
+import { watchSignals } from '@thaw/terminal/command/signals.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 
 const option = '--detach';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { engineComponents } from '@thaw/common/command/ensure-components.ts';
+import { engineComponents } from '@thaw/terminal/command/ensure-components.ts';
 import { reportedExitReason } from './exit-reason.ts';
 
 test("a child process's exit reason is parsed from the error code on its last stderr line", () => {

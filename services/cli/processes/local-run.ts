@@ -3,22 +3,22 @@
 // elsewhere.
 
 import path from 'node:path';
-import { engineComponents, ensureComponents } from '@thaw/common/command/ensure-components.ts';
-import type { Stopping } from '@thaw/common/command/signals.ts';
-import { assignGpus } from '@thaw/common/command/trainer-gpus.ts';
 import { addressOf, hostOf, localDialAddress, portOf } from '@thaw/common/environment/address.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { PausePoint } from '@thaw/common/job/job-plan.ts';
-import type { JobEnd } from '@thaw/common/results/phase.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
 import { readToken } from '@thaw/coordinator/output/job-token.ts';
 import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import type { PausePoint } from '@thaw/job/job-plan.ts';
+import type { JobEnd } from '@thaw/results/phase.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { engineComponents, ensureComponents } from '@thaw/terminal/command/ensure-components.ts';
+import type { Stopping } from '@thaw/terminal/command/signals.ts';
+import { assignGpus } from '@thaw/terminal/command/trainer-gpus.ts';
 import { startBroker } from './broker.ts';
 import { type Child, type ChildOptions, startChild } from './child.ts';
 import { type CoordinatorChild, type ReadyCoordinator, startCoordinator } from './coordinator.ts';

@@ -3,13 +3,13 @@
 
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { engineComponents } from '@thaw/common/command/ensure-components.ts';
-import { type assignGpus, gpuEnvironment } from '@thaw/common/command/trainer-gpus.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { metricsListen, metricsListenOf } from '@thaw/common/metrics/metrics-listen.ts';
-import { loaderEnvironment } from '@thaw/common/modalities/loader-layout.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
+import { loaderEnvironment } from '@thaw/tasks/modalities/loader-layout.ts';
+import { engineComponents } from '@thaw/terminal/command/ensure-components.ts';
+import { type assignGpus, gpuEnvironment } from '@thaw/terminal/command/trainer-gpus.ts';
 import type { Child, ChildOptions } from './child.ts';
 import { withLargePages } from './large-pages.ts';
 import { freeNames, trainerIndex } from './restart-policy.ts';

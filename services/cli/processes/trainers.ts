@@ -3,9 +3,9 @@
 // The caller decides how the run reacts when a trainer cannot be kept alive.
 
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
-import { type JobEvent, newEvents } from '@thaw/common/results/job-event.ts';
 import { secondsText } from '@thaw/common/text/number-text.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
+import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
 import { type Child, describeExit, processLostError } from './child.ts';
 import { type Reason, reportedExitReason } from './exit-reason.ts';
 import type { LostProcess } from './local-run.ts';

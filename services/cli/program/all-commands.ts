@@ -1,8 +1,8 @@
 // Registers the commands of `thaw`, grouped by purpose for `thaw --help`.
 
-import type { World } from '@thaw/common/command/world.ts';
 import { version } from '@thaw/common/system/version.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, Help, type Option } from 'commander';
 import { cacheCommand } from '../commands/cache.ts';
 import { certsCommand } from '../commands/certs.ts';

@@ -2,8 +2,8 @@
 // covered without further code. An option that also takes an s3:// address has the placeholder <file|url>.
 
 import path from 'node:path';
-import { requireLocalPath, requireWritableFile } from '@thaw/common/command/local-paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import { requireLocalPath, requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import type { Command } from 'commander';
 
 /** The options that name a single file to write. */

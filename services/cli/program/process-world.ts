@@ -1,11 +1,11 @@
 // Builds the `World` that commands use from the real process and its environment.
 
-import type { World } from '@thaw/common/command/world.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { s3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { errorText } from '../error-text.ts';
 import { failed } from './exit-status.ts';
 

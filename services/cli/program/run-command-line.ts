@@ -1,8 +1,8 @@
 // Runs the command given by the arguments, prints any error that it throws, and sets the matching exit status.
 
-import type { World } from '@thaw/common/command/world.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { type Command, CommanderError } from 'commander';
 import { errorText } from '../error-text.ts';
 import { failed, stopped, usageError } from './exit-status.ts';

@@ -1,8 +1,8 @@
 // Ends the CLI on process-level events: an uncaught error, an unwritable output, or the exit of the parent program.
 
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { errorText } from '../error-text.ts';
 import { failed } from './exit-status.ts';
 

@@ -1,11 +1,6 @@
 // Renders the comparison page for runs or sweep trials: the best run, hyperparameter importance and learning curves.
 // Pure.
 
-import { lossSummary, metricText, metricTitle, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
-import type { PooledTest } from '@thaw/common/results/tested-fold.ts';
-import { settingText, shortNames } from '@thaw/common/sweep/settings-text.ts';
-import { spreadText, type TestedMetric } from '@thaw/common/sweep/tested-metrics.ts';
-import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { none, plural, secondsText, shareText } from '@thaw/common/text/number-text.ts';
 import { type DotChart, dotChart } from '@thaw/pages/chart/dot-chart.ts';
 import { legend } from '@thaw/pages/chart/legend.ts';
@@ -15,6 +10,11 @@ import { type Column, factList, note, type Section, sectionMarkup, tableMarkup }
 import { testTables } from '@thaw/pages/report/page/section/test-results.ts';
 import { sortScript } from '@thaw/pages/sort-script.ts';
 import { standalonePage } from '@thaw/pages/standalone-page.ts';
+import { lossSummary, metricText, metricTitle, namedMetricsIn } from '@thaw/results/metric-text.ts';
+import type { PooledTest } from '@thaw/results/tested-fold.ts';
+import { settingText, shortNames } from '@thaw/sweep/settings-text.ts';
+import { spreadText, type TestedMetric } from '@thaw/sweep/tested-metrics.ts';
+import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { type ComparedRun, influences } from './compared-run.ts';
 
 export interface Comparison {

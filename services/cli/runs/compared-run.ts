@@ -1,9 +1,9 @@
 // Per-run data for the comparison page, and the computation of hyperparameter importance.
 
 import { groupBy } from '@thaw/common/data/group-by.ts';
-import type { MetricValues } from '@thaw/common/results/metric-text.ts';
-import type { Settings } from '@thaw/common/sweep/schema.ts';
-import { settingText } from '@thaw/common/sweep/settings-text.ts';
+import type { MetricValues } from '@thaw/results/metric-text.ts';
+import type { Settings } from '@thaw/sweep/schema.ts';
+import { settingText } from '@thaw/sweep/settings-text.ts';
 
 export interface ComparedRun {
   readonly name: string;

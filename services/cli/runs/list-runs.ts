@@ -3,13 +3,13 @@
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
-import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { testedMetrics } from '@thaw/common/sweep/tested-metrics.ts';
 import { readJobMarker, stateOf } from '@thaw/coordinator/output/output-folder.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { sweepFiles } from '@thaw/results/sweep-files.ts';
+import { definedTest } from '@thaw/results/undefined-metrics.ts';
+import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
+import { testedMetrics } from '@thaw/sweep/tested-metrics.ts';
 import { readSweepRecord, type SweepRecord } from '../sweep/sweep-folder.ts';
 import { differences, readRun, type StoredRun } from './read-runs.ts';
 

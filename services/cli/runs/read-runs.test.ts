@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { comparedRuns, comparedTrials, differences, readRun, type StoredRun } from './read-runs.ts';
 

@@ -3,17 +3,17 @@
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { decisiveFields } from '@thaw/common/job/job-digest.ts';
-import { type JobEvent, newEvents } from '@thaw/common/results/job-event.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { validatedEpoch } from '@thaw/common/results/validated-epoch.ts';
-import { ranked, type Trial } from '@thaw/common/sweep/compare-trials.ts';
-import type { Settings } from '@thaw/common/sweep/schema.ts';
-import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { readJobMarker, stateOf } from '@thaw/coordinator/output/output-folder.ts';
 import { readSavedJob } from '@thaw/coordinator/output/saved-job.ts';
+import { decisiveFields } from '@thaw/job/job-digest.ts';
+import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { sweepFiles } from '@thaw/results/sweep-files.ts';
+import { validatedEpoch } from '@thaw/results/validated-epoch.ts';
+import { ranked, type Trial } from '@thaw/sweep/compare-trials.ts';
+import type { Settings } from '@thaw/sweep/schema.ts';
+import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import type { SweepRecord } from '../sweep/sweep-folder.ts';
 import type { ComparedRun } from './compared-run.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { displayWidth } from '@thaw/common/terminal/display-width.ts';
+import { displayWidth } from '@thaw/terminal/display-width.ts';
 import type { ListedRun } from './list-runs.ts';
 import { runsLines } from './runs-text.ts';
 

@@ -1,11 +1,11 @@
 // Formats the output of `thaw runs` to fit the terminal: one line per run, followed by the settings that distinguish
 // it. `--json` has all metrics and settings.
 
-import { lossSummary, mainMetric, namedMetricText } from '@thaw/common/results/metric-text.ts';
-import { settingsText, settingText, shortNames } from '@thaw/common/sweep/settings-text.ts';
-import { padToWidth, plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
-import { elideEnd, elideStart, widest } from '@thaw/common/terminal/text-columns.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { lossSummary, mainMetric, namedMetricText } from '@thaw/results/metric-text.ts';
+import { settingsText, settingText, shortNames } from '@thaw/sweep/settings-text.ts';
+import { padToWidth, plainText, wrapText } from '@thaw/terminal/display-width.ts';
+import { elideEnd, elideStart, widest } from '@thaw/terminal/text-columns.ts';
 import type { ListedRun } from './list-runs.ts';
 
 export interface RunsTextOptions {

@@ -1,12 +1,12 @@
 // Builds the data for a sweep's comparison page.
 
 import path from 'node:path';
-import { metricTitle } from '@thaw/common/results/metric-text.ts';
-import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { testedMetrics } from '@thaw/common/sweep/tested-metrics.ts';
-import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { plural, secondsText } from '@thaw/common/text/number-text.ts';
+import { metricTitle } from '@thaw/results/metric-text.ts';
+import { sweepFiles } from '@thaw/results/sweep-files.ts';
+import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
+import { testedMetrics } from '@thaw/sweep/tested-metrics.ts';
+import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import type { SweepRecord } from '../sweep/sweep-folder.ts';
 import type { Comparison } from './compare-page.ts';
 import { comparedTrials } from './read-runs.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
+import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { evaluateFolds } from './evaluate-folds.ts';

@@ -1,11 +1,11 @@
 // Evaluates the pooled out-of-fold predictions once every fold of a cross-validation is tested.
 
-import { foldField } from '@thaw/common/job/fold.ts';
-import { readVersionedFile } from '@thaw/common/results/read-json-file.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { type PooledTest, poolFolds, type TestedFold, testedFoldVersion } from '@thaw/common/results/tested-fold.ts';
-import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
+import { foldField } from '@thaw/job/fold.ts';
+import { readVersionedFile } from '@thaw/results/read-json-file.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { sweepFiles } from '@thaw/results/sweep-files.ts';
+import { type PooledTest, poolFolds, type TestedFold, testedFoldVersion } from '@thaw/results/tested-fold.ts';
+import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
 import { z } from 'zod';
 import type { SweepRecord } from './sweep-folder.ts';
 

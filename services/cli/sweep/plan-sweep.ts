@@ -1,14 +1,14 @@
 // Sweep summary for `thaw plan` and `thaw validate`: the number of trials, their shared stages and the work saved.
 
-import type { World } from '@thaw/common/command/world.ts';
-import { metricTitle } from '@thaw/common/results/metric-text.ts';
-import { type SweepCost, type SweepShape, sweepCost } from '@thaw/common/sweep/cost.ts';
-import { type ParsedSweep, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { countOf } from '@thaw/common/sweep/search-space.ts';
-import { searchOf } from '@thaw/common/sweep/suggest.ts';
-import { sweepSeconds } from '@thaw/common/sweep/sweep-seconds.ts';
 import { plural, secondsText, shareText } from '@thaw/common/text/number-text.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { metricTitle } from '@thaw/results/metric-text.ts';
+import { type SweepCost, type SweepShape, sweepCost } from '@thaw/sweep/cost.ts';
+import { type ParsedSweep, parseSweep } from '@thaw/sweep/parse-sweep.ts';
+import { countOf } from '@thaw/sweep/search-space.ts';
+import { searchOf } from '@thaw/sweep/suggest.ts';
+import { sweepSeconds } from '@thaw/sweep/sweep-seconds.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { prepareSweep, readSweepFile, type SweepChoice } from './read-sweep.ts';
 import { trialConcurrency } from './trial-concurrency.ts';
 

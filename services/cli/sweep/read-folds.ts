@@ -1,13 +1,13 @@
 // The sweep behind `thaw run JOB --folds 5`: one trial for each fold of the job's data, all of them tested.
 
 import path from 'node:path';
-import { readJobText } from '@thaw/common/command/options.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { allFolds, foldField } from '@thaw/common/job/fold.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
-import { isSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { sweepKind } from '@thaw/common/sweep/schema.ts';
+import { allFolds, foldField } from '@thaw/job/fold.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
+import { isSweep } from '@thaw/sweep/parse-sweep.ts';
+import { sweepKind } from '@thaw/sweep/schema.ts';
+import { readJobText } from '@thaw/terminal/command/options.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { stringify } from 'yaml';
 import type { ReadSweep } from './sweep-folder.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
+import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
 import { parse } from 'yaml';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeImages } from '../../../test/support/fixtures/tiny-images.ts';

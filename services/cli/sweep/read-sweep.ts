@@ -1,17 +1,17 @@
 // Reads a sweep file and opens the models and datasets of its jobs.
 
 import path from 'node:path';
-import { downloadReporter } from '@thaw/common/command/download-progress.ts';
-import { readJobText } from '@thaw/common/command/options.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import { epochsOf } from '@thaw/common/job/job-plan.ts';
-import type { SweepShape } from '@thaw/common/sweep/cost.ts';
-import { namedJob, type ParsedSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { sweepShape } from '@thaw/common/sweep/sweep-shape.ts';
+import { epochsOf } from '@thaw/job/job-plan.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds } from '@thaw/plan/trainer-needs.ts';
+import type { SweepShape } from '@thaw/sweep/cost.ts';
+import { namedJob, type ParsedSweep } from '@thaw/sweep/parse-sweep.ts';
+import { sweepShape } from '@thaw/sweep/sweep-shape.ts';
+import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
+import { readJobText } from '@thaw/terminal/command/options.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
 import { readFolds } from './read-folds.ts';
 import type { ReadSweep } from './sweep-folder.ts';

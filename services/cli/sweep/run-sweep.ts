@@ -2,22 +2,9 @@
 // tests the winner. Each trial is stored before it starts, so that a killed sweep can resume.
 
 import path from 'node:path';
-import { uncheckedFileSources } from '@thaw/common/cluster/job-sources.ts';
-import { typedPath } from '@thaw/common/command/paths.ts';
-import { watchSignals } from '@thaw/common/command/signals.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import { uncheckedFileSources } from '@thaw/cluster/job-sources.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { latestDefaults } from '@thaw/common/job/defaults-version.ts';
-import type { PausePoint } from '@thaw/common/job/job-plan.ts';
-import { mapSources } from '@thaw/common/job/short-form.ts';
-import { metricsIn } from '@thaw/common/results/metric-text.ts';
-import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
-import { advance, afterRun, type SweepPlan, sweepPlan, wantedRuns, withTrial } from '@thaw/common/sweep/advance.ts';
-import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import { jobsOfValues, overridesWithDefaults, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { trialJobWithSharedFeatures } from '@thaw/common/sweep/shared-features.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -28,6 +15,19 @@ import {
   requireJobMarker,
   writeJobMarker,
 } from '@thaw/coordinator/output/output-folder.ts';
+import { latestDefaults } from '@thaw/job/defaults-version.ts';
+import type { PausePoint } from '@thaw/job/job-plan.ts';
+import { mapSources } from '@thaw/job/short-form.ts';
+import { metricsIn } from '@thaw/results/metric-text.ts';
+import { sweepFiles } from '@thaw/results/sweep-files.ts';
+import { definedTest } from '@thaw/results/undefined-metrics.ts';
+import { advance, afterRun, type SweepPlan, sweepPlan, wantedRuns, withTrial } from '@thaw/sweep/advance.ts';
+import type { Trial } from '@thaw/sweep/compare-trials.ts';
+import { jobsOfValues, overridesWithDefaults, parseSweep } from '@thaw/sweep/parse-sweep.ts';
+import { trialJobWithSharedFeatures } from '@thaw/sweep/shared-features.ts';
+import { typedPath } from '@thaw/terminal/command/paths.ts';
+import { watchSignals } from '@thaw/terminal/command/signals.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { ulid } from 'ulid';
 import type { RunOptions } from '../commands/run-options.ts';
 import type { Child } from '../processes/child.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
 import { trialProgress } from './run-trial.ts';
 
 const shape = { sharedStages: 1, sharedEpochs: 2, epochs: 4, order: [], early: [], metric: 'accuracy' };

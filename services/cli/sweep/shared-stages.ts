@@ -1,8 +1,8 @@
 // Prevents concurrent trials from training their shared stages repeatedly: the first trial trains them while the others
 // wait.
 
-import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import type { SweepShape } from '@thaw/common/sweep/cost.ts';
+import type { Trial } from '@thaw/sweep/compare-trials.ts';
+import type { SweepShape } from '@thaw/sweep/cost.ts';
 
 /** A trial's handle for releasing the trials that wait for its shared stages. */
 export interface Shared {

@@ -1,12 +1,12 @@
 // Implements `thaw run` for a sweep file or the output folder of a stopped sweep.
 
 import path from 'node:path';
-import { fieldOverrides, readJobText } from '@thaw/common/command/options.ts';
-import { shownPath, typedPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { isSweep, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
+import { sweepFiles } from '@thaw/results/sweep-files.ts';
+import { isSweep, parseSweep } from '@thaw/sweep/parse-sweep.ts';
+import { fieldOverrides, readJobText } from '@thaw/terminal/command/options.ts';
+import { shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { exitStatus, type RunOptions } from '../commands/run-options.ts';
 import { viewMode } from '../view/run-view.ts';
 import { readSweepFile, type SweepChoice } from './read-sweep.ts';

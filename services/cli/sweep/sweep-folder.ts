@@ -4,12 +4,12 @@
 import { readFile, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import type { PooledTest } from '@thaw/common/results/tested-fold.ts';
-import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import type { SweepShape } from '@thaw/common/sweep/cost.ts';
-import type { GivenSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
+import { sweepFiles } from '@thaw/results/sweep-files.ts';
+import type { PooledTest } from '@thaw/results/tested-fold.ts';
+import type { Trial } from '@thaw/sweep/compare-trials.ts';
+import type { SweepShape } from '@thaw/sweep/cost.ts';
+import type { GivenSweep } from '@thaw/sweep/parse-sweep.ts';
 import { stringify } from 'yaml';
 
 const sweepRecordVersion = 1;

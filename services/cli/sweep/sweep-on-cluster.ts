@@ -1,12 +1,12 @@
 // Implements `thaw run SWEEP --kube`: applies the sweep to the cluster with its job inlined. The operator runs the
 // trials, and `thaw status` shows the progress.
 
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { fieldOverrides } from '@thaw/common/command/options.ts';
-import { unlessStopped } from '@thaw/common/command/unless-stopped.ts';
-import type { World } from '@thaw/common/command/world.ts';
-import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
+import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
+import { fieldOverrides } from '@thaw/terminal/command/options.ts';
+import { unlessStopped } from '@thaw/terminal/command/unless-stopped.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { activeObject, applyObject } from '../cluster/apply-job.ts';
 import { sweepResource } from '../cluster/cluster-job.ts';
 import { createKubectl } from '../cluster/kubectl.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
+import type { Trial } from '@thaw/sweep/compare-trials.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { fakeTerminal } from '../view/testing/fake-terminal.ts';
 import { overTheWire } from '../view/testing/simulated-run.ts';

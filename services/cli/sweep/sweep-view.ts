@@ -1,6 +1,8 @@
 // Text and JSON output of a sweep: a line whenever a trial reaches a rung or finishes, live progress of running trials
 // on a terminal, and the best trials at the end.
 
+import { plural, secondsText } from '@thaw/common/text/number-text.ts';
+import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import {
   lossSummary,
   mainMetric,
@@ -8,19 +10,17 @@ import {
   metricText,
   metricTitle,
   namedMetricsIn,
-} from '@thaw/common/results/metric-text.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { ranked, type SweepRules, type Trial } from '@thaw/common/sweep/compare-trials.ts';
-import type { SweepShape } from '@thaw/common/sweep/cost.ts';
-import { settingsText } from '@thaw/common/sweep/settings-text.ts';
-import { spreadText, testedMetrics } from '@thaw/common/sweep/tested-metrics.ts';
-import { isLowerBetter } from '@thaw/common/tasks.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { line, paint, truncateLine } from '@thaw/common/terminal/styled-line.ts';
-import type { ViewMode } from '@thaw/common/terminal/view-mode.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
-import { plural, secondsText } from '@thaw/common/text/number-text.ts';
-import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
+} from '@thaw/results/metric-text.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { ranked, type SweepRules, type Trial } from '@thaw/sweep/compare-trials.ts';
+import type { SweepShape } from '@thaw/sweep/cost.ts';
+import { settingsText } from '@thaw/sweep/settings-text.ts';
+import { spreadText, testedMetrics } from '@thaw/sweep/tested-metrics.ts';
+import { isLowerBetter } from '@thaw/tasks/tasks.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
+import { line, paint, truncateLine } from '@thaw/terminal/styled-line.ts';
+import type { ViewMode } from '@thaw/terminal/view-mode.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { createLiveArea } from '../view/live-area.ts';
 import { progressText } from '../view/progress-text.ts';
 import type { RunView } from '../view/run-view.ts';

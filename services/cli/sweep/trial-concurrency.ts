@@ -1,10 +1,10 @@
 // How many trials a machine can train at the same time.
 
-import { foldField } from '@thaw/common/job/fold.ts';
-import type { SweepShape } from '@thaw/common/sweep/cost.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
+import { foldField } from '@thaw/job/fold.ts';
 import { trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
+import type { SweepShape } from '@thaw/sweep/cost.ts';
 
 /**
  * Folds train sequentially, each using the whole machine, because later folds reuse the first fold's features.

@@ -2,13 +2,13 @@
 // job.
 
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import { isCachedEarlier, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
-import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
-import type { StageTimes, TrialTimes } from '@thaw/common/sweep/sweep-times.ts';
 import { maxJobSeconds } from '@thaw/coordinator/core/progress/remaining-time.ts';
+import { isCachedEarlier, prefixComputes, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
+import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { estimateForwardSeconds } from '@thaw/plan/time-estimates.ts';
 import { cachedSamples, viewsUsed } from '@thaw/plan/trainer-needs.ts';
+import type { StageTimes, TrialTimes } from '@thaw/sweep/sweep-times.ts';
 
 /** Seconds in which a trial's processes start, load the model and end. */
 const processSeconds = 8;

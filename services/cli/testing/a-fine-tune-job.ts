@@ -1,7 +1,7 @@
 // Builds a FineTuneJob as returned by the API server. By default it is training, with one of two trainers ready.
 
-import type { Condition, FineTuneJob, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
+import type { Condition, FineTuneJob, FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 
 export interface JobChanges {

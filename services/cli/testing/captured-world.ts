@@ -1,7 +1,7 @@
 // A `World` for command tests, with captured output, the given folders and an empty environment.
 
 import { PassThrough, Readable } from 'node:stream';
-import type { World } from '@thaw/common/command/world.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 
 export interface CapturedWorld extends World {
   /** Everything written to stdout so far. */

@@ -1,7 +1,7 @@
 // Prints a command's current activity if it takes longer than a few seconds.
 
-import type { World } from '@thaw/common/command/world.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 
 const silentMilliseconds = 3000;
 

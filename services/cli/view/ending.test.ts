@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { paint } from '@thaw/common/terminal/styled-line.ts';
 import { secondsText } from '@thaw/common/text/number-text.ts';
+import { paint } from '@thaw/terminal/styled-line.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { endingLines, type RunEnding, writeEnding } from './ending.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';

@@ -2,26 +2,26 @@
 // table of stages becomes a list if the terminal is too narrow.
 
 import { splitNames } from '@thaw/common/data/manifest.ts';
-import { testViewsText } from '@thaw/common/modalities/test-views.ts';
-import { uncertaintyText } from '@thaw/common/results/concerns.ts';
-import type { ExportCheck } from '@thaw/common/results/export-check.ts';
+import { bytesText, plural, secondsText } from '@thaw/common/text/number-text.ts';
+import { uncertaintyText } from '@thaw/results/concerns.ts';
+import type { ExportCheck } from '@thaw/results/export-check.ts';
 import {
   metricChangesText,
   metricDeltaText,
   metricText,
   metricTitle,
   operatingPointText,
-} from '@thaw/common/results/metric-text.ts';
-import type { Report, StageReport } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
-import { modalityOf, nounOf } from '@thaw/common/tasks.ts';
-import { displayWidth, padToWidth, plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
-import { lossCell } from '@thaw/common/terminal/metric-cells.ts';
-import { type Line, line, paint, span } from '@thaw/common/terminal/styled-line.ts';
-import { elideEnd, elideStart } from '@thaw/common/terminal/text-columns.ts';
-import { supportsColor } from '@thaw/common/terminal/view-mode.ts';
-import { bytesText, plural, secondsText } from '@thaw/common/text/number-text.ts';
+} from '@thaw/results/metric-text.ts';
+import type { Report, StageReport } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { definedTest } from '@thaw/results/undefined-metrics.ts';
+import { testViewsText } from '@thaw/tasks/modalities/test-views.ts';
+import { modalityOf, nounOf } from '@thaw/tasks/tasks.ts';
+import { displayWidth, padToWidth, plainText, wrapText } from '@thaw/terminal/display-width.ts';
+import { lossCell } from '@thaw/terminal/metric-cells.ts';
+import { type Line, line, paint, span } from '@thaw/terminal/styled-line.ts';
+import { elideEnd, elideStart } from '@thaw/terminal/text-columns.ts';
+import { supportsColor } from '@thaw/terminal/view-mode.ts';
 import { checkText } from '../export-check/check-text.ts';
 
 export type RunEnding =

@@ -1,10 +1,10 @@
 // A pure reducer that applies the coordinator's updates to the view state and returns the new history lines.
 
-import { newEvents } from '@thaw/common/results/job-event.ts';
-import { observeEvent } from '@thaw/common/results/observed-run.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
+import { newEvents } from '@thaw/results/job-event.ts';
+import { observeEvent } from '@thaw/results/observed-run.ts';
 import { type HistoryEntry, headingOf, historyOf } from './history.ts';
 import type { ViewState } from './view-state.ts';
 

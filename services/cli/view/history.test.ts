@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import type { ObservedRun } from '@thaw/common/results/observed-run.ts';
-import { metricRules } from '@thaw/common/tasks.ts';
-import { paint } from '@thaw/common/terminal/styled-line.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
+import type { ObservedRun } from '@thaw/results/observed-run.ts';
+import { metricRules } from '@thaw/tasks/tasks.ts';
+import { paint } from '@thaw/terminal/styled-line.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { foldUpdate } from './fold-update.ts';
 import { type Evaluated, type HistoryEntry, headingOf, historyLines, historyOf } from './history.ts';

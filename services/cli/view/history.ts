@@ -1,14 +1,14 @@
 // Formats one timestamped line per significant event. The lines scroll above the live block, or form the plain view.
 // Only the plain view prints `minor` events, which the live block already reflects.
 
-import { eventText, isMinor, retentionText } from '@thaw/common/results/event-text.ts';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { mainMetric } from '@thaw/common/results/metric-text.ts';
-import { epochInStage, stageOf } from '@thaw/common/results/observed-run.ts';
-import { plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
-import { mainCell, metricCells } from '@thaw/common/terminal/metric-cells.ts';
-import { fitLine, type Line, line, type Style, span } from '@thaw/common/terminal/styled-line.ts';
 import { durationText, secondsText } from '@thaw/common/text/number-text.ts';
+import { eventText, isMinor, retentionText } from '@thaw/results/event-text.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
+import { mainMetric } from '@thaw/results/metric-text.ts';
+import { epochInStage, stageOf } from '@thaw/results/observed-run.ts';
+import { plainText, wrapText } from '@thaw/terminal/display-width.ts';
+import { mainCell, metricCells } from '@thaw/terminal/metric-cells.ts';
+import { fitLine, type Line, line, type Style, span } from '@thaw/terminal/styled-line.ts';
 import type { ViewState } from './view-state.ts';
 
 export interface HistoryEntry {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { metricsIn } from '@thaw/common/results/metric-text.ts';
+import { metricsIn } from '@thaw/results/metric-text.ts';
 import type { RunEnding } from './ending.ts';
 import { createJsonView } from './json-view.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';

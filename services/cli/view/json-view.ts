@@ -2,11 +2,11 @@
 // line with the outcome. The first event has the extra field `page`, the URL of the live page. Human-readable text goes
 // to stderr.
 
-import { newEvents } from '@thaw/common/results/job-event.ts';
-import { metricsIn } from '@thaw/common/results/metric-text.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import type { RunEnded, RunUnfinished } from '@thaw/common/results/run-ended.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { newEvents } from '@thaw/results/job-event.ts';
+import { metricsIn } from '@thaw/results/metric-text.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import type { RunEnded, RunUnfinished } from '@thaw/results/run-ended.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import type { RunEnding } from './ending.ts';
 import type { RunView } from './run-view.ts';
 

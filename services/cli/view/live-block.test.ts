@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { lineWidth, paint } from '@thaw/common/terminal/styled-line.ts';
 import type { JobUpdate } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
+import { lineWidth, paint } from '@thaw/terminal/styled-line.ts';
 import { fc } from '../../../test/support/fast-check.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { foldUpdate } from './fold-update.ts';

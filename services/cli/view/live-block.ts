@@ -1,7 +1,10 @@
 // The progress lines that are redrawn in place. Each line has variants from wide to narrow, and the narrowest is
 // truncated if needed. The number of lines is constant during training, so that the block does not jump.
 
-import { adviceText } from '@thaw/common/results/advice-text.ts';
+import { durationText, rateText } from '@thaw/common/text/number-text.ts';
+import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
+import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { adviceText } from '@thaw/results/advice-text.ts';
 import {
   describeBottleneck,
   describePhase,
@@ -9,15 +12,12 @@ import {
   isWaiting,
   percentDone,
   trainersExpected,
-} from '@thaw/common/results/describe-phase.ts';
-import { metricsOfSplit } from '@thaw/common/results/metric-text.ts';
-import { epochInStage } from '@thaw/common/results/observed-run.ts';
-import { plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
-import { lossCell, mainCell, metricCells, titledCells } from '@thaw/common/terminal/metric-cells.ts';
-import { fitLine, type Line, line, lineWidth, type Span, span } from '@thaw/common/terminal/styled-line.ts';
-import { durationText, rateText } from '@thaw/common/text/number-text.ts';
-import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
-import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+} from '@thaw/results/describe-phase.ts';
+import { metricsOfSplit } from '@thaw/results/metric-text.ts';
+import { epochInStage } from '@thaw/results/observed-run.ts';
+import { plainText, wrapText } from '@thaw/terminal/display-width.ts';
+import { lossCell, mainCell, metricCells, titledCells } from '@thaw/terminal/metric-cells.ts';
+import { fitLine, type Line, line, lineWidth, type Span, span } from '@thaw/terminal/styled-line.ts';
 import { elapsedSeconds, type ViewState } from './view-state.ts';
 
 const barCellsMax = 40;

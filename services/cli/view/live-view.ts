@@ -2,10 +2,10 @@
 // goes to stdout. Lines are buffered until the next frame, which limits terminal writes to ten per second.
 
 import type { Clock } from '@thaw/common/system/clock.ts';
-import { plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
-import { type Line, line, paint, span } from '@thaw/common/terminal/styled-line.ts';
-import { supportsColor } from '@thaw/common/terminal/view-mode.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { plainText, wrapText } from '@thaw/terminal/display-width.ts';
+import { type Line, line, paint, span } from '@thaw/terminal/styled-line.ts';
+import { supportsColor } from '@thaw/terminal/view-mode.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { writeEnding } from './ending.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';

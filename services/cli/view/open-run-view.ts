@@ -2,7 +2,7 @@
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
-import type { ViewMode } from '@thaw/common/terminal/view-mode.ts';
+import type { ViewMode } from '@thaw/terminal/view-mode.ts';
 import { createJsonView } from './json-view.ts';
 import { createLiveView, everyFrame } from './live-view.ts';
 import { createPlainView } from './plain-view.ts';

@@ -2,7 +2,7 @@
 // without output. The summary of a successful run goes to stdout.
 
 import type { Clock } from '@thaw/common/system/clock.ts';
-import { type Line, line, paint } from '@thaw/common/terminal/styled-line.ts';
+import { type Line, line, paint } from '@thaw/terminal/styled-line.ts';
 import { writeEnding } from './ending.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';

@@ -1,5 +1,7 @@
 // Formats a job's status as one line: progress, phase, metrics and remaining time.
 
+import { durationText, rateText } from '@thaw/common/text/number-text.ts';
+import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import {
   describeBottleneck,
   describePhase,
@@ -7,11 +9,9 @@ import {
   isWaiting,
   percentDone,
   trainersExpected,
-} from '@thaw/common/results/describe-phase.ts';
-import { lossSummary } from '@thaw/common/results/metric-text.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { durationText, rateText } from '@thaw/common/text/number-text.ts';
-import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+} from '@thaw/results/describe-phase.ts';
+import { lossSummary } from '@thaw/results/metric-text.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
 
 export function progressText(status: JobStatus__Output): string {
   const { progress, trainersReady } = status;

@@ -2,7 +2,7 @@
 
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { readingLines } from '@thaw/common/data/data-reading.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
 
 const titleCells = 10;
 

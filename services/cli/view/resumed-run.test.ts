@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { epochInStage } from '@thaw/common/results/observed-run.ts';
-import { paint } from '@thaw/common/terminal/styled-line.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
+import { epochInStage } from '@thaw/results/observed-run.ts';
+import { paint } from '@thaw/terminal/styled-line.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
 import { initialViewState } from './view-state.ts';

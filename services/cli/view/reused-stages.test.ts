@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { epochInStage } from '@thaw/common/results/observed-run.ts';
-import { paint } from '@thaw/common/terminal/styled-line.ts';
 import { jobProgress, jobStatus } from '@thaw/coordinator/core/progress/status.ts';
 import { eventLine } from '@thaw/coordinator/core/state/event-log.ts';
 import { aPlan, aStage, JobDriver } from '@thaw/coordinator/testing/builders.ts';
+import { epochInStage } from '@thaw/results/observed-run.ts';
+import { paint } from '@thaw/terminal/styled-line.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
 import { liveBlock } from './live-block.ts';

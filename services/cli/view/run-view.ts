@@ -5,7 +5,7 @@ import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import type { RunEnding } from './ending.ts';
 import type { LivePageLink } from './live-page-link.ts';
 
-export { viewMode } from '@thaw/common/terminal/view-mode.ts';
+export { viewMode } from '@thaw/terminal/view-mode.ts';
 export type { RunEnding } from './ending.ts';
 
 export interface RunView {

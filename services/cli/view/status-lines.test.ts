@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { paint } from '@thaw/common/terminal/styled-line.ts';
+import { paint } from '@thaw/terminal/styled-line.ts';
 import { oneLineStatus, type StatusFacts, statusLines } from './status-lines.ts';
 
 const progress = {

@@ -1,13 +1,13 @@
 // Formats `thaw status` for an active or finished run, local or on a cluster. Unavailable fields are omitted.
 
-import type { FineTuneSweepStatus, TrialStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { lossSummary, metricsOfSplit } from '@thaw/common/results/metric-text.ts';
-import { plainText, wrapText } from '@thaw/common/terminal/display-width.ts';
-import { type Line, line, span } from '@thaw/common/terminal/styled-line.ts';
-import { defaultColumns } from '@thaw/common/terminal/text-columns.ts';
+import type { FineTuneSweepStatus, TrialStatus } from '@thaw/cluster/fine-tune-sweep.ts';
 import { durationText, plural, rateText, secondsText, shareText } from '@thaw/common/text/number-text.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { lossSummary, metricsOfSplit } from '@thaw/results/metric-text.ts';
+import { plainText, wrapText } from '@thaw/terminal/display-width.ts';
+import { type Line, line, span } from '@thaw/terminal/styled-line.ts';
+import { defaultColumns } from '@thaw/terminal/text-columns.ts';
 import type { StoppedRun } from '../job-control/stopped-run.ts';
 
 type JobFields = Pick<JobStatus__Output, 'message' | 'generation' | 'trainersReady' | 'trainersWanted' | 'guests'>;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { span } from '@thaw/common/terminal/styled-line.ts';
+import { span } from '@thaw/terminal/styled-line.ts';
 import { createStatusWatch } from './status-watch.ts';
 import { fakeTerminal } from './testing/fake-terminal.ts';
 

@@ -1,9 +1,9 @@
 // Displays a changing status: redrawn in place on a terminal, otherwise as one line per change.
 
-import { wrapText } from '@thaw/common/terminal/display-width.ts';
-import { type Line, lineWidth, paint, span, truncateLine } from '@thaw/common/terminal/styled-line.ts';
-import { supportsColor, viewMode } from '@thaw/common/terminal/view-mode.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { wrapText } from '@thaw/terminal/display-width.ts';
+import { type Line, lineWidth, paint, span, truncateLine } from '@thaw/terminal/styled-line.ts';
+import { supportsColor, viewMode } from '@thaw/terminal/view-mode.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import type { RunStatus } from '../job-control/run-handle.ts';
 import { createLiveArea } from './live-area.ts';
 import type { StatusFacts } from './status-lines.ts';

@@ -1,8 +1,8 @@
 // The view's state: the latest status, plus data accumulated from earlier updates (each stage's best epoch, recent
 // losses and bad samples).
 
-import { emptyObservedRun, type ObservedRun } from '@thaw/common/results/observed-run.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { emptyObservedRun, type ObservedRun } from '@thaw/results/observed-run.ts';
 
 export interface ViewState extends ObservedRun {
   /** Start time of the command on both clocks, in milliseconds. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { stepsPerEpoch } from '@thaw/schedule/steps.ts';
 import { fc } from '../../../test/support/fast-check.ts';
-import { stepsPerEpoch } from '../schedule/steps.ts';
 import { epochOrder, microBatchRows, viewOf, viewStream } from './epoch-order.ts';
 
 test('an epoch splits a shard into batches of nearly equal size that contain every sample once', () => {

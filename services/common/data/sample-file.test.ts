@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto';
 import { stat, truncate, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import { readConcurrency } from '@thaw/tasks/modalities/read-concurrency.ts';
 import { filesOpenIn } from '../../../test/support/files-open-in.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { readConcurrency } from '../modalities/read-concurrency.ts';
 import {
   fileLocation,
   readSampleFile,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { aTinyJob, type Fields } from '../../../test/support/fixtures/tiny-job.ts';
-import { parseJobFile } from '../job/parse.ts';
 
 const parsed = (spec: Fields) => parseJobFile(aTinyJob({ spec }), 'job.yaml').job;
 const actions = { task: 'actionDetection', model: { head: undefined }, output: { metric: undefined } };

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ClassifierMetrics } from '@thaw/common/evaluation/measurements.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
+import type { ClassifierMetrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import {
   aHello,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aPlan, aStage, aTrained, incarnationOf, JobDriver, someEvaluated, sumsAfter } from '../testing/builders.ts';

@@ -3,16 +3,16 @@
 
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
-import { type EvaluationSums, partsProblem, sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
-import type { ClassifierMetrics, EpochRecord, Metrics } from '@thaw/common/evaluation/measurements.ts';
-import { noSums } from '@thaw/common/evaluation/step-metrics.ts';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import { crossEntropies, retentionOf } from '@thaw/common/objectives/classification/metrics.ts';
-import { bestTemperature } from '@thaw/common/objectives/classification/temperature.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { Ranked__Output } from '@thaw/proto/gen/thaw/v1/Ranked.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { Trained__Output } from '@thaw/proto/gen/thaw/v1/Trained.ts';
+import { type EvaluationSums, partsProblem, sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
+import type { ClassifierMetrics, EpochRecord, Metrics } from '@thaw/tasks/evaluation/measurements.ts';
+import { noSums } from '@thaw/tasks/evaluation/step-metrics.ts';
+import { crossEntropies, retentionOf } from '@thaw/tasks/objectives/classification/metrics.ts';
+import { bestTemperature } from '@thaw/tasks/objectives/classification/temperature.ts';
 import { describeDivergence } from './checkpoints/divergence.ts';
 import { issueDirective } from './membership/directive.ts';
 import { fail, failWith } from './membership/failing.ts';

@@ -2,7 +2,7 @@
 // log does not block the event loop.
 
 import { type FileHandle, open } from 'node:fs/promises';
-import { type JobEvent, newEvents } from '@thaw/common/results/job-event.ts';
+import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
 
 const pieceBytes = 256 * 1024;
 

@@ -1,10 +1,10 @@
 // Summarizes a run's events for the live page: epoch metrics and event descriptions. All but the epochs are limited in
 // size.
 
-import { type EventText, eventText } from '@thaw/common/results/event-text.ts';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { emptyObservedRun, type ObservedRun, observeEvent } from '@thaw/common/results/observed-run.ts';
 import { type LoggedEpochs, noteEpoch } from '@thaw/pages/run-history.ts';
+import { type EventText, eventText } from '@thaw/results/event-text.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
+import { emptyObservedRun, type ObservedRun, observeEvent } from '@thaw/results/observed-run.ts';
 
 export interface DescribedEvent {
   /** Time of the event, as in ISO 8601. */

@@ -2,9 +2,9 @@
 // once for all of them. Errors are logged and do not affect the run.
 
 import { localDialAddress } from '@thaw/common/environment/address.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { openJobPage, type ShownJob } from './job-page.ts';
 import { liveDocument } from './live-page.ts';
 import { startPageServer } from './page-server.ts';

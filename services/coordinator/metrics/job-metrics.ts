@@ -1,9 +1,9 @@
 // Metrics of the job's progress and of the coordinator's own work, read from its state.
 
-import { epochsOf, totalSteps } from '@thaw/common/job/job-plan.ts';
 import { callbackCounters, callbackGauges, labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
-import { activities } from '@thaw/common/results/activities.ts';
-import { phases } from '@thaw/common/results/phase.ts';
+import { epochsOf, totalSteps } from '@thaw/job/job-plan.ts';
+import { activities } from '@thaw/results/activities.ts';
+import { phases } from '@thaw/results/phase.ts';
 import type { Registry } from 'prom-client';
 import type { Coordinator } from '../runtime/coordinator.ts';
 

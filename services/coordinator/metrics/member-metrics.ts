@@ -6,7 +6,7 @@ import {
   labeledCallbackCounter,
   labeledCallbackGauge,
 } from '@thaw/common/metrics/callback-metrics.ts';
-import { slowExchangeRemedy } from '@thaw/common/results/advice-text.ts';
+import { slowExchangeRemedy } from '@thaw/results/advice-text.ts';
 import type { Registry } from 'prom-client';
 import { wantedNow } from '../core/membership/choose-members.ts';
 import type { Coordinator } from '../runtime/coordinator.ts';

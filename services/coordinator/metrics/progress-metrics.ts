@@ -1,9 +1,9 @@
 // The metrics of the dashboards' first screen. The process exports them from its start, while it still reads the dataset.
 
 import { callbackGauges, labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
-import { bottlenecks, operations } from '@thaw/common/results/outlook.ts';
 import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { bottlenecks, operations } from '@thaw/results/outlook.ts';
 import type { Registry } from 'prom-client';
 
 /** A value that is not known is absent. */

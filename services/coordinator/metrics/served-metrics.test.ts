@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { activitySecondsOf } from '@thaw/common/results/activities.ts';
+import { activitySecondsOf } from '@thaw/results/activities.ts';
 import { Registry } from 'prom-client';
 import { aHello, aPlan, aStage, JobDriver } from '../testing/builders.ts';
 import { coordinatorMetrics } from './coordinator-metrics.ts';

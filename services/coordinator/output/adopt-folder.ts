@@ -3,8 +3,8 @@
 
 import { rename } from 'node:fs/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { readJobMarker } from './output-folder.ts';
 
 const earlierMax = 10_000;

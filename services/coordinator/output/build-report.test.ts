@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { version } from '@thaw/common/system/version.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import { sparseOf } from '@thaw/tasks/evaluation/sparse-counts.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { noFeatureGain } from '../core/stages/feature-gain.ts';
 import { aHello, aPlan, aReady, aStage, JobDriver } from '../testing/builders.ts';
 import { buildReport, testedFold } from './build-report.ts';

@@ -4,9 +4,8 @@ import type { Column } from '@thaw/common/data/columns.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
-import type { Loss } from '@thaw/common/model/output-spec.ts';
-import { calibrationMetrics, calibrationOf } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
-import { uncertaintyOf } from '@thaw/common/objectives/confidence-intervals.ts';
+import { version } from '@thaw/common/system/version.ts';
+import type { Loss } from '@thaw/graph/output-spec.ts';
 import type {
   CalibratedReport,
   Completion,
@@ -17,9 +16,10 @@ import type {
   SplitCheck,
   StageReport,
   TestReport,
-} from '@thaw/common/results/report.ts';
-import { type TestedFold, testedFoldVersion } from '@thaw/common/results/tested-fold.ts';
-import { version } from '@thaw/common/system/version.ts';
+} from '@thaw/results/report.ts';
+import { type TestedFold, testedFoldVersion } from '@thaw/results/tested-fold.ts';
+import { calibrationMetrics, calibrationOf } from '@thaw/tasks/objectives/classification/calibration-and-mistakes.ts';
+import { uncertaintyOf } from '@thaw/tasks/objectives/confidence-intervals.ts';
 import { evaluatedModel } from '../core/stages/evaluated-model.ts';
 import { noFeatureGain } from '../core/stages/feature-gain.ts';
 import { servingOf } from '../core/state/accepted-stages.ts';

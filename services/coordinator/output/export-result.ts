@@ -3,23 +3,6 @@
 
 import { countsByClass } from '@thaw/common/data/class-counts.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
-import { chosenModel } from '@thaw/common/job/chosen-model.ts';
-import { resampling } from '@thaw/common/modalities/resampling.ts';
-import { storedQuestionsVersion } from '@thaw/common/modalities/texts/held-out-questions.ts';
-import { withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
-import { mergeAdapters } from '@thaw/common/model/adapters/merge-adapters.ts';
-import { initialHeadWeights } from '@thaw/common/model/head.ts';
-import { withoutPackedAttention } from '@thaw/common/model/packed-attention.ts';
-import { stageGraph } from '@thaw/common/model/stages/feature-levels.ts';
-import { foldStandardization, withoutStandardization } from '@thaw/common/model/standardization.ts';
-import {
-  type StoredCalibration,
-  storedCalibrationVersion,
-} from '@thaw/common/objectives/classification/stored-calibration.ts';
-import { storedThresholds, storedThresholdsVersion } from '@thaw/common/objectives/multi-label/stored-thresholds.ts';
-import { concernsOf } from '@thaw/common/results/concerns.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { withSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
@@ -27,6 +10,13 @@ import { slotPrefix } from '@thaw/common/tensors/state-names.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { csvText } from '@thaw/common/text/csv-text.ts';
 import type { Search } from '@thaw/datasets/near-duplicates/background-search.ts';
+import { withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
+import { mergeAdapters } from '@thaw/graph/adapters/merge-adapters.ts';
+import { initialHeadWeights } from '@thaw/graph/head.ts';
+import { withoutPackedAttention } from '@thaw/graph/packed-attention.ts';
+import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
+import { foldStandardization, withoutStandardization } from '@thaw/graph/standardization.ts';
+import { chosenModel } from '@thaw/job/chosen-model.ts';
 import type { ExportableModel } from '@thaw/models/exportable-model.ts';
 import { writeForPeft } from '@thaw/models/peft/peft-files.ts';
 import { possibleFormats, withReadable } from '@thaw/models/require-formats.ts';
@@ -36,6 +26,16 @@ import { shownFormats } from '@thaw/pages/report/image-code.ts';
 import { modelCard } from '@thaw/pages/report/model-card.ts';
 import { makeReportPage } from '@thaw/pages/report/page/make-report-page.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { concernsOf } from '@thaw/results/concerns.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { resampling } from '@thaw/tasks/modalities/resampling.ts';
+import { storedQuestionsVersion } from '@thaw/tasks/modalities/texts/held-out-questions.ts';
+import {
+  type StoredCalibration,
+  storedCalibrationVersion,
+} from '@thaw/tasks/objectives/classification/stored-calibration.ts';
+import { storedThresholds, storedThresholdsVersion } from '@thaw/tasks/objectives/multi-label/stored-thresholds.ts';
 import type { BlobStore } from '../adapters/blob-store.ts';
 import { badSamplesListedMax } from '../core/stages/bad-samples.ts';
 import { chosenWeights } from '../core/state/accepted-stages.ts';

@@ -4,12 +4,12 @@ import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import { bytePieces } from '@thaw/common/tensors/large-tensor.ts';
 import { averagePrefix, slotPrefix } from '@thaw/common/tensors/state-names.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { memoizeByWeights } from '@thaw/common/tensors/weight-digests.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 
 /**
  * Combines the pretrained weights with the tensors of a trained `state`. Throws ModelInvalid if they do not fit the

@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { uncheckedFileSources } from '@thaw/common/cluster/job-sources.ts';
+import { uncheckedFileSources } from '@thaw/cluster/job-sources.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import type { JobText } from './saved-job.ts';
 
 /** Returns the base folder of the run whose output folder is now at `out`. */

@@ -4,8 +4,8 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith } from '@thaw/common/system/write-file.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 
 const tokenBytes = 32;
 const secretMode = 0o600;

@@ -5,11 +5,11 @@ import { readdir, readFile, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { ownSweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { isRunning, processIdentity } from '@thaw/common/system/running-process.ts';
 import { makeFolder, temporarySuffix, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { ownSweepFiles } from '@thaw/results/sweep-files.ts';
 import { withLockFile } from '../adapters/lock-file.ts';
 
 const markVersion = 1;

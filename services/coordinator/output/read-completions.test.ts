@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it } from 'node:test';
-import { openChatTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { openChatTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeModel, writeTinyChat } from '../../../test/support/fixtures/tiny-texts.ts';
 import type { JobState } from '../core/state/state.ts';

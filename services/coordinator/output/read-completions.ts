@@ -1,16 +1,16 @@
 // Decodes the completions that a language model generated before and after training.
 
-import { promptTurns } from '@thaw/common/modalities/texts/conversation.ts';
-import { withoutEmptyReasoning } from '@thaw/common/modalities/texts/empty-reasoning.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { promptTurns } from '@thaw/tasks/modalities/texts/conversation.ts';
+import { withoutEmptyReasoning } from '@thaw/tasks/modalities/texts/empty-reasoning.ts';
 import {
   type ChatSettings,
   quotedTokens,
   stopTokensOf,
   type TextSettings,
-} from '@thaw/common/modalities/texts/text-settings.ts';
-import { openChatTokenizer, openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+} from '@thaw/tasks/modalities/texts/text-settings.ts';
+import { openChatTokenizer, openTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
 import type { JobState } from '../core/state/state.ts';
 
 /** Returns the decoded completions, or none if the run did not record any. */

@@ -4,8 +4,8 @@
 import { readFile, rm } from 'node:fs/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 
 const addressVersion = 1;
 

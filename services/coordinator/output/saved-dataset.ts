@@ -9,12 +9,12 @@ import { type DataManifest, type SampleColumns, splitNames } from '@thaw/common/
 import { manifestPrefix, readManifest } from '@thaw/common/data/manifest-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { cutFolder } from '@thaw/datasets/chunking/chunk-cache.ts';
 import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { DatasetFacts } from '@thaw/plan/stored-dataset.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { diskBlobStore } from '../adapters/blob-store.ts';
 
 const savedDatasetVersion = 1;

@@ -3,11 +3,11 @@
 
 import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { digestedFields } from '@thaw/common/job/job-digest.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
+import { digestedFields } from '@thaw/job/job-digest.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 
 const savedJobVersion = 1;
 

@@ -1,7 +1,7 @@
 // Computes each stage's gain for the report and the Prometheus metrics. All stages of a job use one metric. Pure.
 
-import type { StageGain } from '@thaw/common/results/report.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
+import type { StageGain } from '@thaw/results/report.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { JobState, StageRecord } from '../core/state/state.ts';
 
 /** Returns null until the stage has a validated epoch. */

@@ -1,7 +1,7 @@
 // The coordinator's final output and exit status.
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { JobEnd } from '@thaw/common/results/phase.ts';
+import type { JobEnd } from '@thaw/results/phase.ts';
 import { notifyLauncher } from './launcher.ts';
 
 export const exitStatus = { succeeded: 0, failed: 1, cancelled: 130 } as const;

@@ -10,9 +10,9 @@ import { type MlflowEnvironment, mlflowEnvironment } from '@thaw/common/environm
 import { type S3Environment, s3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { bytesVariable, requiredVariable } from '@thaw/common/environment/variables.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
 import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
+import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { stageBytesDefault } from '../adapters/stage-cache/stage-cache.ts';
 import type { NatsUrls } from '../run-job.ts';
 

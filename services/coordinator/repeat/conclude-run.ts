@@ -3,11 +3,11 @@
 
 import { readdir, readFile, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { jobOfRun, runsToRemove } from '@thaw/common/repeat/run-names.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { jobOfRun, runsToRemove } from '@thaw/job/run-names.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { isRunAlive, readJobMarker } from '../output/output-folder.ts';
 import { readSavedJob } from '../output/saved-job.ts';
 import { servedRun, serveRun } from './served-link.ts';

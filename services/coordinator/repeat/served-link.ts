@@ -6,9 +6,9 @@ import { lstat, readlink, rename, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { jobOfRun } from '@thaw/common/repeat/run-names.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { makeFolder, temporaryName } from '@thaw/common/system/write-file.ts';
+import { jobOfRun } from '@thaw/job/run-names.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { setAside } from '../output/adopt-folder.ts';
 import { readJobMarker } from '../output/output-folder.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type ActivitySeconds, activitySecondsOf } from '@thaw/common/results/activities.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
+import { type ActivitySeconds, activitySecondsOf } from '@thaw/results/activities.ts';
 import { incarnationOf } from '../testing/builders.ts';
 import { training } from '../testing/driver-actions.ts';
 import { activityLedger } from './activity-ledger.ts';

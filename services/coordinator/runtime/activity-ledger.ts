@@ -1,7 +1,7 @@
 // Divides a job's wall time into activities. Trainers report how they have spent theirs, and the job's time for an
 // activity is the mean over the members. The remainder is start-up: loading, compiling, and waiting for trainers.
 
-import { type ActivitySeconds, activitySecondsOf } from '@thaw/common/results/activities.ts';
+import { type ActivitySeconds, activitySecondsOf } from '@thaw/results/activities.ts';
 import { isTerminal, type JobState } from '../core/state/state.ts';
 
 export interface ActivityLedger {

@@ -1,7 +1,7 @@
 // Reports that a job is waiting for its bucket, in its status and to the user. A wait affects no decision, and is never
 // stored.
 
-import { bucketWaitReason } from '@thaw/common/results/describe-phase.ts';
+import { bucketWaitReason } from '@thaw/results/describe-phase.ts';
 import { isTerminal, type JobState } from '../core/state/state.ts';
 import type { Heartbeats } from './heartbeats.ts';
 import type { CoordinatorPorts } from './ports.ts';

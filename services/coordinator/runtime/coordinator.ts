@@ -3,10 +3,10 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { assertNever, invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { newEvents } from '@thaw/common/results/job-event.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
+import { newEvents } from '@thaw/results/job-event.ts';
 import { decide } from '../core/decide.ts';
 import { scaleProblem } from '../core/membership/members.ts';
 import { welcomeMessage } from '../core/membership/welcome.ts';

@@ -1,7 +1,7 @@
 // Counts trainer exits by name and reason, for Prometheus.
 
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
-import type { LogEntry } from '@thaw/common/results/job-event.ts';
+import type { LogEntry } from '@thaw/results/job-event.ts';
 
 export interface Departure {
   readonly trainer: string;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import type { Resource } from '@thaw/common/results/outlook.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
+import type { Resource } from '@thaw/results/outlook.ts';
 import { chunksFor } from '../core/membership/directive.ts';
 import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
 import { membersOf } from '../testing/driver-actions.ts';

@@ -2,12 +2,12 @@
 // follow, detects a slow exchange, and measures how many of the ready trainers train a stage fastest.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
-import type { StagePlan } from '@thaw/common/job/job-plan.ts';
-import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
-import { exchangesPerStep } from '@thaw/common/schedule/scale-estimate.ts';
-import { expectedSteps } from '@thaw/common/schedule/steps.ts';
+import type { StagePlan } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
+import { localStepsOf } from '@thaw/schedule/rounds.ts';
+import { exchangesPerStep } from '@thaw/schedule/scale-estimate.ts';
+import { expectedSteps } from '@thaw/schedule/steps.ts';
 import { isGeneration, usefulMembers, wantedMembers, wantedNow } from '../core/membership/choose-members.ts';
 import { fasterGroup } from '../core/membership/fastest-group.ts';
 import { hasUnsharedFeatures, limitedGroup, mayIdle, usableTrainers } from '../core/membership/group-size.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
 import { lose, membersOf, setSteps } from '../testing/driver-actions.ts';

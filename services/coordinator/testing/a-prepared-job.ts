@@ -1,13 +1,13 @@
 // A prepared job small enough to read: four numbers in, two classes out, one frozen tensor.
 
 import { digestOf } from '@thaw/common/data/digest.ts';
-import type { StagePlan } from '@thaw/common/job/job-plan.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { StagePlan } from '@thaw/job/job-plan.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { aPlan } from './builders.ts';
 
 const layers: Layer[] = [

@@ -1,10 +1,8 @@
 // Test builders for the core: plans, well-behaved trainers, and a driver that runs a job through real decisions.
 
 import assert from 'node:assert/strict';
-import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
-import type { JobPlan, StagePlan } from '@thaw/common/job/job-plan.ts';
-import { scoreBin, scoreBins } from '@thaw/common/objectives/classification/score-bins.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import type { JobPlan, StagePlan } from '@thaw/job/job-plan.ts';
 import type { BestStored__Output } from '@thaw/proto/gen/thaw/v1/BestStored.ts';
 import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
@@ -17,6 +15,8 @@ import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
 import type { Report, Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { Trained__Output } from '@thaw/proto/gen/thaw/v1/Trained.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
+import { sparseOf } from '@thaw/tasks/evaluation/sparse-counts.ts';
+import { scoreBin, scoreBins } from '@thaw/tasks/objectives/classification/score-bins.ts';
 import { decide } from '../core/decide.ts';
 import { nextEpochsKey } from '../core/stages/longer-stage.ts';
 import { nextKey } from '../core/stages/stage-reuse.ts';

@@ -1,8 +1,8 @@
 // Actions and queries on a driven job, for tests of the core.
 
 import assert from 'node:assert/strict';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import type { LogEntry } from '@thaw/common/results/job-event.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
+import type { LogEntry } from '@thaw/results/job-event.ts';
 import type { CoreEvent } from '../core/state/events.ts';
 import { aPlan, incarnationOf, JobDriver, sumsAfter } from './builders.ts';
 

@@ -1,13 +1,13 @@
 // A finished run for tests of the report page: the real core decides, its real log is shown, and a test chooses the
 // names.
 
-import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
-import type { StagePlan } from '@thaw/common/job/job-plan.ts';
-import { confusionOf } from '@thaw/common/objectives/classification/confused-pairs.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import type { Report, TestReport } from '@thaw/common/results/report.ts';
+import type { StagePlan } from '@thaw/job/job-plan.ts';
 import type { PageData } from '@thaw/pages/report/page/page-data.ts';
 import { loggedEpochs, runHistory } from '@thaw/pages/run-history.ts';
+import type { Report, TestReport } from '@thaw/results/report.ts';
+import { sparseOf } from '@thaw/tasks/evaluation/sparse-counts.ts';
+import { confusionOf } from '@thaw/tasks/objectives/classification/confused-pairs.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { eventLine } from '../core/state/event-log.ts';
 import { buildReport } from '../output/build-report.ts';
 import { aPreparedJob } from './a-prepared-job.ts';

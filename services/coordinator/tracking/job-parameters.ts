@@ -1,8 +1,8 @@
 // Flattens a job's hyperparameters for experiment trackers: every setting that affects the trained model, plus the
 // sources.
 
-import { decisiveFields } from '@thaw/common/job/job-digest.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import { decisiveFields } from '@thaw/job/job-digest.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 
 export type ParameterValue = string | number | boolean;
 export type Parameters = Readonly<Record<string, ParameterValue>>;

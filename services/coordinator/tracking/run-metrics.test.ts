@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
 import { entitiesMax, mergeUpdates, mlflowUpdates } from './mlflow/mlflow-updates.ts';
 import { pointsOf } from './run-points.ts';
 

@@ -1,9 +1,9 @@
 // Converts run events to metric points for experiment trackers. As in Keras, epochs count from 0 over the whole job.
 // Pure.
 
-import type { EpochRecord } from '@thaw/common/evaluation/measurements.ts';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
-import { namedMetricsIn } from '@thaw/common/results/metric-text.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
+import { namedMetricsIn } from '@thaw/results/metric-text.ts';
+import type { EpochRecord } from '@thaw/tasks/evaluation/measurements.ts';
 import type { StageRecord } from '../core/state/state.ts';
 
 export const trackedSplits = ['train', 'validation', 'test', 'retention'] as const;

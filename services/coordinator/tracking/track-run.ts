@@ -1,9 +1,9 @@
 // Feeds the experiment trackers. Every second it reads new events from the log and samples the latest step's loss. A
 // tracker that fails is disabled with a warning, and the run continues.
 
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
 import type { JobState } from '../core/state/state.ts';
 import { openEventFile } from '../live/event-file.ts';
 import { pointsOf, type TrackedSplit } from './run-points.ts';

@@ -1,6 +1,6 @@
 // The experiment tracker interface. A tracker receives a run's events, their metric points and per-step losses.
 
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
 import type { RunPoint } from './run-points.ts';
 
 export interface TrackedEvent {

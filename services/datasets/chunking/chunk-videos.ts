@@ -13,11 +13,11 @@ import {
   timeRangeMilliseconds,
   timeRangeOf,
 } from '@thaw/common/data/manifest.ts';
-import type { WindowCounts } from '@thaw/common/job/job-plan.ts';
 import { packAnnotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { LabeledBox } from '@thaw/common/labels/label.ts';
-import type { Windowing } from '@thaw/common/modalities/modality.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
+import type { WindowCounts } from '@thaw/job/job-plan.ts';
+import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
 
 /** Version of the chunking rules. It is part of the manifest digest. */
 const rules = 'parts 1';

@@ -2,8 +2,8 @@
 // the same random stream gives the same bytes on every machine.
 
 import type { Keypoint } from '@thaw/common/labels/label.ts';
-import { uniformBetween } from '@thaw/common/modalities/images/augmentation/sample-view.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
+import { uniformBetween } from '@thaw/tasks/modalities/images/augmentation/sample-view.ts';
 import { cocoPerson } from '../formats/annotations/keypoints/coco-person.ts';
 import type { RgbaImage } from './scene.ts';
 

@@ -6,11 +6,11 @@
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { wordsIn } from '@thaw/common/modalities/texts/word-segmentation.ts';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
 import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { type PackageUse, withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { definitionsPackage } from '@thaw/fetching/packages/package-pins.ts';
+import { wordsIn } from '@thaw/tasks/modalities/texts/word-segmentation.ts';
 
 export interface TaggedText {
   readonly tokens: readonly string[];

@@ -3,8 +3,8 @@
 
 import { type Affine, inverse, type SampleSize } from '@thaw/common/labels/affine.ts';
 import type { Keypoint } from '@thaw/common/labels/label.ts';
-import { uniformBetween } from '@thaw/common/modalities/images/augmentation/sample-view.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
+import { uniformBetween } from '@thaw/tasks/modalities/images/augmentation/sample-view.ts';
 
 export interface RgbaImage extends SampleSize {
   /** RGBA pixels of shape [height, width, 4]. */

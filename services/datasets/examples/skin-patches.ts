@@ -5,11 +5,11 @@
 
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { type Bitmap, readBitmap } from '@thaw/common/modalities/images/decoding/bitmap.ts';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
 import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { skinPackage } from '@thaw/fetching/packages/package-pins.ts';
+import { type Bitmap, readBitmap } from '@thaw/tasks/modalities/images/decoding/bitmap.ts';
 
 /** The label for each folder of the package. */
 const labels: ReadonlyMap<string, string> = new Map([

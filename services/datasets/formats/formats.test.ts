@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../list-samples.ts';
 import { DataPath } from './data-path.ts';

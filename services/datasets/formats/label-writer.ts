@@ -4,9 +4,9 @@
 import path from 'node:path';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
-import type { SuggestedLabel, Suggestion } from '@thaw/common/objectives/suggestion.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import type { SuggestedLabel, Suggestion } from '@thaw/tasks/objectives/suggestion.ts';
 
 type Kind = SuggestedLabel['kind'];
 

@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import sharp from 'sharp';
 import { fc } from '../../../test/support/fast-check.ts';
 import type { TarFiles } from '../../../test/support/fixtures/tar-file.ts';

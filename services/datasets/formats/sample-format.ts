@@ -3,9 +3,9 @@
 
 import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
-import type { Modality, SampleFiles } from '@thaw/common/modalities/modality.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import type { Modality, SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { ExtractedSamples } from '../extracted-samples.ts';
 import type { SampleListing } from '../sample-list.ts';
 import type { InputLedger } from './accounting/input-ledger.ts';

@@ -3,13 +3,13 @@
 import path from 'node:path';
 import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { taskNames } from '@thaw/common/task-names.ts';
-import { anySample, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
+import { anySample, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { nullIfInvalid } from '../formats/accounting/invalid-rows.ts';
 import { isMetadataFile } from '../formats/accounting/metadata.ts';

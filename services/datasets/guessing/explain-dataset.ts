@@ -2,12 +2,12 @@
 // file that would settle it.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { type DataPath, isSampleFile } from '../formats/data-path.ts';
 import { classFolder } from '../formats/folders/class-folder.ts';

@@ -2,17 +2,17 @@
 
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { resolveSplit } from '@thaw/common/job/resolve.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import type { StatedSampling } from '@thaw/common/modalities/clips/settings.ts';
-import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
-import { defaultSequenceLength } from '@thaw/common/modalities/texts/text-settings.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { resolveSplit } from '@thaw/job/resolve.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import type { StatedSampling } from '@thaw/tasks/modalities/clips/settings.ts';
+import type { Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
+import { defaultSequenceLength } from '@thaw/tasks/modalities/texts/text-settings.ts';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { nullIfInvalid } from '../formats/accounting/invalid-rows.ts';
 import { unusedWarnings } from '../formats/accounting/unused-warnings.ts';

@@ -2,9 +2,9 @@
 // values.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { anySample, modalityOf } from '@thaw/common/tasks.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import { anySample, modalityOf } from '@thaw/tasks/tasks.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { isMetadataField } from '../formats/accounting/metadata.ts';
 import { isSampleFile } from '../formats/data-path.ts';

@@ -2,9 +2,9 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { isTimeColumn } from '../formats/tables/column-names.ts';
 import { findColumns } from '../formats/tables/table-columns.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { before, it, type TestContext } from 'node:test';
 import { splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { smallVideo } from '../../../test/support/fixtures/small-video.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';

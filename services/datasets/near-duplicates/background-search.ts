@@ -3,9 +3,9 @@
 import { type ForkOptions, fork } from 'node:child_process';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
-import type { SplitCheck } from '@thaw/common/results/report.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
+import type { SplitCheck } from '@thaw/results/report.ts';
 import { comparedSamples, remoteLimits } from './compared-samples.ts';
 import type { SearchRequest } from './main.ts';
 import type { Checked } from './split-check.ts';

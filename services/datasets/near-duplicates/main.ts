@@ -7,7 +7,7 @@ import os from 'node:os';
 import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { ComparedSample } from './compared-samples.ts';
 import { checkSplits } from './split-check.ts';
 

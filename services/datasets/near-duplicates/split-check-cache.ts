@@ -4,8 +4,8 @@
 import { readFile, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
-import type { SplitCheck } from '@thaw/common/results/report.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
+import type { SplitCheck } from '@thaw/results/report.ts';
 
 /** Cache subfolder with one file per manifest digest. */
 export const splitCheckFolder = 'lookalikes';

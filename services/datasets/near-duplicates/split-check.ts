@@ -5,9 +5,9 @@
 import { resolveSample } from '@thaw/common/data/frames/frame-folder.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
-import type { Fingerprints } from '@thaw/common/modalities/modality.ts';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
-import type { NearDuplicate, SplitCheck } from '@thaw/common/results/report.ts';
+import type { NearDuplicate, SplitCheck } from '@thaw/results/report.ts';
+import type { Fingerprints } from '@thaw/tasks/modalities/modality.ts';
 import type { ComparedSample } from './compared-samples.ts';
 
 export interface Checked {

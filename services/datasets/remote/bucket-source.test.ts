@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../test/support/golden.ts';

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { serveHttp } from '../../../test/support/loopback-server.ts';

@@ -3,10 +3,10 @@
 import path from 'node:path';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { ResolvedSplit } from '@thaw/job/resolved-job.ts';
 import type { SampleList } from '../sample-list.ts';
 
 const classesListedMax = 5;

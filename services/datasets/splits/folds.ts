@@ -6,8 +6,8 @@ import type { Column } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Fold } from '@thaw/common/job/fold.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { Fold } from '@thaw/job/fold.ts';
 import { type Fractions, splitSamples } from './split-samples.ts';
 import { type SplitSample, type Units, unitsOf } from './units.ts';
 

@@ -2,7 +2,7 @@
 // reader. Samples of a group are correlated, so training on some and testing on others inflates metrics.
 
 import { type Column, eachOf } from '@thaw/common/data/columns.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { ListedSample, SampleList } from '../sample-list.ts';
 
 /** Value of `spec.data.split.group` that makes every file a group of its own. */

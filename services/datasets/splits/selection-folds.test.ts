@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { it } from 'node:test';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { type ListedSample, SampleList } from '../sample-list.ts';
 import { assignSplits } from './assign-splits.ts';
 import { selectionFolds } from './selection-folds.ts';

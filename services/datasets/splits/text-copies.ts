@@ -4,8 +4,8 @@
 import { readFileSync } from 'node:fs';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
+import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
 import type { FileDigestColumn } from '../digests/digest-files.ts';
 import type { SampleList } from '../sample-list.ts';
 import type { HashedSample } from './duplicates.ts';

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { after, before, it, type TestContext } from 'node:test';
 import { splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { smallVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type S3Server, startS3Server } from '../../../test/support/s3/s3-server.ts';

@@ -5,9 +5,9 @@ import { lstat, readdir, readFile, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { TextList } from '@thaw/common/data/columns.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { withReader } from '@thaw/common/modalities/read-content.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
+import { withReader } from '@thaw/tasks/modalities/read-content.ts';
 import { settledMilliseconds } from '../digests/digest-files.ts';
 import { type Entry, type FolderListing, isSystemEntry, type Storage, type WalkOptions } from './storage.ts';
 

@@ -3,8 +3,8 @@
 import path from 'node:path';
 import type { TestContext } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { dataSpecOf } from '../data-spec.ts';
 import { indexDataset } from '../index-dataset.ts';

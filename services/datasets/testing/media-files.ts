@@ -2,8 +2,8 @@
 
 import type { TestContext } from 'node:test';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type GuessedJob, guessJob } from '../guessing/guess-job.ts';
 import type { DatasetFiles } from './index-files.ts';

@@ -1,6 +1,6 @@
 // Reads a single conversation record in tests.
 
-import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
+import type { Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { conversationReader } from '../formats/conversations/read-conversation.ts';
 

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { workspaceCache } from '@thaw/common/cluster/names.ts';
+import { workspaceCache } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { isUploading } from '../upload-markers.ts';

@@ -1,14 +1,14 @@
 // Computes embeddings in several processes. Each process takes the next chunk of samples when it is free, and chunks
 // are delivered in order, so memory use does not grow with the number of samples.
 
-import type { World } from '@thaw/common/command/world.ts';
 import { uniqueOrigin } from '@thaw/common/features/pack.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { prefetchCapacity } from '@thaw/common/modalities/loader-layout.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { floatsOf } from '@thaw/common/model/stages/partition.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { floatsOf } from '@thaw/graph/stages/partition.ts';
+import { prefetchCapacity } from '@thaw/tasks/modalities/loader-layout.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import { sampleInputOf } from '../inputs/named-file.ts';
 import { type DeviceChoice, prepareDevice } from '../model/device-choice.ts';

@@ -3,12 +3,12 @@
 import { constants, existsSync } from 'node:fs';
 import { access, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { requireWritableFile } from '@thaw/common/command/local-paths.ts';
-import { suggestSimilarFile } from '@thaw/common/command/similar-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { makeFolder, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { mountedPath } from '@thaw/datasets/storage/mounts.ts';
+import { requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
+import { suggestSimilarFile } from '@thaw/terminal/command/similar-file.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { isBucketAddress } from '../inputs/input-buckets.ts';
 import { copyObject } from '../inputs/input-downloads.ts';

@@ -3,17 +3,17 @@
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { suggestSimilarFile } from '@thaw/common/command/similar-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
-import type { Modality } from '@thaw/common/modalities/modality.ts';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { anySample } from '@thaw/common/tasks.ts';
-import { loggedProgress } from '@thaw/common/terminal/progress-line.ts';
 import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
+import type { Modality } from '@thaw/tasks/modalities/modality.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
+import { anySample } from '@thaw/tasks/tasks.ts';
+import { suggestSimilarFile } from '@thaw/terminal/command/similar-file.ts';
+import { loggedProgress } from '@thaw/terminal/progress-line.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { isBucketAddress } from '../inputs/input-buckets.ts';
 import { tableExtensions } from '../inputs/list-files.ts';

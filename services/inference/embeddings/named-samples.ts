@@ -1,14 +1,14 @@
 // Builds the entries that identify samples in an embedding set.
 
 import path from 'node:path';
-import { shownPath } from '@thaw/common/command/paths.ts';
 import { isFrameFolder, resolveSample } from '@thaw/common/data/frames/frame-folder.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
-import type { Modality } from '@thaw/common/modalities/modality.ts';
-import { readText } from '@thaw/common/modalities/texts/read-text.ts';
 import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { isMountedPath, mountedAddress, mountedPath } from '@thaw/datasets/storage/mounts.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
+import type { Modality } from '@thaw/tasks/modalities/modality.ts';
+import { readText } from '@thaw/tasks/modalities/texts/read-text.ts';
+import { shownPath } from '@thaw/terminal/command/paths.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { isBucketAddress } from '../inputs/input-buckets.ts';
 import { listInputs } from '../inputs/list-inputs.ts';

@@ -1,26 +1,26 @@
 // Opens a pretrained model for embedding. Image and video models use the same cut and pooling as in a job; text models
 // follow sentence-transformers.
 
-import { downloadReporter } from '@thaw/common/command/download-progress.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { sampleSettingsOf } from '@thaw/common/job/cross-checks.ts';
-import { isWithin, parseJobFile } from '@thaw/common/job/parse.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { setField } from '@thaw/common/job/set-fields.ts';
-import { lastTokenStates } from '@thaw/common/model/embedding-output.ts';
-import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
-import { replaceHead } from '@thaw/common/model/head.ts';
-import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { sourceOfPage } from '@thaw/fetching/hub/hub-name.ts';
+import { lastTokenStates } from '@thaw/graph/embedding-output.ts';
+import { inputShapeOf, outputShapeOf } from '@thaw/graph/grid.ts';
+import { replaceHead } from '@thaw/graph/head.ts';
+import { contextLengthOf } from '@thaw/graph/sequence-length.ts';
+import { sampleSettingsOf } from '@thaw/job/cross-checks.ts';
+import { isWithin, parseJobFile } from '@thaw/job/parse.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
+import { setField } from '@thaw/job/set-fields.ts';
 import { inflateForClips, inSegments } from '@thaw/models/sources/inflate-for-clips.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { type SentenceOptions, sentenceModules } from '@thaw/models/transformers/sentence-modules.ts';
 import { withSampling } from '@thaw/plan/clip-sampling.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
+import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import type { EmbeddingModel } from '../process/messages.ts';
 
 export interface OpenedEmbedder extends Omit<EmbeddingModel, 'engine' | 'cacheDirectory'> {

@@ -1,10 +1,10 @@
 // Reports unreadable samples and texts that were truncated to the model's maximum length.
 
-import type { World } from '@thaw/common/command/world.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { elideEnd } from '@thaw/common/terminal/text-columns.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
+import { elideEnd } from '@thaw/terminal/text-columns.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InputPart } from '../inputs/input-parts.ts';
 import type { UnreadableName } from '../inputs/list-files.ts';
 import type { NamedFile } from '../inputs/named-file.ts';

@@ -1,9 +1,9 @@
 // Formats a confusion matrix, or its largest off-diagonal cells if there are too many classes.
 
-import type { Confusion } from '@thaw/common/evaluation/test-details.ts';
-import { displayWidth, padToWidth, plainText } from '@thaw/common/terminal/display-width.ts';
-import { shareCell } from '@thaw/common/terminal/metric-cells.ts';
-import { defaultColumns, elideEnd, widest } from '@thaw/common/terminal/text-columns.ts';
+import type { Confusion } from '@thaw/tasks/evaluation/test-details.ts';
+import { displayWidth, padToWidth, plainText } from '@thaw/terminal/display-width.ts';
+import { shareCell } from '@thaw/terminal/metric-cells.ts';
+import { defaultColumns, elideEnd, widest } from '@thaw/terminal/text-columns.ts';
 
 interface Shown extends Confusion {
   readonly classes: readonly string[];

@@ -1,21 +1,21 @@
 // Implements `thaw evaluate`.
 
 import path from 'node:path';
-import { downloadReporter } from '@thaw/common/command/download-progress.ts';
 import { PieceList } from '@thaw/common/data/columns.ts';
 import { timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Windowing } from '@thaw/common/modalities/modality.ts';
-import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import { modelOutput } from '@thaw/common/model/model-output.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { labelRulesOf, modalityOf, nounOf } from '@thaw/common/tasks.ts';
-import { loggedProgress } from '@thaw/common/terminal/progress-line.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { chunksIn } from '@thaw/datasets/chunking/chunk-videos.ts';
 import { eosTokenFor } from '@thaw/datasets/eos-token.ts';
+import { modelOutput } from '@thaw/graph/model-output.ts';
+import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
+import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
+import { labelRulesOf, modalityOf, nounOf } from '@thaw/tasks/tasks.ts';
+import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
+import { loggedProgress } from '@thaw/terminal/progress-line.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { type LabeledData, readLabeledData } from '../inputs/labeled-data.ts';
 import { listingOptions } from '../inputs/list-inputs.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { confusionOf } from '@thaw/common/objectives/classification/confused-pairs.ts';
-import { displayWidth } from '@thaw/common/terminal/display-width.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
+import { sparseOf } from '@thaw/tasks/evaluation/sparse-counts.ts';
+import { confusionOf } from '@thaw/tasks/objectives/classification/confused-pairs.ts';
+import { displayWidth } from '@thaw/terminal/display-width.ts';
 import { fc } from '../../../test/support/fast-check.ts';
 import { confusionText } from './confusion-text.ts';
 import { badSampleText, evaluationOf, evaluationText, withBadWindows } from './evaluation.ts';

@@ -1,20 +1,20 @@
 // Computes the metrics of `thaw evaluate`, in the format of the report's test section and as text. Uses the
 // coordinator's metric code and the same integer sums.
 
-import { sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
-import type { ClassDetails, MetricTable } from '@thaw/common/evaluation/test-details.ts';
-import { type TestViews, testViewsText } from '@thaw/common/modalities/test-views.ts';
-import { modelOutput } from '@thaw/common/model/model-output.ts';
-import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
-import { metricText, namedMetricsIn, operatingPointText } from '@thaw/common/results/metric-text.ts';
-import { classifierTest, type TestReport } from '@thaw/common/results/report.ts';
-import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
-import { padToWidth, plainText } from '@thaw/common/terminal/display-width.ts';
-import { shareCell } from '@thaw/common/terminal/metric-cells.ts';
-import { elideEnd, widest } from '@thaw/common/terminal/text-columns.ts';
 import { none, timeText } from '@thaw/common/text/number-text.ts';
+import { modelOutput } from '@thaw/graph/model-output.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
+import { metricText, namedMetricsIn, operatingPointText } from '@thaw/results/metric-text.ts';
+import { classifierTest, type TestReport } from '@thaw/results/report.ts';
+import { definedTest } from '@thaw/results/undefined-metrics.ts';
+import { sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
+import type { ClassDetails, MetricTable } from '@thaw/tasks/evaluation/test-details.ts';
+import { type TestViews, testViewsText } from '@thaw/tasks/modalities/test-views.ts';
+import { withUndefinedAsNaN } from '@thaw/tasks/objectives/classification/undefined-metrics.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
+import { padToWidth, plainText } from '@thaw/terminal/display-width.ts';
+import { shareCell } from '@thaw/terminal/metric-cells.ts';
+import { elideEnd, widest } from '@thaw/terminal/text-columns.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { LabeledSamples } from '../process/messages.ts';
 import { confusionText } from './confusion-text.ts';

@@ -4,11 +4,11 @@
 import path from 'node:path';
 import type { RemoteSample } from '@thaw/common/data/remote-files.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import type { BucketFolder } from '@thaw/datasets/storage/bucket-folder.ts';
 import { mountedPath, withMount } from '@thaw/datasets/storage/mounts.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import { bucketRoot } from '@thaw/fetching/remote-root.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { SampleLocation } from '../process/messages.ts';
 
 export interface SampleObject extends RemoteSample {

@@ -1,15 +1,11 @@
 // Reads the DATA argument of `thaw evaluate`: a folder, CSV/JSONL file or example dataset that contains only the
 // model's classes. Every sample is used; a split column is ignored.
 
-import { asSource } from '@thaw/common/command/options.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
-import { typesIn } from '@thaw/common/objectives/token-classification/bio-tags.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { indexByName } from '@thaw/common/text/same-name.ts';
@@ -22,6 +18,10 @@ import { readNumbers } from '@thaw/datasets/formats/tables/numbers/number-labels
 import { type LabelColumn, timeRangesOf } from '@thaw/datasets/sample-list.ts';
 import { kindOf } from '@thaw/datasets/storage/mounts.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import { typesIn } from '@thaw/tasks/objectives/token-classification/bio-tags.ts';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
+import { asSource } from '@thaw/terminal/command/options.ts';
 import type { LabeledSamples } from '../process/messages.ts';
 import { isBucketAddress } from './input-buckets.ts';
 import type { ListingResources } from './list-pieces.ts';

@@ -4,10 +4,10 @@
 import path from 'node:path';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
-import { readOriginalText } from '@thaw/common/modalities/texts/read-text.ts';
 import { kindOf, readFile } from '@thaw/datasets/storage/mounts.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
+import { joinQuestion } from '@thaw/tasks/modalities/texts/question-text.ts';
+import { readOriginalText } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { isUnavailable } from '@thaw/trainer/data/row-source.ts';
 import { isBucketAddress } from './input-buckets.ts';
 import type { InputDownloads } from './input-downloads.ts';

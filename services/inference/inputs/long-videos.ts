@@ -2,14 +2,14 @@
 
 import { statSync } from 'node:fs';
 import type { FileSeconds } from '@thaw/common/data/duration-cache.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import type { ClipSampling } from '@thaw/common/modalities/clips/sampling.ts';
-import { samplingText, totalFrames } from '@thaw/common/modalities/clips/sampling.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { spread } from '@thaw/datasets/formats/shared/typical.ts';
 import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import type { ClipSampling } from '@thaw/tasks/modalities/clips/sampling.ts';
+import { samplingText, totalFrames } from '@thaw/tasks/modalities/clips/sampling.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import { downloadKey } from './input-downloads.ts';
@@ -34,7 +34,7 @@ export async function watchVideoLengths(
   model: ClipModel,
 ): Promise<void> {
   if (modalityOf(model.task) !== clipModality) return;
-  const { clipDecoding } = await import('@thaw/common/modalities/clips/clip-decoding.ts');
+  const { clipDecoding } = await import('@thaw/tasks/modalities/clips/clip-decoding.ts');
   let hasWarned = false;
   const check = ({ name, timeRange }: NamedFile, end: FileSeconds | undefined): void => {
     const warning = !hasWarned && typeof end === 'number' && longVideoWarning(end - (timeRange?.start ?? 0), model);

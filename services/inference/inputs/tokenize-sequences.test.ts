@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { graphVersion } from '@thaw/common/model/graph.ts';
+import { graphVersion } from '@thaw/graph/graph.ts';
 import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { requireSequences, tokenizeSequences } from './tokenize-sequences.ts';

@@ -7,9 +7,9 @@ import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
-import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
-import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
+import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { isUnavailable } from '@thaw/trainer/data/row-source.ts';
 import type { BadSample as SkippedSample } from '../evaluation/evaluation.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
@@ -47,7 +47,7 @@ export function pretokenizedSettings({
  * from an older release without that name was trained without EOS tokens and is evaluated the same way.
  */
 async function rulesOf(tokenizer: TokenizerFiles): Promise<EarlierRules | undefined> {
-  const { openTokenizer } = await import('@thaw/common/modalities/texts/tokenize.ts');
+  const { openTokenizer } = await import('@thaw/tasks/modalities/texts/tokenize.ts');
   return (await openTokenizer(tokenizer)).endToken?.isNamed === false ? 3 : undefined;
 }
 

@@ -1,8 +1,8 @@
 // Reports the inputs that a command cannot read, and decides its exit status.
 
-import type { World } from '@thaw/common/command/world.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InputPart } from './input-parts.ts';
 import type { UnreadableName } from './list-files.ts';
 

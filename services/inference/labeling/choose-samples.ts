@@ -4,11 +4,11 @@
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { statSample } from '@thaw/common/data/frames/frame-folder.ts';
 import { viewedBytesMax } from '@thaw/common/data/sample-file.ts';
-import { hashedWords } from '@thaw/common/modalities/texts/fingerprint.ts';
-import { readText } from '@thaw/common/modalities/texts/read-text.ts';
-import type { Suggestion } from '@thaw/common/objectives/suggestion.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { hashedWords } from '@thaw/tasks/modalities/texts/fingerprint.ts';
+import { readText } from '@thaw/tasks/modalities/texts/read-text.ts';
+import type { Suggestion } from '@thaw/tasks/objectives/suggestion.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { NamedFile, SampleAccess } from '../inputs/named-file.ts';
 import { localAccess, sampleBytes } from '../inputs/named-file.ts';
 import type { SampleLocation } from '../process/messages.ts';

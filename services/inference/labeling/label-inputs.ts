@@ -1,16 +1,9 @@
 // Implements `thaw label`.
 
 import path from 'node:path';
-import { typedPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
 import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
@@ -18,6 +11,13 @@ import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
 import { isTar } from '@thaw/datasets/formats/tars/tar-names.ts';
 import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
+import { typedPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { inputKindOf, listInputs } from '../inputs/list-inputs.ts';
 import type { NamedFile } from '../inputs/named-file.ts';

@@ -1,15 +1,15 @@
 // Resolves `--engine` and `--gpus` for commands that run a model, and installs the engine. By default a usable GPU is
 // used, unless that would download TensorFlow's CUDA build next to a CPU build that is already installed.
 
-import { engineComponents, ensureComponents } from '@thaw/common/command/ensure-components.ts';
-import { assignGpus, availableGpu } from '@thaw/common/command/trainer-gpus.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { type EngineKind, installedImage } from '@thaw/common/environment/installed-image.ts';
 import { isTensorflowAvailable, tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { loaderEnvironment } from '@thaw/common/modalities/loader-layout.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { loaderEnvironment } from '@thaw/tasks/modalities/loader-layout.ts';
+import { engineComponents, ensureComponents } from '@thaw/terminal/command/ensure-components.ts';
+import { assignGpus, availableGpu } from '@thaw/terminal/command/trainer-gpus.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { isCudaBuild } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
 import { InvalidArgumentError, Option } from 'commander';
 import { chosenTensorflow } from '../../setup/locations.mjs';

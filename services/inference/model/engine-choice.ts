@@ -1,9 +1,9 @@
 // Resolves `--engine` for commands that run a trained model, and warns about a fallback.
 
-import type { World } from '@thaw/common/command/world.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { isTensorflowAvailable } from '@thaw/common/environment/tensorflow-library.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Option } from 'commander';
 
 const choices = ['auto', 'tensorflow', 'wasm', 'cpu'] as const;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { mockMachine } from '@thaw/cli/processes/testing/mock-machine.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { modelProcesses, threadsOf } from './model-processes.ts';
 
 for (const [processors, allowed, usable] of [

@@ -2,9 +2,9 @@
 // because threads synchronize in every layer. A lone request has the lowest latency on all CPU cores.
 
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { forwardMacs } from '@thaw/models/mac-count.ts';
 
 const processesMax = 8;

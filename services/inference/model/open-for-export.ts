@@ -1,11 +1,11 @@
 // Opens a trained model for export to other formats.
 
-import { withoutPackedAttention } from '@thaw/common/model/packed-attention.ts';
-import { readJsonFile } from '@thaw/common/results/read-json-file.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
+import { withoutPackedAttention } from '@thaw/graph/packed-attention.ts';
 import type { ExportableModel } from '@thaw/models/exportable-model.ts';
+import { readJsonFile } from '@thaw/results/read-json-file.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { z } from 'zod';
 import { openTrainedModel } from './open-trained-model.ts';
 

@@ -2,34 +2,34 @@
 // here, before any computation. Errors name the file.
 
 import { readdir } from 'node:fs/promises';
-import { suggestSimilarFile } from '@thaw/common/command/similar-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import { withoutResampling } from '@thaw/common/modalities/resampling.ts';
-import { type TestViews, testViewsSchema } from '@thaw/common/modalities/test-views.ts';
-import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import type { Loss } from '@thaw/common/model/output-spec.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import {
-  storedCalibrationSchema,
-  storedCalibrationVersion,
-} from '@thaw/common/objectives/classification/stored-calibration.ts';
-import {
-  storedConfidenceSchema,
-  storedThresholdsSchema,
-  storedThresholdsVersion,
-} from '@thaw/common/objectives/multi-label/stored-thresholds.ts';
-import { readGraph } from '@thaw/common/results/read-graph.ts';
-import { readJsonFile, readVersionedFile } from '@thaw/common/results/read-json-file.ts';
-import { type ResultFiles, resultFiles } from '@thaw/common/results/result-files.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
-import { labelRulesOf, modalityOf, objectiveOf, withTargets } from '@thaw/common/tasks.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
 import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Loss } from '@thaw/graph/output-spec.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import { readGraph } from '@thaw/results/read-graph.ts';
+import { readJsonFile, readVersionedFile } from '@thaw/results/read-json-file.ts';
+import { type ResultFiles, resultFiles } from '@thaw/results/result-files.ts';
+import { withoutResampling } from '@thaw/tasks/modalities/resampling.ts';
+import { type TestViews, testViewsSchema } from '@thaw/tasks/modalities/test-views.ts';
+import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
+import {
+  storedCalibrationSchema,
+  storedCalibrationVersion,
+} from '@thaw/tasks/objectives/classification/stored-calibration.ts';
+import {
+  storedConfidenceSchema,
+  storedThresholdsSchema,
+  storedThresholdsVersion,
+} from '@thaw/tasks/objectives/multi-label/stored-thresholds.ts';
+import { labelRulesOf, modalityOf, objectiveOf, withTargets } from '@thaw/tasks/tasks.ts';
+import { suggestSimilarFile } from '@thaw/terminal/command/similar-file.ts';
 import { z } from 'zod';
 import { readWeights } from './read-weights.ts';
 

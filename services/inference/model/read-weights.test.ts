@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { test } from 'node:test';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readWeights } from './read-weights.ts';

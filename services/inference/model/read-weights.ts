@@ -3,14 +3,12 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { kerasName } from '@thaw/common/model/keras-name.ts';
-import { readJsonFile, readResultFile } from '@thaw/common/results/read-json-file.ts';
-import type { ResultFiles } from '@thaw/common/results/result-files.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { kerasName } from '@thaw/graph/keras-name.ts';
 import { detrConfig } from '@thaw/models/detr/detr-config.ts';
 import { readDetrWeights } from '@thaw/models/detr/detr-files.ts';
 import { readKerasWeights } from '@thaw/models/keras/keras-file.ts';
@@ -18,6 +16,8 @@ import { decodeWeights } from '@thaw/models/keras/weights-manifest.ts';
 import { weightsFileName } from '@thaw/models/keras/write-layers-model.ts';
 import { transformerFacts } from '@thaw/models/transformers/read-config.ts';
 import { transformerWeights } from '@thaw/models/transformers/read-weights.ts';
+import { readJsonFile, readResultFile } from '@thaw/results/read-json-file.ts';
+import type { ResultFiles } from '@thaw/results/result-files.ts';
 import { z } from 'zod';
 
 const problemsShownMax = 3;

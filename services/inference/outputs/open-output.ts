@@ -3,9 +3,9 @@
 import { constants, existsSync } from 'node:fs';
 import { access, lstat, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { requireLocalPath, requireWritableFile } from '@thaw/common/command/local-paths.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { makeFolder, putInPlace, writeAtomicWith, writeFileAtomic } from '@thaw/common/system/write-file.ts';
+import { requireLocalPath, requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { isBucketAddress } from '../inputs/input-buckets.ts';
 import type { OutputFile, OutputRequest } from './output-file.ts';

@@ -3,9 +3,9 @@
 
 import { randomBytes } from 'node:crypto';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { pMapIterable } from 'p-map';
 import { z } from 'zod';
 import type { InferenceContext } from '../inference-context.ts';

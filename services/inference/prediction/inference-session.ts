@@ -2,9 +2,9 @@
 // the rest are still processed.
 
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
-import { loggedProgress } from '@thaw/common/terminal/progress-line.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
+import { loggedProgress } from '@thaw/terminal/progress-line.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { watchVideoLengths } from '../inputs/long-videos.ts';
 import type { NamedFile } from '../inputs/named-file.ts';

@@ -3,14 +3,14 @@
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { requireWritableFile } from '@thaw/common/command/local-paths.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabelRules } from '@thaw/common/labels/label-kinds.ts';
-import { modelOutput } from '@thaw/common/model/model-output.ts';
-import { instanceIdMap } from '@thaw/common/objectives/instance-segmentation/instance-id-map.ts';
-import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
-import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { modelOutput } from '@thaw/graph/model-output.ts';
+import { instanceIdMap } from '@thaw/tasks/objectives/instance-segmentation/instance-id-map.ts';
+import type { PredictionContext } from '@thaw/tasks/objectives/objective.ts';
+import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
+import { requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import { fileOrRange, localAccess, sampleBytes } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';

@@ -3,11 +3,11 @@
 
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { ContextWindow } from '@thaw/common/labels/label.ts';
-import type { CutText } from '@thaw/common/modalities/modality.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import { modelOutput } from '@thaw/common/model/model-output.ts';
-import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
-import { labelRulesOf } from '@thaw/common/tasks.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import { modelOutput } from '@thaw/graph/model-output.ts';
+import type { CutText } from '@thaw/tasks/modalities/modality.ts';
+import type { PredictionContext } from '@thaw/tasks/objectives/objective.ts';
+import { labelRulesOf } from '@thaw/tasks/tasks.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import { sampleInputOf } from '../inputs/named-file.ts';
 import { pretokenizedSettings, tokenizeSequences } from '../inputs/tokenize-sequences.ts';

@@ -2,17 +2,17 @@
 // rest, and writes the output.
 
 import path from 'node:path';
-import { typedPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Modality } from '@thaw/common/modalities/modality.ts';
-import { readText } from '@thaw/common/modalities/texts/read-text.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { inferenceCommand, labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { csvLines } from '@thaw/common/text/csv-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { Modality } from '@thaw/tasks/modalities/modality.ts';
+import { readText } from '@thaw/tasks/modalities/texts/read-text.ts';
+import { inferenceCommand, labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
+import { typedPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import type { InputPart } from '../inputs/input-parts.ts';
 import { nameOfPart, samplesInPart } from '../inputs/input-parts.ts';

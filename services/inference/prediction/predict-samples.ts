@@ -1,13 +1,13 @@
 // Runs a trained model on samples and applies the task's postprocessing. Shared by `thaw predict` and `thaw serve`.
 
-import type { CutText } from '@thaw/common/modalities/modality.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import { textsPerBatch } from '@thaw/common/model/length-buckets.ts';
-import { modelOutput } from '@thaw/common/model/model-output.ts';
-import type { FormattedPrediction, PredictionContext } from '@thaw/common/objectives/objective.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
 import { timeText } from '@thaw/common/text/number-text.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import { textsPerBatch } from '@thaw/graph/length-buckets.ts';
+import { modelOutput } from '@thaw/graph/model-output.ts';
+import type { CutText } from '@thaw/tasks/modalities/modality.ts';
+import type { FormattedPrediction, PredictionContext } from '@thaw/tasks/objectives/objective.ts';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
 import type { SampleAccess } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { UndecodedRange } from '../process/messages.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { paint } from '@thaw/common/terminal/styled-line.ts';
+import { paint } from '@thaw/terminal/styled-line.ts';
 import { detailedPredictionLines } from './prediction-lines.ts';
 
 const shown = [['Ada', '91.0 %']] as const;

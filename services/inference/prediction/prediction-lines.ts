@@ -1,8 +1,8 @@
 // Formats multi-line predictions for the terminal: a question's answer in its context, or the action segments of a
 // video.
 
-import type { FormattedPrediction } from '@thaw/common/objectives/objective.ts';
-import { type Line, span } from '@thaw/common/terminal/styled-line.ts';
+import type { FormattedPrediction } from '@thaw/tasks/objectives/objective.ts';
+import { type Line, span } from '@thaw/terminal/styled-line.ts';
 import { bestScoreText, type FilePrediction, nothing } from './prediction.ts';
 
 /** Returns null if the predictions fit in a table. With `color`, the answer span is colored instead of bracketed. */

@@ -1,16 +1,16 @@
 // Shows the predictions of `thaw predict`: JSON lines as they come, and the table and the warnings at the end.
 
 import path from 'node:path';
-import { shownPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
-import type { CutText } from '@thaw/common/modalities/modality.ts';
-import type { PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
-import { plainText } from '@thaw/common/terminal/display-width.ts';
-import { defaultColumns } from '@thaw/common/terminal/text-columns.ts';
-import { supportsColor } from '@thaw/common/terminal/view-mode.ts';
-import { writeLines, writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { CutText } from '@thaw/tasks/modalities/modality.ts';
+import type { PredictedSegment } from '@thaw/tasks/objectives/action-detection/action-segment.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
+import { shownPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { plainText } from '@thaw/terminal/display-width.ts';
+import { defaultColumns } from '@thaw/terminal/text-columns.ts';
+import { supportsColor } from '@thaw/terminal/view-mode.ts';
+import { writeLines, writeText } from '@thaw/terminal/write-text.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { LocalizationOptions } from './localizer.ts';

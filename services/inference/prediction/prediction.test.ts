@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { classPredictions } from '@thaw/common/objectives/classification/predictions.ts';
-import { displayWidth } from '@thaw/common/terminal/display-width.ts';
+import { classPredictions } from '@thaw/tasks/objectives/classification/predictions.ts';
+import { displayWidth } from '@thaw/terminal/display-width.ts';
 import { fc } from '../../../test/support/fast-check.ts';
 import { lowConfidenceHint, predictionTable } from './prediction.ts';
 

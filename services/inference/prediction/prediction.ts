@@ -1,8 +1,8 @@
 // Formats per-file predictions as a table.
 
-import type { FormattedPrediction, PredictionFormat } from '@thaw/common/objectives/objective.ts';
-import { padToWidth, plainText } from '@thaw/common/terminal/display-width.ts';
-import { elideEnd, elideStart, widest } from '@thaw/common/terminal/text-columns.ts';
+import type { FormattedPrediction, PredictionFormat } from '@thaw/tasks/objectives/objective.ts';
+import { padToWidth, plainText } from '@thaw/terminal/display-width.ts';
+import { elideEnd, elideStart, widest } from '@thaw/terminal/text-columns.ts';
 
 export interface FilePrediction extends Omit<FormattedPrediction, 'fields'> {
   readonly name: string;

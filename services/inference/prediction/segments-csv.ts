@@ -2,9 +2,9 @@
 // segments still gets a row.
 
 import path from 'node:path';
-import type { PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
 import { type Cell, csvText, formulaSafePath } from '@thaw/common/text/csv-text.ts';
 import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
+import type { PredictedSegment } from '@thaw/tasks/objectives/action-detection/action-segment.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import { fromStdin } from '../inputs/named-file.ts';
 

@@ -2,10 +2,10 @@
 
 import type { FileRange } from '@thaw/common/data/sample-file.ts';
 import { identityAffine } from '@thaw/common/labels/affine.ts';
-import type { Windowing } from '@thaw/common/modalities/modality.ts';
-import { modelOutput } from '@thaw/common/model/model-output.ts';
-import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { modelOutput } from '@thaw/graph/model-output.ts';
+import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
+import type { PredictionContext } from '@thaw/tasks/objectives/objective.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 
 export interface VideoOutputs {

@@ -1,8 +1,8 @@
 // Builds the context that maps NER outputs to the words of a text.
 
-import { modelOutput } from '@thaw/common/model/model-output.ts';
-import type { PredictionContext } from '@thaw/common/objectives/objective.ts';
-import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
+import { modelOutput } from '@thaw/graph/model-output.ts';
+import type { PredictionContext } from '@thaw/tasks/objectives/objective.ts';
+import { labelRulesOf, modalityOf } from '@thaw/tasks/tasks.ts';
 import type { NamedFile, SampleAccess } from '../inputs/named-file.ts';
 import { sampleBytes } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';

@@ -2,9 +2,9 @@
 
 import path from 'node:path';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
 import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
 import { segmentsPage } from '@thaw/pages/actions/segments-page.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { fileOrRange } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import { pathFrom, segmentsCsv, type VideoPrediction } from './segments-csv.ts';

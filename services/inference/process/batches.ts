@@ -1,6 +1,6 @@
 // Groups decoded samples into batches of equal row size. Each shape of a batch needs its own program.
 
-import type { FullLengthRow } from '@thaw/common/modalities/modality.ts';
+import type { FullLengthRow } from '@thaw/tasks/modalities/modality.ts';
 import type { SizedModels } from './sized-models.ts';
 
 export interface BatchShape {

@@ -4,11 +4,11 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { loaderLayout } from '@thaw/common/modalities/loader-layout.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import { startThread } from '@thaw/common/system/start-thread.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { loaderLayout } from '@thaw/tasks/modalities/loader-layout.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { requestThread } from '@thaw/trainer/data/request-thread.ts';
 import { semaphore } from '@thaw/trainer/data/semaphore.ts';
 import type { InferenceModel, SampleInput } from './messages.ts';

@@ -2,17 +2,12 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { contentOf, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
-import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import {
-  type EmbeddingSpec,
-  lastTokenStates,
-  upToEmbedding,
-  wholePrefix,
-} from '@thaw/common/model/embedding-output.ts';
-import { partitionFor } from '@thaw/common/model/stages/partition.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import { type EmbeddingSpec, lastTokenStates, upToEmbedding, wholePrefix } from '@thaw/graph/embedding-output.ts';
+import { partitionFor } from '@thaw/graph/stages/partition.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { samplePositions } from '@thaw/trainer/cache/block-positions.ts';
 import { prefixKey, weightDigests } from '@thaw/trainer/cache/prefix-key.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';

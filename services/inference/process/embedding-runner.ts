@@ -6,19 +6,19 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { contentOf, readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
-import { loaderCoresMax } from '@thaw/common/modalities/loader-layout.ts';
-import type { Content, FullLengthRow } from '@thaw/common/modalities/modality.ts';
-import { lengthOf } from '@thaw/common/modalities/read-content.ts';
-import { readText } from '@thaw/common/modalities/texts/read-text.ts';
+import { tensorDigest, weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import {
   type EmbeddingSpec,
   embeddingDimension,
   l2Normalize,
   pooled,
   wholePrefix,
-} from '@thaw/common/model/embedding-output.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
-import { tensorDigest, weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
+} from '@thaw/graph/embedding-output.ts';
+import { loaderCoresMax } from '@thaw/tasks/modalities/loader-layout.ts';
+import type { Content, FullLengthRow } from '@thaw/tasks/modalities/modality.ts';
+import { lengthOf } from '@thaw/tasks/modalities/read-content.ts';
+import { readText } from '@thaw/tasks/modalities/texts/read-text.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { hasFixedPositions, packBlocks, positionOfKey } from '@thaw/trainer/cache/block-positions.ts';
 import { type EmbeddingCache, embeddingCache } from '@thaw/trainer/cache/embedding-cache.ts';
 import type { Level } from '@thaw/trainer/cache/level.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
-import type { Sample } from '@thaw/common/modalities/modality.ts';
+import type { Sample } from '@thaw/tasks/modalities/modality.ts';
 import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { evaluateSamples } from './evaluate-samples.ts';
 import type { Notice } from './messages.ts';

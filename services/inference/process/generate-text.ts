@@ -1,13 +1,13 @@
 // Generates a completion or a chat reply, and streams each piece of text as soon as it is final.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { chatPromptTokens } from '@thaw/common/modalities/texts/chat-prompt.ts';
-import { promptTurns, withSystemPrompt } from '@thaw/common/modalities/texts/conversation.ts';
-import { mayBeEmptyReasoning, withoutEmptyReasoning } from '@thaw/common/modalities/texts/empty-reasoning.ts';
-import { stopTokensOf, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import { openChatTokenizer, openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
-import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
+import { contextLengthOf } from '@thaw/graph/sequence-length.ts';
+import { chatPromptTokens } from '@thaw/tasks/modalities/texts/chat-prompt.ts';
+import { promptTurns, withSystemPrompt } from '@thaw/tasks/modalities/texts/conversation.ts';
+import { mayBeEmptyReasoning, withoutEmptyReasoning } from '@thaw/tasks/modalities/texts/empty-reasoning.ts';
+import { stopTokensOf, type TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
+import { openChatTokenizer, openTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
 import type { EngineModel } from '@thaw/trainer/engine/engine.ts';
 import { generateTokens } from '@thaw/trainer/text-generation/generate-tokens.ts';
 import { withKvCache } from '@thaw/trainer/text-generation/kv-cache.ts';

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { replace, type ScriptedProcess, scriptedModels } from '@thaw/cli/testing/scripted-processes.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BadSample, TooFewFrames } from '@thaw/common/errors/bad-sample.ts';
-import type { RowReader, Sample } from '@thaw/common/modalities/modality.ts';
+import type { RowReader, Sample } from '@thaw/tasks/modalities/modality.ts';
 import type { StageProgram } from '@thaw/trainer/engine/engine.ts';
 import { predictWindows } from '@thaw/trainer/engine/sliding-windows.ts';
 import { predictLongSample } from './long-samples.ts';

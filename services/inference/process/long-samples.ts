@@ -3,7 +3,7 @@
 // output from the part whose center is nearest.
 
 import { BadSample, TooFewFrames } from '@thaw/common/errors/bad-sample.ts';
-import type { Content, RowReader, Sample, Windowing } from '@thaw/common/modalities/modality.ts';
+import type { Content, RowReader, Sample, Windowing } from '@thaw/tasks/modalities/modality.ts';
 import { predictWindows } from '@thaw/trainer/engine/sliding-windows.ts';
 import type { UndecodedRange } from './messages.ts';
 import type { SizedModel } from './sized-models.ts';

@@ -1,8 +1,6 @@
 // Memory-maps the large matrices of an inference model. Opening the model then reads nothing up front, and all
 // processes that serve it share one copy.
 
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import {
   type FloatType,
   largeTensor,
@@ -12,6 +10,8 @@ import {
 } from '@thaw/common/tensors/large-tensor.ts';
 import { engineAlignment } from '@thaw/common/tensors/safetensors.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
 import { mappedBytes } from '@thaw/trainer/engine/mapped-bytes.ts';
 import { cpuFeatures } from '@thaw/trainer/engine/tensorflow/cpu-features.ts';
 import { isFusedTransposeExact } from '@thaw/trainer/engine/tensorflow/transposed-matrices.ts';

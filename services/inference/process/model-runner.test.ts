@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { addSparse, sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
-import { decodeImage } from '@thaw/common/modalities/images/decoding/decode-image.ts';
-import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import { atTemperature } from '@thaw/common/objectives/classification/temperature.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
+import { addSparse, sparseOf } from '@thaw/tasks/evaluation/sparse-counts.ts';
+import { decodeImage } from '@thaw/tasks/modalities/images/decoding/decode-image.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { argmax } from '@thaw/tasks/objectives/classification/argmax.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
+import { atTemperature } from '@thaw/tasks/objectives/classification/temperature.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import {
   randomPixels,

@@ -2,12 +2,12 @@
 // outputs are bitwise identical to those of evaluation during training, except for the last digits of a text that is
 // shorter than the training length. There is no augmentation or dropout.
 
-import type { FullLengthRow, Windowing } from '@thaw/common/modalities/modality.ts';
-import { framingsOf, meanOutputs } from '@thaw/common/modalities/test-views.ts';
-import { textsPerBatch } from '@thaw/common/model/length-buckets.ts';
-import { atTemperature } from '@thaw/common/objectives/classification/temperature.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { textsPerBatch } from '@thaw/graph/length-buckets.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
+import type { FullLengthRow, Windowing } from '@thaw/tasks/modalities/modality.ts';
+import { framingsOf, meanOutputs } from '@thaw/tasks/modalities/test-views.ts';
+import { atTemperature } from '@thaw/tasks/objectives/classification/temperature.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { EngineClass, StageProgram } from '@thaw/trainer/engine/engine.ts';
 import { predictWindows } from '@thaw/trainer/engine/sliding-windows.ts';

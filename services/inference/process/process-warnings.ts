@@ -1,6 +1,6 @@
 // Forwards warnings from an inference process, whose stderr is captured, to its parent, which prints them.
 
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 
 export interface ProcessWarning {
   readonly kind: 'warning';

@@ -4,7 +4,7 @@
 import { readManifest } from '@thaw/common/data/manifest-file.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type RangeRecord, type RateRange, rangeRateAt, rangeRecord } from '@thaw/common/schedule/range-test.ts';
+import { type RangeRecord, type RateRange, rangeRateAt, rangeRecord } from '@thaw/schedule/range-test.ts';
 import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
 import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
 import { tensorSetOf } from '@thaw/trainer/collective/announce.ts';

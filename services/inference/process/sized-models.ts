@@ -2,11 +2,11 @@
 // sizes share the weights.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { FullLengthRow, RowReader, Sample } from '@thaw/common/modalities/modality.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import type { FullLengthRow, RowReader, Sample } from '@thaw/tasks/modalities/modality.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { EngineModel, StageProgram } from '@thaw/trainer/engine/engine.ts';
 import type { InferenceModel } from './messages.ts';
 

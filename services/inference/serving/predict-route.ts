@@ -1,8 +1,8 @@
 // POST /predict: returns predictions in the format of `thaw predict --json`.
 
 import type { IncomingMessage } from 'node:http';
-import { scoreNumber } from '@thaw/common/command/options.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { scoreNumber } from '@thaw/terminal/command/options.ts';
 import { optionApplies } from '../prediction/localizer.ts';
 import { createBodies, sendJson, tooBusy } from './http-responses.ts';
 import type { Route } from './model-server.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isSampleLevel } from '@thaw/common/labels/label-kinds.ts';
-import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import { createLocalizer, type Localizer } from '../prediction/localizer.ts';

@@ -2,9 +2,9 @@
 // questions.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
+import { joinQuestion } from '@thaw/tasks/modalities/texts/question-text.ts';
+import { labelRulesOf, modalityOf } from '@thaw/tasks/tasks.ts';
 import { z } from 'zod';
 import { type RequestBody, readBody, type SentFile } from './request-body.ts';
 

@@ -1,10 +1,10 @@
 // The demo page of `thaw serve`: drop a file or type a text to see the model's prediction.
 
-import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { contentPolicy } from '@thaw/pages/content-policy.ts';
 import { markup } from '@thaw/pages/markup.ts';
 import { pageStyle } from '@thaw/pages/page-style.ts';
 import { standalonePage } from '@thaw/pages/standalone-page.ts';
+import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { readsPairs, type TrainedModel } from '../model/open-trained-model.ts';
 import { chatPage } from './chat/chat-page.ts';
 import { generationPage, type PageParts } from './generation-page.ts';

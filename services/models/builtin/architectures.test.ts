@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { builtinNames } from '@thaw/common/model/builtin-models.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { builtinNames } from '@thaw/graph/builtin-models.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { blocksOf } from '@thaw/graph/stages/blocks.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { architectureOf, architectures } from './architectures.ts';
 import { builtinTopology } from './builtin-model.ts';
 import { type BuildOptions, roundedFilters } from './layer-builder.ts';

@@ -1,9 +1,9 @@
 // The `builtin:NAME` architectures, with their pixel normalization and the image size of their published weights.
 
-import { type PixelNormalization, pixelPresets } from '@thaw/common/modalities/images/settings.ts';
-import type { BuiltinName } from '@thaw/common/model/builtin-models.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { BuiltinName } from '@thaw/graph/builtin-models.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { type PixelNormalization, pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
 import { resnet50 as torchResnet50 } from '../torch/families/resnet.ts';
 import type { TorchArchitecture } from '../torch/torch-architecture.ts';
 import { arePublished, efficientnetB0 } from './efficientnet-b0.ts';

@@ -2,10 +2,10 @@
 // weights.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { builtinNames } from '@thaw/common/model/builtin-models.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { builtinNames } from '@thaw/graph/builtin-models.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { initialWeights } from '@thaw/graph/weights/initial-weights.ts';
 import { matchLayers } from '../keras/match-layers.ts';
 import { lastName, type StoredLayer } from '../keras/stored-layer.ts';
 import { classifierCut } from '../sources/classifier-cut.ts';

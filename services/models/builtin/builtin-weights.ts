@@ -3,11 +3,11 @@
 import path from 'node:path';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import { isRemote } from '@thaw/fetching/source-url.ts';
+import { requireFinite } from '@thaw/graph/weights/finite-weights.ts';
 import { isKerasFile, readKerasWeights } from '../keras/keras-file.ts';
 import { readLayersModelFile } from '../keras/layers-model-file.ts';
 import { lastName, type StoredLayer } from '../keras/stored-layer.ts';

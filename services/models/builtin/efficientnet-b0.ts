@@ -3,8 +3,8 @@
 // Keras adds a second Rescaling for those weights only; `published` enables that layer. timm's EfficientNet-B0 takes
 // normalized pixels, pads symmetrically and uses an epsilon of 1e-5.
 
-import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { type BuildOptions, correctPad, type LayerBuilder, layerBuilder, symmetricPad } from './layer-builder.ts';
 
 /** The input "variance" in the published weights, which is really ImageNet's standard deviation. */

@@ -3,7 +3,7 @@
 // from 1 and other sessions from any number, but always in this order, so matchLayers() pairs the n-th layer of a file
 // with the n-th here. Batch normalization has no scale, and convolutions have no bias.
 
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { type BuildOptions, type LayerBuilder, layerBuilder } from './layer-builder.ts';
 
 export function inceptionV3(options: BuildOptions): Graph {

@@ -2,9 +2,9 @@
 // the names that a fresh Keras session would assign.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
-import { addLayer } from '@thaw/common/model/infer.ts';
+import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
+import { addLayer } from '@thaw/graph/infer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { autoName } from '../keras/stored-layer.ts';
 
 export interface BuildOptions {

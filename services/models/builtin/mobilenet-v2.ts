@@ -2,7 +2,7 @@
 // widths and depths. timm pads symmetrically and uses an epsilon of 1e-5. Layer names are the same in both. Momentum
 // only matters when batch normalization is trained.
 
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import {
   type BuildOptions,
   correctPad,

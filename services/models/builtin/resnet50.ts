@@ -2,7 +2,7 @@
 // and in its shortcut, convolutions have biases, epsilon is 1.001e-5. The order of a layer's settings is part of the
 // model's digest.
 
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { type BuildOptions, type LayerBuilder, layerBuilder, symmetricPad } from './layer-builder.ts';
 
 const normalization = { axis: 3, epsilon: 1.001e-5 };

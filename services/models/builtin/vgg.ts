@@ -1,6 +1,6 @@
 // VGG16 and VGG19 (Simonyan and Zisserman, 2014), as in keras.applications.vgg16 and vgg19.
 
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { type BuildOptions, layerBuilder } from './layer-builder.ts';
 
 export const vgg16 = (options: BuildOptions): Graph => vgg([2, 2, 3, 3, 3], options);

@@ -1,11 +1,11 @@
 // Exports a fine-tuned DETR as a DetrForObjectDetection of transformers, and reads those weights back.
 
-import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { modelOutput } from '@thaw/common/model/model-output.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import { modelOutput } from '@thaw/graph/model-output.ts';
+import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import type { ExportableModel } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';
 import type { TorchGraph } from '../torch/torch-architecture.ts';

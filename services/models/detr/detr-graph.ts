@@ -1,9 +1,9 @@
 // Builds DETR (Carion et al., ECCV 2020): a ResNet, a transformer encoder over its last feature map, and a decoder that
 // turns learned object queries into detections. Tensor names are those of the published checkpoints.
 
-import { addLayer } from '@thaw/common/model/infer.ts';
-import { addQueryHeads } from '@thaw/common/model/query-heads.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { addLayer } from '@thaw/graph/infer.ts';
+import { addQueryHeads } from '@thaw/graph/query-heads.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import { resnet50 } from '../torch/families/resnet.ts';
 import type { TorchGraph } from '../torch/torch-architecture.ts';

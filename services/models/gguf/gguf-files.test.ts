@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { replaceHead } from '@thaw/common/model/head.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
+import { replaceHead } from '@thaw/graph/head.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import {
   type SyntheticDecoder,
   syntheticDecoders,

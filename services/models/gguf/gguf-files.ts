@@ -4,9 +4,9 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith, writeFileAtomic } from '@thaw/common/system/write-file.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import type { ExportableModel } from '../exportable-model.ts';
 import { transformerFamilies } from '../families.ts';
 import { writePieces } from '../large-fields.ts';

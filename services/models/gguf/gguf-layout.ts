@@ -1,10 +1,10 @@
 // Maps a model to llama.cpp's architecture and tensor names. Each family's file provides its layout.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { WeightSpec } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { WeightSpec } from '@thaw/graph/layers/layer.ts';
 import type { GgufSettings, GgufTensor } from './gguf-file.ts';
 
 export interface GgufLayout {

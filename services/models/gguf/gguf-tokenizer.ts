@@ -2,11 +2,11 @@
 // tokenizer flags are derived from the observed behavior of Thaw's tokenizer.
 
 import { readFile } from 'node:fs/promises';
-import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
-import { openTemplate, portableTemplate, specialTokenOf } from '@thaw/common/modalities/texts/chat-template.ts';
-import { promptTurns } from '@thaw/common/modalities/texts/conversation.ts';
-import { type ChatSettings, stopTokensOf } from '@thaw/common/modalities/texts/text-settings.ts';
-import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
+import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
+import { openTemplate, portableTemplate, specialTokenOf } from '@thaw/tasks/modalities/texts/chat-template.ts';
+import { promptTurns } from '@thaw/tasks/modalities/texts/conversation.ts';
+import { type ChatSettings, stopTokensOf } from '@thaw/tasks/modalities/texts/text-settings.ts';
+import { openTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
 import type { GgufSettings } from './gguf-file.ts';
 import { isSentencePiece, metaspace, type TokenizerJson, tokenNames, vocabularySettings } from './gguf-vocabulary.ts';
 import type { ModelfileFacts } from './modelfile.ts';

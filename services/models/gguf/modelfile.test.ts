@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { openTemplate } from '@thaw/common/modalities/texts/chat-template.ts';
+import { openTemplate } from '@thaw/tasks/modalities/texts/chat-template.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { modelfile } from './modelfile.ts';
 

@@ -2,7 +2,7 @@
 // is rebuilt from the delimiters that the model's chat template renders between turns.
 
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
-import type { ChatTemplate } from '@thaw/common/modalities/texts/chat-template.ts';
+import type { ChatTemplate } from '@thaw/tasks/modalities/texts/chat-template.ts';
 
 export interface ModelfileFacts {
   /** Name of the GGUF file, in the same folder as the Modelfile. */

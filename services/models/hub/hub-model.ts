@@ -2,10 +2,10 @@
 // preprocessing and the digests of all downloaded files.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { PretrainedFiles } from '@thaw/common/results/report.ts';
 import type { SnapshotFile } from '@thaw/fetching/hub/fetch-hub-file.ts';
 import { parseHubName } from '@thaw/fetching/hub/hub-name.ts';
 import { openSnapshot, type Snapshot } from '@thaw/fetching/hub/open-snapshot.ts';
+import type { PretrainedFiles } from '@thaw/results/report.ts';
 import { detrConfig } from '../detr/detr-config.ts';
 import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource, OpenOptions } from '../sources/model-source.ts';

@@ -3,7 +3,7 @@
 // and an optional crop size.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { DeclaredSettings } from '@thaw/common/modalities/images/settings.ts';
+import type { DeclaredSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { z } from 'zod';
 
 export interface ImageProcessor {

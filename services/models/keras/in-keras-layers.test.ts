@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { layerChain } from '@thaw/graph/testing/layer-chain.ts';
 import { inKerasLayers } from './in-keras-layers.ts';
 import '@tensorflow/tfjs-backend-cpu';
 import { chain } from '../../../test/support/layer-cases.ts';

@@ -2,11 +2,11 @@
 // padding of a Conv3D (`time_padding`) becomes layers that crop the first and last frames and concatenate them to the
 // input.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { axesOf, type ConfiguredLayer, paddingOf, repeatsFrames, sizesOf } from '@thaw/common/layers/layer-config.ts';
-import { edgePadding, sameSliding } from '@thaw/common/layers/window.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { addLayer } from '@thaw/common/model/infer.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { addLayer } from '@thaw/graph/infer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { axesOf, type ConfiguredLayer, paddingOf, repeatsFrames, sizesOf } from '@thaw/graph/layers/layer-config.ts';
+import { edgePadding, sameSliding } from '@thaw/graph/layers/window.ts';
 
 /** Returns the rewritten graph, or the same graph if nothing needs rewriting. Weight names do not change. */
 export function inKerasLayers(graph: Graph): Graph {

@@ -2,8 +2,8 @@
 // read from disk one at a time, in chunks. The HDF5 library has access to this file only.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { requireFinite } from '@thaw/graph/weights/finite-weights.ts';
 import * as hdf5 from 'h5wasm';
 import type { Bytes } from './keras-bytes.ts';
 

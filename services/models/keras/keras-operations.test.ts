@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withChannelOrder } from '@thaw/common/model/weights/channel-order.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { withChannelOrder } from '@thaw/graph/weights/channel-order.ts';
 import { functional, type KerasLayer, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { readLayersModel } from './layers-model.ts';
 

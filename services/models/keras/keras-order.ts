@@ -2,8 +2,8 @@
 // traversal from the output. Files with numbered, unnamed layers use this order. Source: keras/src/ops/function.py,
 // map_graph().
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 
 export function kerasOrder(graph: Graph): Layer[] {
   const byPath = new Map(graph.layers.map((layer) => [layer.path, layer]));

@@ -2,11 +2,11 @@
 // models are inlined as `backbone/outer/inner`. Training-only layers are skipped. Weight values are read elsewhere.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { isOnlyInTraining } from '@thaw/common/layers/only-in-training.ts';
-import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
-import { addLayer } from '@thaw/common/model/infer.ts';
-import type { ChannelOrder } from '@thaw/common/model/weights/channel-order.ts';
+import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
+import { addLayer } from '@thaw/graph/infer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { isOnlyInTraining } from '@thaw/graph/layers/only-in-training.ts';
+import type { ChannelOrder } from '@thaw/graph/weights/channel-order.ts';
 import { channelOrderKind, type KerasLayer, withoutOperations } from './keras-operations.ts';
 
 export interface ReadOptions {

@@ -3,10 +3,10 @@
 // a class are matched in order. Unnamed layers follow Keras' layer order. All missing, unexpected and mismatched layers
 // are reported together.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { weightMismatchError } from '@thaw/common/model/weights/match-weights.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { weightMismatchError } from '@thaw/graph/weights/match-weights.ts';
 import { kerasOrder } from './keras-order.ts';
 import { lastName, type StoredArray, type StoredLayer, snakeCase, splitCounter } from './stored-layer.ts';
 

@@ -2,10 +2,10 @@
 // too, and for `.keras` in that of Keras 3. Layers are in Keras' own order, because both formats depend on it.
 // Every setting is spelled out, because defaults differ between Keras 2 and 3.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { kindOf } from '@thaw/common/layers/layers.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { kerasName } from '@thaw/common/model/keras-name.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { kerasName } from '@thaw/graph/keras-name.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { kindOf } from '@thaw/graph/layers/layers.ts';
 import { kerasOrder } from './keras-order.ts';
 
 const modelName = 'thaw';

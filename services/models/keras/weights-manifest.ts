@@ -2,8 +2,8 @@
 // quantized to 8 or 16 bits with a scale and a minimum per tensor.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { requireFinite } from '@thaw/graph/weights/finite-weights.ts';
 
 export interface StoredWeight {
   readonly name: string;

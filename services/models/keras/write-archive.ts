@@ -4,11 +4,11 @@
 import { createWriteStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { kerasName } from '@thaw/common/model/keras-name.ts';
 import { temporarySuffix } from '@thaw/common/system/write-file.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { kerasName } from '@thaw/graph/keras-name.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import yazl from 'yazl';
 import { type GroupWriter, writeHdf5File } from './hdf5-file.ts';
 import { inKerasLayers } from './in-keras-layers.ts';

@@ -3,10 +3,10 @@
 // order.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { kerasName } from '@thaw/common/model/keras-name.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { kerasName } from '@thaw/graph/keras-name.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { type GroupWriter, writeHdf5File } from './hdf5-file.ts';
 import { inKerasLayers } from './in-keras-layers.ts';
 import { kerasOrder } from './keras-order.ts';

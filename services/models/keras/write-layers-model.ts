@@ -2,11 +2,11 @@
 // become names with '_' for '/', because Keras rejects slashes in some names.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { kerasName } from '@thaw/common/model/keras-name.ts';
 import { bytePieces } from '@thaw/common/tensors/large-tensor.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { kerasName } from '@thaw/graph/keras-name.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { inKerasLayers } from './in-keras-layers.ts';
 
 export interface LayersModelFiles {

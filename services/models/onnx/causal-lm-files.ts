@@ -2,9 +2,9 @@
 // weights exceed one file, and a config.json that describes both.
 
 import path from 'node:path';
-import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { makeFolder, writeAtomicWith } from '@thaw/common/system/write-file.ts';
+import { parametersOf } from '@thaw/graph/weights/parameters.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import type { ExportableModel } from '../exportable-model.ts';
 import { protobufBytesMax, writePieces } from '../large-fields.ts';
 import { causalLmProgram } from '../program/causal-lm-program.ts';

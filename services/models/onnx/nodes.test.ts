@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
-import { type ChainedLayer, layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { type ChainedLayer, layerChain } from '@thaw/graph/testing/layer-chain.ts';
+import { initialWeights } from '@thaw/graph/weights/initial-weights.ts';
 import { onnxProgram } from './onnx-program.ts';
 import { decodeModel } from './reading/onnx-model.ts';
 import { onnxFile } from './write-onnx.ts';

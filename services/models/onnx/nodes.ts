@@ -1,7 +1,7 @@
 // Converts the operations of a traced program to ONNX nodes.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { sameSliding } from '@thaw/common/layers/window.ts';
+import { sameSliding } from '@thaw/graph/layers/window.ts';
 import type { ConvPoolOperation, MathOperation, Result, Value } from '../program/program.ts';
 import { axisIn, channelsFirstKernel, depthwiseKernel, type Layout } from './channels-first.ts';
 import type { GraphBuilder, NewNode } from './graph-builder.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
-import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { chain, type Step } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';

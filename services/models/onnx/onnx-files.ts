@@ -1,12 +1,12 @@
 // Writes model.onnx and the config files that transformers libraries expect next to it: image preprocessing and class
 // names.
 
-import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
-import { labelRulesOf } from '@thaw/common/tasks.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import { parametersOf } from '@thaw/graph/weights/parameters.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
+import { labelRulesOf } from '@thaw/tasks/tasks.ts';
 import type { ExportableModel } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';
 import { protobufBytesMax, writePieces } from '../large-fields.ts';

@@ -1,10 +1,10 @@
 // Traces the program for model.onnx. A model imported from ONNX keeps the original names of its input, weights and
 // weighted nodes. Those nodes are not decomposed, and their weights keep the original shapes.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { numberOf } from '@thaw/common/layers/layer-config.ts';
-import { kindOf } from '@thaw/common/layers/layers.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { numberOf } from '@thaw/graph/layers/layer-config.ts';
+import { kindOf } from '@thaw/graph/layers/layers.ts';
 import { type Model, modelProgram } from '../program/model-program.ts';
 import type { OnnxOperation, Program, Result, Value } from '../program/program.ts';
 import { asTensor, asValue } from '../program/record-model.ts';

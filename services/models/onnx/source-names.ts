@@ -1,8 +1,8 @@
 // The original node, weight and input names of an imported ONNX model. They are stored in each layer's `config.onnx`,
 // so they survive in every derived graph and the export can restore them.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { z } from 'zod';
 
 const layerSchema = z.object({

@@ -1,8 +1,8 @@
 // Maps layers to PyTorch module names and weight layouts, for reading and writing PEFT files.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
 import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import type { TransformerFacts } from '../transformers/family.ts';
 import { channelsFirst } from '../transformers/layouts.ts';
 import { originName } from '../transformers/tensor-names.ts';

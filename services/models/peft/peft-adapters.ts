@@ -5,12 +5,12 @@
 import path from 'node:path';
 import { type Digest, digestOf } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { canBeAdapted } from '@thaw/common/model/adapters/adapted-layers.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { canBeAdapted } from '@thaw/graph/adapters/adapted-layers.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { requireFinite } from '@thaw/graph/weights/finite-weights.ts';
 import { readModelFile, readModelJson } from '../sources/model-file.ts';
 import type { ModelSource } from '../sources/model-source.ts';
 import { transformerFacts } from '../transformers/read-config.ts';

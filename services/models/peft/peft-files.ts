@@ -2,13 +2,13 @@
 
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { exportedConfig } from '../transformers/exported-config.ts';
 import { configWithoutPooling, hasMeanPooling } from '../transformers/pooling-block.ts';
 import {

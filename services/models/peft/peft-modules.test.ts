@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { adapterKernels } from '@thaw/common/model/adapters/adapters.ts';
-import type { Adapter } from '@thaw/common/model/graph.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { adapterKernels } from '@thaw/graph/adapters/adapters.ts';
+import type { Adapter } from '@thaw/graph/graph.ts';
 import { fromPeftModules, type OriginModuleOf, toPeftModules } from './peft-modules.ts';
 
 function drawn(name: string, ...shape: number[]): Tensor {

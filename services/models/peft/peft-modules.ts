@@ -1,10 +1,10 @@
 // Converts adapters to and from PEFT format losslessly. PEFT stores a pair of matrices per PyTorch module, with
 // PyTorch's names and layout. One module can map to several Thaw layers: GPT-2 fuses query, key and value.
 
-import { adapterKernels } from '@thaw/common/model/adapters/adapters.ts';
-import type { Adapter } from '@thaw/common/model/graph.ts';
 import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { adapterKernels } from '@thaw/graph/adapters/adapters.ts';
+import type { Adapter } from '@thaw/graph/graph.ts';
 import { channelsFirst, splitColumns } from '../transformers/layouts.ts';
 
 /** The PyTorch module that a layer corresponds to, fully or in part. */

@@ -3,14 +3,14 @@
 // position-dependent layers need special tracing.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { windowOf } from '@thaw/common/layers/attention.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { countOf, numberOf } from '@thaw/common/layers/layer-config.ts';
-import { type AngleTables, applyRope, inverseFrequencies, ropeConfigOf } from '@thaw/common/layers/rope.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { outputLayer } from '@thaw/common/model/model-output.ts';
-import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { windowOf } from '@thaw/graph/layers/attention.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { countOf, numberOf } from '@thaw/graph/layers/layer-config.ts';
+import { type AngleTables, applyRope, inverseFrequencies, ropeConfigOf } from '@thaw/graph/layers/rope.ts';
+import { outputLayer } from '@thaw/graph/model-output.ts';
+import { contextLengthOf } from '@thaw/graph/sequence-length.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { ExportableModel } from '../exportable-model.ts';
 import { samples, withDynamicLength } from './dynamic-axes.ts';
 import type { Program, Value } from './program.ts';

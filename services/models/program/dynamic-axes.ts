@@ -2,9 +2,9 @@
 // that divides no static dimension. Layers can then compute shapes as usual, and a dimension derived from a dynamic one
 // is recognized by its prime factor.
 
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { contextLengthOf, withSequenceLength } from '@thaw/common/model/sequence-length.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import { contextLengthOf, withSequenceLength } from '@thaw/graph/sequence-length.ts';
 
 /** The prime that represents the batch size. No model has this many channels. */
 export const samples = 1_000_003;

@@ -1,6 +1,6 @@
 // The inputs of an exported model: pixels, or token IDs with an attention mask.
 
-import type { PixelNormalization } from '@thaw/common/modalities/images/settings.ts';
+import type { PixelNormalization } from '@thaw/tasks/modalities/images/settings.ts';
 import { samples } from './dynamic-axes.ts';
 import type { Value } from './program.ts';
 import type { RecordingOps } from './recording-ops.ts';

@@ -1,13 +1,13 @@
 // The named outputs of an exported model. Names follow transformers where it has one, such as `logits`.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { activationOf } from '@thaw/common/layers/layer-config.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { modelOutput, outputLayer } from '@thaw/common/model/model-output.ts';
-import { maskChannels } from '@thaw/common/objectives/instance-segmentation/mask-targets.ts';
-import { keypointChannels } from '@thaw/common/objectives/keypoints/targets.ts';
-import { baseDistance, priorBias } from '@thaw/common/objectives/object-detection/fcos.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { activationOf } from '@thaw/graph/layers/layer-config.ts';
+import { modelOutput, outputLayer } from '@thaw/graph/model-output.ts';
+import { maskChannels } from '@thaw/tasks/objectives/instance-segmentation/mask-targets.ts';
+import { keypointChannels } from '@thaw/tasks/objectives/keypoints/targets.ts';
+import { baseDistance, priorBias } from '@thaw/tasks/objectives/object-detection/fcos.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { ExportableModel } from '../exportable-model.ts';
 import type { Program, Value } from './program.ts';
 import type { Recorded } from './record-model.ts';

@@ -1,7 +1,7 @@
 // Traces a trained model into a program for export, from pixels or token IDs to named outputs.
 
-import type { PixelNormalization } from '@thaw/common/modalities/images/settings.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import type { PixelNormalization } from '@thaw/tasks/modalities/images/settings.ts';
 import type { ExportableModel } from '../exportable-model.ts';
 import { samples, withDynamicLength } from './dynamic-axes.ts';
 import { type PixelForm, pixelInputs, textInputs } from './model-inputs.ts';

@@ -2,13 +2,13 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { activate } from '@thaw/common/layers/activation.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { activationOf, booleanOf } from '@thaw/common/layers/layer-config.ts';
-import type { Ops } from '@thaw/common/layers/layer-kind.ts';
-import { kindOf } from '@thaw/common/layers/layers.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { activate } from '@thaw/graph/layers/activation.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { activationOf, booleanOf } from '@thaw/graph/layers/layer-config.ts';
+import type { Ops } from '@thaw/graph/layers/layer-kind.ts';
+import { kindOf } from '@thaw/graph/layers/layers.ts';
 import type { Value } from './program.ts';
 import { constantValue } from './values.ts';
 

@@ -2,7 +2,7 @@
 // by tracing, without a second implementation. An operation that is missing here is rejected by name.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Ops } from '@thaw/common/layers/layer-kind.ts';
+import type { Ops } from '@thaw/graph/layers/layer-kind.ts';
 import { mathOps } from './math-ops.ts';
 import { matmulConvOps } from './matmul-conv-ops.ts';
 import type { Recording } from './recording.ts';

@@ -1,8 +1,8 @@
 // Finds where a pretrained model's classifier starts: walks back from the output over all layers that only reduce or
 // classify.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 
 const in2dAnd3d = (kind: string): string[] => [`${kind}2D`, `${kind}3D`];
 const globalPoolings = new Set(['GlobalAveragePooling', 'GlobalMaxPooling'].flatMap(in2dAnd3d));

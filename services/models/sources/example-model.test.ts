@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { replaceHead } from '@thaw/common/model/head.ts';
-import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
-import { partitionFor } from '@thaw/common/model/stages/partition.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { replaceHead } from '@thaw/graph/head.ts';
+import { blocksOf } from '@thaw/graph/stages/blocks.ts';
+import { partitionFor } from '@thaw/graph/stages/partition.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readLayersModelFile } from '../keras/layers-model-file.ts';
 import { writeLayersModel } from './example-model.ts';

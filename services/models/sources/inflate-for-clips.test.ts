@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { replaceHead } from '@thaw/common/model/head.ts';
-import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import { replaceHead } from '@thaw/graph/head.ts';
+import { blocksOf } from '@thaw/graph/stages/blocks.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { tinyOutput } from '../../../test/support/fixtures/tiny-graph.ts';
 import { tinyModelCut, writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';

@@ -1,13 +1,13 @@
 // Adapts a model to the task's clips: inflates a 2D image model to 3D, or repeats a video transformer for each segment.
 
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import type { StatedSampling } from '@thaw/common/modalities/clips/settings.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { replaceHead } from '@thaw/common/model/head.ts';
-import { inflate } from '@thaw/common/model/inflate.ts';
-import { withSegments } from '@thaw/common/model/segments.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import { replaceHead } from '@thaw/graph/head.ts';
+import { inflate } from '@thaw/graph/inflate.ts';
+import { withSegments } from '@thaw/graph/segments.ts';
+import type { StatedSampling } from '@thaw/tasks/modalities/clips/settings.ts';
 import type { ModelSource } from './model-source.ts';
 
 interface InflateOptions {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { layerChain } from '@thaw/graph/testing/layer-chain.ts';
 import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
 import { digestOfModel } from './model-digest.ts';
 

@@ -4,10 +4,10 @@ import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import { bytePieces } from '@thaw/common/tensors/large-tensor.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { memoizeByWeights } from '@thaw/common/tensors/weight-digests.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 
 /** Digest of a model's topology and of its weights' names, shapes and values. */
 export function digestOfModel({ layers }: Graph, weights: Weights, findings: DigestCache | null = null): Digest {

@@ -4,14 +4,14 @@ import type { Digest } from '@thaw/common/data/digest.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
-import type { JobFacts } from '@thaw/common/job/job-facts.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
-import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import type { PretrainedFiles } from '@thaw/common/results/report.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { JobFacts } from '@thaw/job/job-facts.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
+import type { PretrainedFiles } from '@thaw/results/report.ts';
+import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
 
 export interface ModelSource {

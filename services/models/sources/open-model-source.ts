@@ -4,11 +4,11 @@
 import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { withChannelOrder } from '@thaw/common/model/weights/channel-order.ts';
-import { matchWeights } from '@thaw/common/model/weights/match-weights.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { isHubSource, sourceOfPage } from '@thaw/fetching/hub/hub-name.ts';
 import { isRemote } from '@thaw/fetching/source-url.ts';
+import { withChannelOrder } from '@thaw/graph/weights/channel-order.ts';
+import { matchWeights } from '@thaw/graph/weights/match-weights.ts';
 import { openBuiltinModel } from '../builtin/builtin-model.ts';
 import { openHubModel } from '../hub/hub-model.ts';
 import { isKerasFile, readKerasModel } from '../keras/keras-file.ts';

@@ -3,8 +3,8 @@
 
 import { digestOf, digestOfJson } from '@thaw/common/data/digest.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { withDetectorHeads } from '../detr/detector-heads.ts';
 import type { ModelSource } from './model-source.ts';
 

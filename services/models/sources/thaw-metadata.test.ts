@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
+import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
 import { refuseByName } from './refused-files.ts';
 import { thawMetadata } from './thaw-metadata.ts';
 

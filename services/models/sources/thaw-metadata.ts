@@ -2,7 +2,7 @@
 // names.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { modalities } from '@thaw/common/tasks.ts';
+import { modalities } from '@thaw/tasks/tasks.ts';
 import { z } from 'zod';
 
 export interface ThawMetadata {

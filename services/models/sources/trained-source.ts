@@ -3,13 +3,13 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { addLayer } from '@thaw/common/model/infer.ts';
-import { kerasName } from '@thaw/common/model/keras-name.ts';
-import { matchWeights } from '@thaw/common/model/weights/match-weights.ts';
-import { readGraph } from '@thaw/common/results/read-graph.ts';
 import { floatsOf, readSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import { addLayer } from '@thaw/graph/infer.ts';
+import { kerasName } from '@thaw/graph/keras-name.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { matchWeights } from '@thaw/graph/weights/match-weights.ts';
+import { readGraph } from '@thaw/results/read-graph.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import { digestOfModel } from './model-digest.ts';
 import { parseModelJson, readModelFile } from './model-file.ts';

@@ -1,8 +1,8 @@
 // Cuts a backbone for dense prediction (detection, segmentation), where the head needs a spatial feature map.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { findFeatureMap } from '@thaw/common/model/feature-map.ts';
-import type { DenseHeadDefaults } from '@thaw/common/objectives/objective.ts';
+import { findFeatureMap } from '@thaw/graph/feature-map.ts';
+import type { DenseHeadDefaults } from '@thaw/tasks/objectives/objective.ts';
 import type { ModelSource } from './model-source.ts';
 
 /** Ends the backbone at the last layer with a suitable feature map. Throws HeadMismatch if there is none. */

@@ -1,6 +1,6 @@
 // Building blocks of PyTorch CNNs.
 
-import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
+import type { ActivationName } from '@thaw/graph/layers/layer-config.ts';
 import { symmetricPad } from '../builtin/layer-builder.ts';
 import type { TorchBuilder } from './torch-builder.ts';
 

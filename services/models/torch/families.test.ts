@@ -6,7 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
-import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
+import { blocksOf } from '@thaw/graph/stages/blocks.ts';
 import { recordedModels, timmGraph } from '../../../test/support/synthetic-timm.ts';
 import { timmArchitectures } from '../families.ts';
 import { readTorchConfig } from './read-config.ts';

@@ -1,7 +1,7 @@
 // The inverted residual blocks of MobileNet and EfficientNet: expand, depthwise convolution, project (Sandler et al.,
 // 2018). Layers are named by stage and block, as in Keras' EfficientNet: `block6a_…`.
 
-import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
+import type { ActivationName } from '@thaw/graph/layers/layer-config.ts';
 import { roundedFilters } from '../builtin/layer-builder.ts';
 import { type Convolution, normalizedConvolution, squeezeExcite } from './convolutions.ts';
 import type { TorchBuilder } from './torch-builder.ts';

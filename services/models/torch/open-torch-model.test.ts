@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { test } from 'node:test';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { ofTimm } from '../../../test/support/fixtures/synthetic-family.ts';
 import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { syntheticTensors } from '../../../test/support/synthetic-timm.ts';

@@ -1,8 +1,8 @@
 // Types that describe a timm or transformers image architecture: its graph and the PyTorch name of each weight. A
 // family defines both together, layer by layer, so import and export need no separate mapping tables.
 
-import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import type { z } from 'zod';
 import type { BuildOptions } from '../builtin/layer-builder.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';

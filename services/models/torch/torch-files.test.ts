@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
-import { replaceHead } from '@thaw/common/model/head.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { replaceHead } from '@thaw/graph/head.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
 import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { syntheticTensors, timmGraph, timmModel } from '../../../test/support/synthetic-timm.ts';

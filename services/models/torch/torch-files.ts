@@ -3,11 +3,11 @@
 // `AutoModelForImageClassification.from_pretrained(FOLDER)`.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
-import { outputShapeOf } from '@thaw/common/model/grid.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
+import { outputShapeOf } from '@thaw/graph/grid.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import type { ExportableModel } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';
 import { cropModes } from './read-config.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type HeadOptions, replaceHead } from '@thaw/common/model/head.ts';
+import { type HeadOptions, replaceHead } from '@thaw/graph/head.ts';
 import { syntheticTensors, timmGraph, timmModel } from '../../../test/support/synthetic-timm.ts';
 import { mobilenetV2 } from '../builtin/mobilenet-v2.ts';
 import { readTorchConfig } from './read-config.ts';

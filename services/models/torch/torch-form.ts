@@ -2,11 +2,11 @@
 // layer. Layer names are ignored, so a model is recognized whichever file formats it has passed through.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { kindOf } from '@thaw/common/layers/layers.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf, outputShapeOf } from '@thaw/graph/grid.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { kindOf } from '@thaw/graph/layers/layers.ts';
 import { timmArchitectures, transformersClasses } from '../families.ts';
 import type { TorchArchitecture, TorchGraph } from './torch-architecture.ts';
 import { torchTensors } from './torch-weights.ts';

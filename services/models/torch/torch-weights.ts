@@ -1,8 +1,8 @@
 // Converts losslessly between a PyTorch state dict and the weights of a graph.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { weightMismatchError } from '@thaw/common/model/weights/match-weights.ts';
 import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
+import { weightMismatchError } from '@thaw/graph/weights/match-weights.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import { fromOriginLayout, toOriginLayout } from '../peft/origin-modules.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';

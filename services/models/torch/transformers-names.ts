@@ -1,7 +1,7 @@
 // Maps a family that is defined with timm's names to its transformers equivalent.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import type { StoredTensor, StoredWeight, TorchGraph } from './torch-architecture.ts';
 
 /**

@@ -1,9 +1,9 @@
 // Adds standard transformer blocks (Vaswani et al., 2017): attention and an MLP, each with a residual connection. All
 // layers of a block are named `block_N_…`, so that the block is unfrozen as a whole.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { PatchGrid } from '@thaw/common/layers/rope-3d.ts';
-import { addLayer } from '@thaw/common/model/infer.ts';
+import { addLayer } from '@thaw/graph/infer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { PatchGrid } from '@thaw/graph/layers/rope-3d.ts';
 
 /** Adds a layer to the backbone and returns its path. */
 export type Add = (name: string, kind: string, inputs: readonly string[], config?: object) => string;

@@ -2,9 +2,9 @@
 // through transformer blocks. The output is a [time, height, width] grid of patch embeddings, which a head pools like
 // any feature map, or the probabilities of the pretrained classes.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { PatchGrid } from '@thaw/common/layers/rope-3d.ts';
-import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
+import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { PatchGrid } from '@thaw/graph/layers/rope-3d.ts';
 import { type Add, addBlocks, addingTo } from './add-blocks.ts';
 import type { ClipEncoding, ClipFacts } from './family.ts';
 

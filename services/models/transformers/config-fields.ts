@@ -1,6 +1,6 @@
 // config.json fields shared by several families, and the model properties derived from them.
 
-import type { DropoutRates } from '@thaw/common/model/dropout.ts';
+import type { DropoutRates } from '@thaw/graph/dropout.ts';
 import { z } from 'zod';
 import type { CommonFacts } from './family.ts';
 

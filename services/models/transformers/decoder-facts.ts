@@ -1,7 +1,7 @@
 // Reads the config.json of Llama-style decoders (Touvron et al., 2023), which have RoPE, a gated MLP and grouped-query
 // attention.
 
-import type { RopeConfig } from '@thaw/common/layers/rope.ts';
+import type { RopeConfig } from '@thaw/graph/layers/rope.ts';
 import { z } from 'zod';
 import { common } from './config-fields.ts';
 import type { TextFacts } from './family.ts';

@@ -1,7 +1,7 @@
 // GGUF metadata and tensor names for Llama-style decoders.
 
-import { inverseFrequencies, type RopeConfig } from '@thaw/common/layers/rope.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { inverseFrequencies, type RopeConfig } from '@thaw/graph/layers/rope.ts';
 import type { GgufLayout } from '../gguf/gguf-layout.ts';
 import type { DecoderFacts } from './decoder-facts.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type HeadOptions, replaceHead } from '@thaw/common/model/head.ts';
+import { type HeadOptions, replaceHead } from '@thaw/graph/head.ts';
 import { exportedConfig } from './exported-config.ts';
 import type { ImageFacts, TextFacts } from './family.ts';
 import { imageGraph } from './image-graph.ts';

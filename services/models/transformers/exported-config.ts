@@ -1,8 +1,8 @@
 // Builds a trained model's config.json for the equivalent transformers class. If no class matches the head, the model
 // is exported with Thaw's own weight names.
 
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf, outputShapeOf } from '@thaw/graph/grid.ts';
 import {
   type ClipFacts,
   isImageTransformer,

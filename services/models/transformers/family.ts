@@ -1,10 +1,10 @@
 // Types that describe a transformers model family, and one model's properties from its config.json. All family-specific
 // logic is in that family's file in families/. Other code uses this interface and never branches on the family.
 
-import type { PatchGrid } from '@thaw/common/layers/rope-3d.ts';
-import type { DropoutRates } from '@thaw/common/model/dropout.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import type { DropoutRates } from '@thaw/graph/dropout.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { PatchGrid } from '@thaw/graph/layers/rope-3d.ts';
 import type { z } from 'zod';
 import type { GgufLayout } from '../gguf/gguf-layout.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';

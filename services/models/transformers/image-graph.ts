@@ -2,8 +2,8 @@
 // token's position starts as zeros, because the token is folded into the position embeddings.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
+import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { type Add, addBlocks, addingTo } from './add-blocks.ts';
 import type { ImageFacts } from './family.ts';
 

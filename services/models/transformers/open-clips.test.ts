@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { modelSummary } from '@thaw/plan/model-summary.ts';
 import { writeClipModel } from '../../../test/support/fixtures/clip-models.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { writeImageModel } from '../../../test/support/fixtures/clip-models.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { openModelSource } from '../sources/open-model-source.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { pairTokenizer, writeModel } from '../../../test/support/fixtures/tiny-texts.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';

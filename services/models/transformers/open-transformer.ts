@@ -2,11 +2,11 @@
 // image processor files.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { detrConfig } from '../detr/detr-config.ts';
 import { openDetr } from '../detr/open-detr.ts';
 import { readImageProcessor } from '../hub/image-processor.ts';

@@ -3,8 +3,8 @@
 // MLP is zero. The pooler operates in the linear range of its activation. Loading the model in Thaw reverses this.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { z } from 'zod';
 import type { Tensors, TextFacts } from './family.ts';
 import { originName } from './tensor-names.ts';

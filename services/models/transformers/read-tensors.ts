@@ -3,11 +3,11 @@
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
 import { floatPieces } from '@thaw/common/tensors/large-tensor.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { memoizeByWeights, weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
+import { requireFinite } from '@thaw/graph/weights/finite-weights.ts';
 import { z } from 'zod';
 import { readModelJson } from '../sources/model-file.ts';
 import { type FetchFile, missing, type TransformerOptions } from './model-files.ts';

@@ -1,10 +1,10 @@
 // Converts the tensors of a transformers weights file to the weights of its graph.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { WeightSpec } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { WeightSpec } from '@thaw/graph/layers/layer.ts';
 import type { Family, Tensors, TransformerFacts } from './family.ts';
 import { restoreClassifier } from './pooling-block.ts';
 import { canonicalName, originName } from './tensor-names.ts';

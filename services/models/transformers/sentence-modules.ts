@@ -4,9 +4,9 @@
 import { access } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { EmbeddingSpec, Pooling } from '@thaw/common/model/embedding-output.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { openSnapshot, type SnapshotOptions } from '@thaw/fetching/hub/open-snapshot.ts';
+import type { EmbeddingSpec, Pooling } from '@thaw/graph/embedding-output.ts';
 import { z } from 'zod';
 import { readModelJson } from '../sources/model-file.ts';
 

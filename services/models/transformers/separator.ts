@@ -1,8 +1,8 @@
 // Finds the separator token of a text pair, from which token type IDs are derived: in the tokenizer for a new model, or
 // in an existing graph.
 
-import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
 
 /** Returns the separator's ID; undefined if the model takes single texts or has no token types. */
 export function separatorIn({ layers }: Graph): number | undefined {
@@ -11,6 +11,6 @@ export function separatorIn({ layers }: Graph): number | undefined {
 
 /** Returns the first token after the first text; undefined if the tokenizer has no pair template. */
 export async function separatorOf(tokenizer: TokenizerFiles): Promise<number | undefined> {
-  const { openTokenizer } = await import('@thaw/common/modalities/texts/tokenize.ts');
+  const { openTokenizer } = await import('@thaw/tasks/modalities/texts/tokenize.ts');
   return (await openTokenizer(tokenizer)).between[0];
 }

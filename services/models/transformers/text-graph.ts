@@ -1,7 +1,7 @@
 // Builds the graph of a text transformer: the token embedding, followed by the family's layers.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
+import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { addingTo } from './add-blocks.ts';
 import type { TextBuildOptions, TextFacts } from './family.ts';
 

@@ -4,9 +4,9 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
-import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import { makeFolder, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { sourcesFolder } from '@thaw/fetching/fetch-file.ts';
+import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
 import { readModelFile, readModelJson } from '../sources/model-file.ts';
 import { type FetchFile, missing, type TransformerOptions } from './model-files.ts';
 import { wordPieceTokenizer } from './word-piece-tokenizer.ts';

@@ -1,11 +1,11 @@
 // Exports a trained model for from_pretrained() in Python transformers: the weights under their original names,
 // config.json and, for image models, the preprocessing.
 
-import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { detrForm } from '../detr/detr-files.ts';
 import type { ExportableModel } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';

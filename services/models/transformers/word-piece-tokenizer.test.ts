@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
+import { openTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { wordPieceTokenizer } from './word-piece-tokenizer.ts';
 

@@ -1,9 +1,9 @@
 // Converts a graph's weights to transformers names and layouts. This is the exact inverse of transformerWeights().
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import type { Family, Tensors, TextFacts, TransformerFacts } from './family.ts';
 import { channelsFirst } from './layouts.ts';
 import { addPoolingBlock, hasMeanPooling } from './pooling-block.ts';

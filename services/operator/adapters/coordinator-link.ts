@@ -2,8 +2,8 @@
 // reconnects, because a replacement pod gets a new IP address behind the same Service.
 
 import type { ClientReadableStream, ServiceError } from '@grpc/grpc-js';
+import { waitingState } from '@thaw/cluster/names.ts';
 import type { Certificates } from '@thaw/common/certificates/read-certificates.ts';
-import { waitingState } from '@thaw/common/cluster/names.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';

@@ -1,7 +1,7 @@
 // Reads the operator's master key from the only Secret that it may read, creating the Secret if necessary.
 
 import { randomBytes } from 'node:crypto';
-import { labels, operatorKeyName } from '@thaw/common/cluster/names.ts';
+import { labels, operatorKeyName } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Secret } from '../objects/credentials.ts';
 import { keyBytes, type OperatorKey, operatorKey } from '../objects/operator-key.ts';

@@ -1,7 +1,7 @@
 // Reads the operator's settings for each new job, so that ConfigMap changes take effect without a restart.
 
-import { managerName } from '@thaw/common/cluster/names.ts';
-import { podUsersApi } from '@thaw/common/cluster/restricted-pod.ts';
+import { managerName } from '@thaw/cluster/names.ts';
+import { podUsersApi } from '@thaw/cluster/restricted-pod.ts';
 import { type Settings, type SettingsData, settingsOf } from '../objects/settings.ts';
 import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
 import { pathOf } from './resource-paths.ts';

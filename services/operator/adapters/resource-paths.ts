@@ -1,7 +1,7 @@
 // Paths on the API server of each kind that the operator reads or writes.
 
-import { apiVersion, jobKind } from '@thaw/common/job/schema/job.ts';
-import { sweepKind } from '@thaw/common/sweep/schema.ts';
+import { apiVersion, jobKind } from '@thaw/job/schema/job.ts';
+import { sweepKind } from '@thaw/sweep/schema.ts';
 import { kueueVersion } from '../objects/workload.ts';
 
 const kueueApi = `apis/${kueueVersion}`;

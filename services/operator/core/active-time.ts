@@ -1,6 +1,6 @@
 // Counts how long a job has run, without suspensions, for activeDeadlineSeconds.
 
-import type { FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
 
 type Active = Pick<FineTuneJobStatus, 'activeSeconds' | 'activeSince'>;
 

@@ -1,16 +1,11 @@
 // Computes the status conditions of a FineTuneJob, which `kubectl wait` and `kubectl describe` use. Each has a reason
 // and a message.
 
-import {
-  type Condition,
-  type ConditionType,
-  conditionOf,
-  type WithConditions,
-} from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
+import { type Condition, type ConditionType, conditionOf, type WithConditions } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations, type PodRole } from '@thaw/cluster/names.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
-import { idleText, slowExchangeText } from '@thaw/common/results/advice-text.ts';
-import { bucketWaitReason } from '@thaw/common/results/describe-phase.ts';
+import { idleText, slowExchangeText } from '@thaw/results/advice-text.ts';
+import { bucketWaitReason } from '@thaw/results/describe-phase.ts';
 import { activeTrainers, type Facts, isKnownToRun, isRecent, type Problem, podsOf, recentlyLostPod } from './facts.ts';
 import { hasNodeFault, nodeFaultProblem } from './faulty-nodes.ts';
 import type { Outcome } from './outcome.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { annotations } from '@thaw/common/cluster/names.ts';
+import { annotations } from '@thaw/cluster/names.ts';
 import { aJob, annotated, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
 import { reconcile } from './reconcile.ts';
 

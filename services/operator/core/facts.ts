@@ -1,7 +1,7 @@
 // The observed state of one job: the FineTuneJob object, its pods and its coordinator's status.
 
-import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { PodRole } from '@thaw/common/cluster/names.ts';
+import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import type { PodRole } from '@thaw/cluster/names.ts';
 import type { IdleTrainers__Output } from '@thaw/proto/gen/thaw/v1/IdleTrainers.ts';
 import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
 import type { RunServing__Output } from '@thaw/proto/gen/thaw/v1/RunServing.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { annotations } from '@thaw/common/cluster/names.ts';
+import { annotations } from '@thaw/cluster/names.ts';
 import { aJob, aPod, conditionText, someFacts } from '../testing/some-facts.ts';
 import type { Facts, FaultyNodes, PodFacts } from './facts.ts';
 import { noFaultyNodes } from './faulty-nodes.ts';

@@ -1,7 +1,7 @@
 // Decides which trainer pods to replace after a node's fault, and which nodes new pods avoid. The kubelet would only restart
 // the container on the same node. A node is avoided until a trainer finds no other one. Pure.
 
-import { annotations } from '@thaw/common/cluster/names.ts';
+import { annotations } from '@thaw/cluster/names.ts';
 import type { TrainerFault__Output } from '@thaw/proto/gen/thaw/v1/TrainerFault.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
 import { type Facts, type FaultyNodes, type PodFacts, type Problem, podsOf } from './facts.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ConditionType, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
-import { labels, type PodRole } from '@thaw/common/cluster/names.ts';
+import type { ConditionType, FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
+import { labels, type PodRole } from '@thaw/cluster/names.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import type { Pod } from '../objects/kubernetes.ts';
 import { aJob, aPod, type SomeFacts, someFacts, startedAt } from '../testing/some-facts.ts';

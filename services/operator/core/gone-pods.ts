@@ -2,7 +2,7 @@
 // shut down with it stays Failed until it is deleted. A pod on an unreachable node stays Terminating until the node
 // returns. Waiting for either could take forever.
 
-import { labels, type PodRole } from '@thaw/common/cluster/names.ts';
+import { labels, type PodRole } from '@thaw/cluster/names.ts';
 import type { Pod } from '../objects/kubernetes.ts';
 import type { GonePod, PodFacts, Problem } from './facts.ts';
 import { exitedSoonAfterStart, millisecondsOf, podFacts } from './pod-facts.ts';

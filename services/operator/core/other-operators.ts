@@ -2,7 +2,7 @@
 // watches it from outside. This applies only to an operator's own namespace; otherwise anyone who can create a
 // Deployment could block other teams' jobs.
 
-import { watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
+import { watchedNamespacesOf } from '@thaw/cluster/watched-namespaces.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 
 /** Whether one of `operators` runs in `namespace` and watches it, so that the operator in `ownNamespace` must ignore it. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { annotations } from '@thaw/common/cluster/names.ts';
+import { annotations } from '@thaw/cluster/names.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { aGonePod, aJob, annotated, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
 import type { GonePod, PodFacts } from './facts.ts';

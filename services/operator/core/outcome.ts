@@ -1,8 +1,8 @@
 // Determines whether and how a job has ended, from its coordinator's status or because it can never start. A single pod
 // failure does not end a job, and an outcome is final.
 
-import type { Condition } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations } from '@thaw/common/cluster/names.ts';
+import type { Condition } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations } from '@thaw/cluster/names.ts';
 import { errorCatalogue, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { activeSeconds } from './active-time.ts';
 import { type Facts, type PodFacts, podsOf } from './facts.ts';

@@ -1,6 +1,6 @@
 // Timeout for the checkpoint that precedes the removal of a job's pods, measured from a condition's lastTransitionTime.
 
-import { type ConditionType, conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
+import { type ConditionType, conditionOf } from '@thaw/cluster/fine-tune-job.ts';
 import type { Facts } from './facts.ts';
 
 /** Seconds to wait for the checkpoint before removing the pods anyway. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations } from '@thaw/cluster/names.ts';
 import { overridesTemplate } from '../objects/coordinator.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 import { aJob, type SomeFacts, someFacts } from '../testing/some-facts.ts';

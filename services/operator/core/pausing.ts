@@ -1,7 +1,7 @@
 // A sweep trial pauses to be compared with other trials. An annotation sets the pause point, where the coordinator
 // suspends the job. Its pods are removed until the annotation moves to a later epoch or is deleted.
 
-import { type FineTuneJobStatus, pauseOf } from '@thaw/common/cluster/fine-tune-job.ts';
+import { type FineTuneJobStatus, pauseOf } from '@thaw/cluster/fine-tune-job.ts';
 import type { Facts } from './facts.ts';
 
 /** The job's score at its pause point, or undefined before it gets there. */

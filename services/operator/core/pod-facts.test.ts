@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { labels } from '@thaw/common/cluster/names.ts';
+import { labels } from '@thaw/cluster/names.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import type { ContainerStatus, Deployment, Pod } from '../objects/kubernetes.ts';
 import type { Problem } from './facts.ts';

@@ -1,6 +1,6 @@
 // Summarizes pods and Deployments: whether a pod is running and, if not, the message of the component that blocks it.
 
-import { defaultClaim, labels, type PodRole } from '@thaw/common/cluster/names.ts';
+import { defaultClaim, labels, type PodRole } from '@thaw/cluster/names.ts';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import type { ContainerState, ContainerStatus, Deployment, Pod } from '../objects/kubernetes.ts';
 import type { DeploymentFacts, PodFacts, Problem } from './facts.ts';

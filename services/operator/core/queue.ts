@@ -1,7 +1,7 @@
 // Kueue integration: whether a job is admitted, how many trainers its quota covers, and the next update of its
 // Workload. Quota is released only when no pod uses it.
 
-import type { PodRole } from '@thaw/common/cluster/names.ts';
+import type { PodRole } from '@thaw/cluster/names.ts';
 import { type Facts, type Problem, podsOf } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { isKeptPaused } from './pausing.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ConditionType, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations } from '@thaw/common/cluster/names.ts';
+import type { ConditionType, FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations } from '@thaw/cluster/names.ts';
 import { aJob, aPod, type SomeFacts, someFacts, startedAt } from '../testing/some-facts.ts';
 import type { Facts, PodFacts } from './facts.ts';
 import { reconcile } from './reconcile.ts';

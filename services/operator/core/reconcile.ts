@@ -1,8 +1,8 @@
 // Reconciles one job: computes the required actions from its observed state. It runs after every change, so failed or
 // missed actions are retried. Pure.
 
-import type { FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations, type PodRole } from '@thaw/cluster/names.ts';
 import { type Facts, podsOf } from './facts.ts';
 import { type Relocation, relocationOf } from './faulty-nodes.ts';
 import { type Outcome, outcomeOf } from './outcome.ts';

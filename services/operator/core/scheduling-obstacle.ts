@@ -1,7 +1,7 @@
 // Finds the obstacle of a pending trainer in the scheduler's message, which sums the reasons of all nodes, including
 // those without GPUs. A node has either one reason, such as a taint, or one for each resource that it lacks.
 
-import { isGpuName } from '@thaw/common/cluster/names.ts';
+import { isGpuName } from '@thaw/cluster/names.ts';
 import type { Quantities } from '../objects/kubernetes.ts';
 
 /** The scheduler checks these before resources. Any other reason comes from a node that has room for the pod. */

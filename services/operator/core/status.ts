@@ -1,16 +1,11 @@
 // Builds the status of a FineTuneJob, which `kubectl get` prints and which outlives the job's pods.
 
-import type {
-  Condition,
-  ConditionType,
-  FineTuneJobStatus,
-  JobProgressStatus,
-} from '@thaw/common/cluster/fine-tune-job.ts';
-import { trainerSelector } from '@thaw/common/cluster/names.ts';
-import { resultUri } from '@thaw/common/cluster/result-location.ts';
-import { servingText } from '@thaw/common/repeat/serving.ts';
-import { adviceText } from '@thaw/common/results/advice-text.ts';
-import { describeBottleneck, percentDone } from '@thaw/common/results/describe-phase.ts';
+import type { Condition, ConditionType, FineTuneJobStatus, JobProgressStatus } from '@thaw/cluster/fine-tune-job.ts';
+import { trainerSelector } from '@thaw/cluster/names.ts';
+import { resultUri } from '@thaw/cluster/result-location.ts';
+import { adviceText } from '@thaw/results/advice-text.ts';
+import { describeBottleneck, percentDone } from '@thaw/results/describe-phase.ts';
+import { servingText } from '@thaw/results/serving.ts';
 import { activeTime } from './active-time.ts';
 import { conditionsOf } from './conditions.ts';
 import { activeTrainers, type CoordinatorProgress, type Facts, isKnownToRun, podsOf } from './facts.ts';

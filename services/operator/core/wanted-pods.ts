@@ -1,7 +1,7 @@
 // Computes the desired number of pods per role, and the coordinator request that must precede a change: trainers are
 // released and their state is saved before their pods are removed.
 
-import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
+import { annotations, type PodRole } from '@thaw/cluster/names.ts';
 import { type Facts, podsOf } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { isOverdue } from './overdue.ts';

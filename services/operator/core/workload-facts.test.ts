@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { kueueLabels } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { kueueLabels } from '@thaw/cluster/names.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import type { ObjectCondition } from '../objects/kubernetes.ts';
 import type { Settings } from '../objects/settings.ts';

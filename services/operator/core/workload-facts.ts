@@ -1,6 +1,6 @@
 // Reads from a job's Workloads whether Kueue has admitted it and, if not, Kueue's reason.
 
-import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/common/cluster/fine-tune-job.ts';
+import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/cluster/fine-tune-job.ts';
 import type { Workload } from '../objects/workload.ts';
 import type { AdditionFacts, Problem, QueueFacts, WorkloadFacts } from './facts.ts';
 

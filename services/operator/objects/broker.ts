@@ -1,8 +1,8 @@
 // A job's nats-server, with its own pod and volume. A coordinator restart therefore does not interrupt gradient
 // exchange, other jobs cannot interfere, and the credentials expire with the job.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { ports, roleName } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { ports, roleName } from '@thaw/cluster/names.ts';
 import { brokerFolders, certificateKeys, credentialKeys, credentialsName } from './credentials.ts';
 import { deployment } from './deployment.ts';
 import type { KubernetesObject } from './kubernetes.ts';

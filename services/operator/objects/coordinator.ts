@@ -1,7 +1,7 @@
 // A job's coordinator objects. It reads the sources and writes the output, so only its pod mounts the whole workspace.
 
-import { type FineTuneJob, pauseOf } from '@thaw/common/cluster/fine-tune-job.ts';
-import { unrecordedDefaults } from '@thaw/common/cluster/fine-tune-sweep.ts';
+import { type FineTuneJob, pauseOf } from '@thaw/cluster/fine-tune-job.ts';
+import { unrecordedDefaults } from '@thaw/cluster/fine-tune-sweep.ts';
 import {
   annotations,
   baseName,
@@ -10,12 +10,12 @@ import {
   roleName,
   workspaceCache,
   workspaceFolder,
-} from '@thaw/common/cluster/names.ts';
-import { workspaceAffinity, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
-import { claimOf } from '@thaw/common/cluster/result-location.ts';
-import { apiVersion, jobKind } from '@thaw/common/job/schema/job.ts';
-import { sweepKind } from '@thaw/common/sweep/schema.ts';
+} from '@thaw/cluster/names.ts';
+import { workspaceAffinity, workspaceLabel } from '@thaw/cluster/restricted-pod.ts';
+import { claimOf } from '@thaw/cluster/result-location.ts';
 import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
+import { apiVersion, jobKind } from '@thaw/job/schema/job.ts';
+import { sweepKind } from '@thaw/sweep/schema.ts';
 import { stringify } from 'yaml';
 import { certificateKeys, credentialKeys, credentialsName } from './credentials.ts';
 import { deployment } from './deployment.ts';

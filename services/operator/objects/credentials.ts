@@ -2,6 +2,8 @@
 // role, the broker passwords and the token. Each pod mounts only its own entries. The operator can write this Secret
 // but not read it, and rederives its credentials from its master key.
 
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { baseName, ports, roleName } from '@thaw/cluster/names.ts';
 import {
   authoritySeedBytes,
   type KeyPair,
@@ -11,8 +13,6 @@ import {
 } from '@thaw/common/certificates/make-certificates.ts';
 import { type Certificates, certificateFiles } from '@thaw/common/certificates/read-certificates.ts';
 import { roles } from '@thaw/common/certificates/role.ts';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { baseName, ports, roleName } from '@thaw/common/cluster/names.ts';
 import { brokerConfig, type JobAccount, userName } from '@thaw/common/network/broker-config.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import type { OperatorKey } from './operator-key.ts';

@@ -1,7 +1,7 @@
 // The Deployment of one role. A Deployment always replaces a lost pod within a second, whereas a Job's backoff grows to
 // minutes. It is created once, so a job keeps the images and settings that it started with.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import type { Deployment } from './kubernetes.ts';
 import { metaOf, selectorOf } from './owned.ts';
 import { type PodParts, podTemplate, type UserFields } from './pod-template.ts';

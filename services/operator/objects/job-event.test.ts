@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Condition, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { Condition, FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
 import { reconcile } from '../core/reconcile.ts';
 import { aJob, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
 import { eventsOf } from './job-event.ts';

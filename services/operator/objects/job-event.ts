@@ -1,7 +1,7 @@
 // Kubernetes Events for `kubectl describe`, one per significant change of a condition.
 
-import type { Condition, FineTuneJob, WithConditions } from '@thaw/common/cluster/fine-tune-job.ts';
-import { managerName } from '@thaw/common/cluster/names.ts';
+import type { Condition, FineTuneJob, WithConditions } from '@thaw/cluster/fine-tune-job.ts';
+import { managerName } from '@thaw/cluster/names.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 
 /** Routine reasons, which produce no Event. */

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { parse } from 'yaml';
 import { aJob } from '../testing/some-facts.ts';
 import { brokerObjects } from './broker.ts';

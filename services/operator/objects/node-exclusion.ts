@@ -1,7 +1,7 @@
 // The patches that keep new trainer pods off faulty nodes. A Deployment restarts all pods when its template changes, but a
 // ReplicaSet does not. So the Deployment is paused, and its ReplicaSet's template is changed (ADR 14).
 
-import { annotations } from '@thaw/common/cluster/names.ts';
+import { annotations } from '@thaw/cluster/names.ts';
 import type { FaultyNodes } from '../core/facts.ts';
 import type { Deployment } from './kubernetes.ts';
 

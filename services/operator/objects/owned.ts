@@ -1,7 +1,7 @@
 // Metadata common to all objects of a job: selector labels, and an owner reference for garbage collection.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { kueueLabels, labels, managerName, type PodRole, roleName } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { kueueLabels, labels, managerName, type PodRole, roleName } from '@thaw/cluster/names.ts';
 import type { ObjectMeta, OwnerReference } from './kubernetes.ts';
 
 export function labelsOf({ metadata }: FineTuneJob, role: PodRole): Readonly<Record<string, string>> {

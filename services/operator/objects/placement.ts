@@ -1,7 +1,7 @@
 // Node placement for a job that Kueue has admitted. Merges each role's ResourceFlavors and admission check updates into
 // the job's original pod template.
 
-import type { PodRole } from '@thaw/common/cluster/names.ts';
+import type { PodRole } from '@thaw/cluster/names.ts';
 import type { Deployment, KubernetesObject } from './kubernetes.ts';
 import type { PodSetUpdate, Workload } from './workload.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { V1PodTemplateSpec } from '@kubernetes/client-node';
-import { workspaceAffinity } from '@thaw/common/cluster/restricted-pod.ts';
+import { workspaceAffinity } from '@thaw/cluster/restricted-pod.ts';
 import { aJob } from '../testing/some-facts.ts';
 import { settingsOf } from './settings.ts';
 import { workloadOf } from './workload.ts';

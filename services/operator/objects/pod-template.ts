@@ -1,16 +1,16 @@
 // The pod template of every role: the restricted Pod Security Standard, no API token, a read-only root with writable
 // folders, and the user's fields for resources, nodes and the rest.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { PodRole } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import type { PodRole } from '@thaw/cluster/names.ts';
 import {
   architectureSelector,
   ownArchitecture,
   type PodUsers,
   restrictedContainer,
   restrictedPod,
-} from '@thaw/common/cluster/restricted-pod.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+} from '@thaw/cluster/restricted-pod.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { overlaid } from './overlay.ts';
 import { labelsOf } from './owned.ts';
 

@@ -2,8 +2,8 @@
 // coordinator, and anyone's access to metrics, which contain no secrets. mTLS protects clusters that do not enforce
 // policies.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { managerName, type PodRole, ports } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { managerName, type PodRole, ports } from '@thaw/cluster/names.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import { metaOf, selectorOf } from './owned.ts';
 import type { Settings } from './settings.ts';

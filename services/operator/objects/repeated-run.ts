@@ -1,7 +1,7 @@
 // Builds the FineTuneJob for one run of a recurring job. The run is owned by the recurring job and uses its queue.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations, labels } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations, labels } from '@thaw/cluster/names.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import { ownerOf, queueLabelsOf } from './owned.ts';
 

@@ -1,6 +1,6 @@
 // The operator's settings, from the ConfigMap `thaw-operator` in its namespace. The CLI reads the same ConfigMap.
 
-import type { PodUsers } from '@thaw/common/cluster/restricted-pod.ts';
+import type { PodUsers } from '@thaw/cluster/restricted-pod.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { bytesInQuantity } from './job-container.ts';
 

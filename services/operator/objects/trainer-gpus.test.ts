@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { aJob } from '../testing/some-facts.ts';
 import type { Settings } from './settings.ts';
 import { trainerObjects } from './trainers.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { aJob } from '../testing/some-facts.ts';
 import type { Deployment, Quantities } from './kubernetes.ts';
 import { overlaid } from './overlay.ts';

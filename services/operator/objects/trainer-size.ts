@@ -2,10 +2,10 @@
 // A pod that uses more memory than it requests is evicted first. CPU and disk requests are capped to fit small nodes,
 // because decoding and the disk cache adapt to the room that a node has.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { isGpuName } from '@thaw/common/cluster/names.ts';
-import { podCoresMax, podDiskBytesMax } from '@thaw/common/schedule/cost-constants.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { isGpuName } from '@thaw/cluster/names.ts';
 import type { TrainerNeeds__Output } from '@thaw/proto/gen/thaw/v1/TrainerNeeds.ts';
+import { podCoresMax, podDiskBytesMax } from '@thaw/schedule/cost-constants.ts';
 import { bytesInQuantity, jobContainer } from './job-container.ts';
 import type { Container, Deployment, Quantities } from './kubernetes.ts';
 import type { Resources } from './pod-template.ts';

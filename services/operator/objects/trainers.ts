@@ -2,13 +2,13 @@
 // from each other. They mount only the workspace's shared feature folder, if the job has one.
 
 import path from 'node:path';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { defaultClaim, ports, workspaceFolder } from '@thaw/common/cluster/names.ts';
-import { workspaceAffinity, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
-import { claimOf } from '@thaw/common/cluster/result-location.ts';
-import { loaderEnvironment } from '@thaw/common/modalities/loader-layout.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { defaultClaim, ports, workspaceFolder } from '@thaw/cluster/names.ts';
+import { workspaceAffinity, workspaceLabel } from '@thaw/cluster/restricted-pod.ts';
+import { claimOf } from '@thaw/cluster/result-location.ts';
 import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
 import { escapesFolder } from '@thaw/common/system/leads-out.ts';
+import { loaderEnvironment } from '@thaw/tasks/modalities/loader-layout.ts';
 import { coordinatorAddress } from './coordinator.ts';
 import { certificateKeys, credentialKeys, credentialsName } from './credentials.ts';
 import { deployment } from './deployment.ts';

@@ -1,12 +1,12 @@
 // Builds the FineTuneJob of one trial, identical to a local trial's job. It is owned by its sweep and uses the sweep's
 // queue.
 
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { annotations, labels } from '@thaw/common/cluster/names.ts';
-import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import type { ParsedSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { settingsText } from '@thaw/common/sweep/settings-text.ts';
-import { trialJobWithSharedFeatures } from '@thaw/common/sweep/shared-features.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
+import { annotations, labels } from '@thaw/cluster/names.ts';
+import type { Trial } from '@thaw/sweep/compare-trials.ts';
+import type { ParsedSweep } from '@thaw/sweep/parse-sweep.ts';
+import { settingsText } from '@thaw/sweep/settings-text.ts';
+import { trialJobWithSharedFeatures } from '@thaw/sweep/shared-features.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import { ownerOf, queueLabelsOf } from './owned.ts';
 

@@ -1,8 +1,8 @@
 // Builds a job's Kueue Workload: its pod sets, its queue, and the conditions that Kueue expects from a job controller.
 // Extra Workloads, called additions, request more trainers.
 
-import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/common/cluster/fine-tune-job.ts';
-import { baseName, kueueLabels, labels, managerName, type PodRole } from '@thaw/common/cluster/names.ts';
+import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/cluster/fine-tune-job.ts';
+import { baseName, kueueLabels, labels, managerName, type PodRole } from '@thaw/cluster/names.ts';
 import { brokerObjects } from './broker.ts';
 import { coordinatorObjects } from './coordinator.ts';
 import type { Deployment, KubernetesObject, ObjectCondition, PodTemplate } from './kubernetes.ts';

@@ -1,9 +1,9 @@
 // The workspace volume for trained models, checkpoints and uploads. All jobs of a namespace share it unless a job names
 // another claim. It has no owner, so deleting a job does not delete it.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { defaultClaim, labels, managerName } from '@thaw/common/cluster/names.ts';
-import { claimOf } from '@thaw/common/cluster/result-location.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { defaultClaim, labels, managerName } from '@thaw/cluster/names.ts';
+import { claimOf } from '@thaw/cluster/result-location.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import type { Settings } from './settings.ts';
 

@@ -1,7 +1,7 @@
 // Reads the operator's settings from the environment variables of its Deployment.
 
 import os from 'node:os';
-import { onlyNamespaces, servedNamespaces } from '@thaw/common/cluster/watched-namespaces.ts';
+import { onlyNamespaces, servedNamespaces } from '@thaw/cluster/watched-namespaces.ts';
 import { requiredVariable } from '@thaw/common/environment/variables.ts';
 import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
 import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';

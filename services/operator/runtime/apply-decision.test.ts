@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
+import { annotations, type PodRole } from '@thaw/cluster/names.ts';
 import { keyOf } from '../adapters/mirror.ts';
 import { reconcile } from '../core/reconcile.ts';
 import type { Deployment } from '../objects/kubernetes.ts';

@@ -1,10 +1,10 @@
 // Applies the decision for one job, with the writes in dependency order. A failed write is retried in the next
 // reconciliation.
 
-import { type PodRole, roleName } from '@thaw/common/cluster/names.ts';
-import { jobKind } from '@thaw/common/job/schema/job.ts';
+import { type PodRole, roleName } from '@thaw/cluster/names.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { jobKind } from '@thaw/job/schema/job.ts';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import type { Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';

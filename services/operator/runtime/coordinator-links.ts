@@ -1,6 +1,6 @@
 // Maintains one connection for each job that should have a coordinator pod.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { type CoordinatorLink, type LinkOptions, linkCoordinator } from '../adapters/coordinator-link.ts';
 import type { CoordinatorFacts } from '../core/facts.ts';

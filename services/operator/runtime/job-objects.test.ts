@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { annotations } from '@thaw/common/cluster/names.ts';
+import { annotations } from '@thaw/cluster/names.ts';
 import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
 import { operatorKey } from '../objects/operator-key.ts';

@@ -1,7 +1,7 @@
 // Creates a job's objects in dependency order, and deletes the unneeded ones after the job ends.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations, type PodRole, roleName } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations, type PodRole, roleName } from '@thaw/cluster/names.ts';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import { brokerObjects } from '../objects/broker.ts';

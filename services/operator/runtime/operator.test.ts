@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations, kueueLabels, labels, managerName, type PodRole } from '@thaw/common/cluster/names.ts';
-import { nameLabel } from '@thaw/common/cluster/watched-namespaces.ts';
+import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations, kueueLabels, labels, managerName, type PodRole } from '@thaw/cluster/names.ts';
+import { nameLabel } from '@thaw/cluster/watched-namespaces.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { ApiRefusal } from '../adapters/kubernetes-api.ts';
 import type { Deployment, Pod } from '../objects/kubernetes.ts';

@@ -1,14 +1,14 @@
 // The controller loop: caches the cluster's objects, reconciles a job whenever one of its objects changes and every few
 // seconds, and applies the resulting writes. All state can be rebuilt from the API server.
 
-import { type FineTuneJob, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { labels, managerName, type PodRole } from '@thaw/common/cluster/names.ts';
+import { type FineTuneJob, isRepeating } from '@thaw/cluster/fine-tune-job.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
+import { labels, managerName, type PodRole } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { jobKind } from '@thaw/common/job/schema/job.ts';
-import { sweepKind } from '@thaw/common/sweep/schema.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { jobKind } from '@thaw/job/schema/job.ts';
+import { sweepKind } from '@thaw/sweep/schema.ts';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import { keyOf, type Mirror, mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';

@@ -1,8 +1,8 @@
 // Watches for other operators to determine which jobs and sweeps this operator manages.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { managerName } from '@thaw/common/cluster/names.ts';
-import { nameLabel } from '@thaw/common/cluster/watched-namespaces.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { managerName } from '@thaw/cluster/names.ts';
+import { nameLabel } from '@thaw/cluster/watched-namespaces.ts';
 import { type MirrorOptions, mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import { isLeftToOther } from '../core/other-operators.ts';

@@ -1,11 +1,11 @@
 // Parses and validates a FineTuneSweep. The result is cached per generation, because checking every value is slow.
 
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type SweepPlan, sweepPlan } from '@thaw/common/sweep/advance.ts';
-import { type ParsedSweep, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
-import { stagesOfJob } from '@thaw/common/sweep/stages-of-job.ts';
-import { sweepShape } from '@thaw/common/sweep/sweep-shape.ts';
+import { type SweepPlan, sweepPlan } from '@thaw/sweep/advance.ts';
+import { type ParsedSweep, parseSweep } from '@thaw/sweep/parse-sweep.ts';
+import { stagesOfJob } from '@thaw/sweep/stages-of-job.ts';
+import { sweepShape } from '@thaw/sweep/sweep-shape.ts';
 import { type SweepFacts, sweepDefaults } from '../core/sweeps/sweep-facts.ts';
 
 export interface SweepReader {

@@ -1,7 +1,7 @@
 // Exponential backoff for jobs whose objects the API server rejects, for example because of a quota. A change to the
 // job's spec triggers an immediate retry.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 
 /** A job or a sweep. */
 type Tried = Pick<FineTuneJob, 'metadata'>;

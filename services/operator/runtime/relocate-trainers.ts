@@ -1,8 +1,8 @@
 // Replaces trainer pods under a changed set of avoided nodes, without restarting the others. The pods are deleted last, so
 // the next reconciliation repeats an interrupted relocation.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { roleName } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { roleName } from '@thaw/cluster/names.ts';
 import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
 import type { Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import { keyOf } from '../adapters/mirror.ts';
 import { reconcile } from '../core/reconcile.ts';
 import { repeatedRun } from '../objects/repeated-run.ts';

@@ -1,7 +1,7 @@
 // Applies the decision for a recurring job: creates, updates and deletes its runs.
 
-import type { FineTuneJob, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
-import { jobKind } from '@thaw/common/job/schema/job.ts';
+import type { FineTuneJob, FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
+import { jobKind } from '@thaw/job/schema/job.ts';
 import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
 import type { Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ConditionType, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { ConditionType, FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import { statusOf } from '../core/status.ts';
 import { aJob, someFacts } from '../testing/some-facts.ts';

@@ -1,15 +1,10 @@
 // Writes job status: state changes immediately, progress every ten seconds, and nothing if the status is unchanged.
 
 import { isDeepStrictEqual } from 'node:util';
-import {
-  type Condition,
-  conditionOf,
-  type FineTuneJob,
-  type FineTuneJobStatus,
-} from '@thaw/common/cluster/fine-tune-job.ts';
-import { trainerSelector } from '@thaw/common/cluster/names.ts';
-import { jobKind } from '@thaw/common/job/schema/job.ts';
+import { type Condition, conditionOf, type FineTuneJob, type FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
+import { trainerSelector } from '@thaw/cluster/names.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { jobKind } from '@thaw/job/schema/job.ts';
 import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import { eventsOf } from '../objects/job-event.ts';

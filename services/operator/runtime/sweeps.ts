@@ -3,13 +3,13 @@
 // reconciliation.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { FineTuneSweep, FineTuneSweepStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { labels } from '@thaw/common/cluster/names.ts';
-import { jobKind } from '@thaw/common/job/schema/job.ts';
-import { sweepKind } from '@thaw/common/sweep/schema.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import type { FineTuneSweep, FineTuneSweepStatus } from '@thaw/cluster/fine-tune-sweep.ts';
+import { labels } from '@thaw/cluster/names.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { jobKind } from '@thaw/job/schema/job.ts';
+import { sweepKind } from '@thaw/sweep/schema.ts';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import { keyOf, type Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';

@@ -2,8 +2,8 @@
 // key. Annotations on a job's Deployments record its owner, so that two operators that accidentally serve the same
 // namespace do not fight over it.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations, labels } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations, labels } from '@thaw/cluster/names.ts';
 import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { Deployment } from '../objects/kubernetes.ts';

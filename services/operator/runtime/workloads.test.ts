@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import type { Condition, FineTuneJob, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
-import { kueueLabels } from '@thaw/common/cluster/names.ts';
+import type { Condition, FineTuneJob, FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
+import { kueueLabels } from '@thaw/cluster/names.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { ApiRefusal } from '../adapters/kubernetes-api.ts';

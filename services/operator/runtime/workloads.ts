@@ -1,7 +1,7 @@
 // Manages the Kueue Workloads of jobs that name a queue. Kueue is not queried or watched until the first such job.
 
-import { conditionOf, type FineTuneJob, priorityClassOf, queueOf } from '@thaw/common/cluster/fine-tune-job.ts';
-import { baseName, labels, type PodRole } from '@thaw/common/cluster/names.ts';
+import { conditionOf, type FineTuneJob, priorityClassOf, queueOf } from '@thaw/cluster/fine-tune-job.ts';
+import { baseName, labels, type PodRole } from '@thaw/cluster/names.ts';
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';

@@ -3,7 +3,7 @@
 
 import { EventEmitter, once } from 'node:events';
 import { PassThrough } from 'node:stream';
-import { labels } from '@thaw/common/cluster/names.ts';
+import { labels } from '@thaw/cluster/names.ts';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';

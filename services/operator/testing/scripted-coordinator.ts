@@ -9,7 +9,7 @@ import {
   type ServerWritableStream,
   type sendUnaryData,
 } from '@grpc/grpc-js';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import { tokenKey } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobUpdate } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';

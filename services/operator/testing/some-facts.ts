@@ -5,9 +5,9 @@ import {
   conditionOf,
   type FineTuneJob,
   type FineTuneJobStatus,
-} from '@thaw/common/cluster/fine-tune-job.ts';
-import type { PodRole } from '@thaw/common/cluster/names.ts';
-import { apiVersion, type JobSpec, jobKind, jobSchema } from '@thaw/common/job/schema/job.ts';
+} from '@thaw/cluster/fine-tune-job.ts';
+import type { PodRole } from '@thaw/cluster/names.ts';
+import { apiVersion, type JobSpec, jobKind, jobSchema } from '@thaw/job/schema/job.ts';
 import type { CoordinatorStatus, Facts, GonePod, PodFacts } from '../core/facts.ts';
 
 export const startedAt = new Date('2026-01-01T00:00:00Z').getTime();

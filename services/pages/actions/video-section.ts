@@ -2,9 +2,9 @@
 // page's script draws the table's segments on the tracks.
 
 import path from 'node:path';
-import type { ActionSegment, PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
 import { timeText } from '@thaw/common/text/number-text.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
+import type { ActionSegment, PredictedSegment } from '@thaw/tasks/objectives/action-detection/action-segment.ts';
 import { type Markup, markup } from '../markup.ts';
 import { type Column, collapsible, note, tableMarkup } from '../parts.ts';
 import type { ShownVideo, VideoSegments } from './video-segments.ts';

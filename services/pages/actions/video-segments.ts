@@ -1,6 +1,6 @@
 // A video with its action segments, as input for the segments page.
 
-import type { ActionSegment, PredictedSegment } from '@thaw/common/objectives/action-detection/action-segment.ts';
+import type { ActionSegment, PredictedSegment } from '@thaw/tasks/objectives/action-detection/action-segment.ts';
 
 export interface VideoSegments {
   readonly video: ShownVideo;

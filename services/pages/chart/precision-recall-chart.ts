@@ -1,7 +1,7 @@
 // A detector's precision-recall curve, with a ring at the model's confidence threshold.
 
-import type { CurvePoint, OperatingPoint } from '@thaw/common/evaluation/test-details.ts';
-import { operatingPointText } from '@thaw/common/results/metric-text.ts';
+import { operatingPointText } from '@thaw/results/metric-text.ts';
+import type { CurvePoint, OperatingPoint } from '@thaw/tasks/evaluation/test-details.ts';
 import { type Markup, markup } from '../markup.ts';
 import { scaleOf } from './axis.ts';
 

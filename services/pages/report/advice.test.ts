@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EpochRecord } from '@thaw/common/evaluation/measurements.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Report, StageReport } from '@thaw/common/results/report.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { Report, StageReport } from '@thaw/results/report.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import type { EpochRecord } from '@thaw/tasks/evaluation/measurements.ts';
 import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-job.ts';
 import { adviceFor } from './advice.ts';
 

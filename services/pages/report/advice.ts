@@ -1,14 +1,14 @@
 // Suggests the most promising way to improve a trained model, based on the run's metrics. The first matching rule wins.
 // Pure.
 
-import type { EpochRecord, Metrics } from '@thaw/common/evaluation/measurements.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { mirroredClasses } from '@thaw/common/labels/mirrored-classes.ts';
-import { mainMetric, metricText } from '@thaw/common/results/metric-text.ts';
-import type { Advice, Report, StageReport } from '@thaw/common/results/report.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
-import { isLowerBetter, modalityOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { mainMetric, metricText } from '@thaw/results/metric-text.ts';
+import type { Advice, Report, StageReport } from '@thaw/results/report.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import type { EpochRecord, Metrics } from '@thaw/tasks/evaluation/measurements.ts';
+import { isLowerBetter, modalityOf } from '@thaw/tasks/tasks.ts';
 
 interface Finished {
   readonly job: ResolvedJob;

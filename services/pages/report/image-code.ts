@@ -1,9 +1,9 @@
 // Model card examples that run an image classifier in Keras, PyTorch and TensorFlow.js, from a file to probabilities.
 // test/parity/exports/model-card.check.ts runs them verbatim.
 
-import { resizeSnippets } from '@thaw/common/modalities/images/resizing-text.ts';
-import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
-import type { Format } from '@thaw/common/model/export-formats.ts';
+import type { Format } from '@thaw/graph/export-formats.ts';
+import { resizeSnippets } from '@thaw/tasks/modalities/images/resizing-text.ts';
+import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 
 /** The formats that the card has code for. */
 export const shownFormats: readonly Format[] = ['keras', 'timm', 'tfjs'];

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Format } from '@thaw/common/model/export-formats.ts';
-import type { Report } from '@thaw/common/results/report.ts';
 import { someData, someTest } from '@thaw/coordinator/testing/some-page-data.ts';
+import type { Format } from '@thaw/graph/export-formats.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { Report } from '@thaw/results/report.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { modelCard } from './model-card.ts';
 

@@ -1,23 +1,25 @@
 // OUT/README.md: the model card, for people who receive the model without having trained it.
 
-import type { Metrics } from '@thaw/common/evaluation/measurements.ts';
-import type { MetricTable, ReportedClass } from '@thaw/common/evaluation/test-details.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { StatedSampling } from '@thaw/common/modalities/clips/settings.ts';
-import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
-import { testViewsText } from '@thaw/common/modalities/test-views.ts';
-import type { Format } from '@thaw/common/model/export-formats.ts';
-import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
-import { chosenHeadText } from '@thaw/common/results/head-text.ts';
+import { markdownCode, markdownText } from '@thaw/common/text/markdown-text.ts';
+import { metricValueText, none, plural, shareText } from '@thaw/common/text/number-text.ts';
+import type { Format } from '@thaw/graph/export-formats.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { chosenHeadText } from '@thaw/results/head-text.ts';
 import {
   mainMetric,
   metricText,
   namedMetricsIn,
   namedMetricText,
   operatingPointText,
-} from '@thaw/common/results/metric-text.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
+} from '@thaw/results/metric-text.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { definedTest } from '@thaw/results/undefined-metrics.ts';
+import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
+import type { MetricTable, ReportedClass } from '@thaw/tasks/evaluation/test-details.ts';
+import type { StatedSampling } from '@thaw/tasks/modalities/clips/settings.ts';
+import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
+import { testViewsText } from '@thaw/tasks/modalities/test-views.ts';
+import { withUndefinedAsNaN } from '@thaw/tasks/objectives/classification/undefined-metrics.ts';
 import {
   inferenceCommand,
   labelRulesOf,
@@ -25,9 +27,7 @@ import {
   modelDescription,
   nounOf,
   objectiveOf,
-} from '@thaw/common/tasks.ts';
-import { markdownCode, markdownText } from '@thaw/common/text/markdown-text.ts';
-import { metricValueText, none, plural, shareText } from '@thaw/common/text/number-text.ts';
+} from '@thaw/tasks/tasks.ts';
 import { imageCode } from './image-code.ts';
 import { retainedStageCount, shownSelection } from './trained-blocks.ts';
 

@@ -1,8 +1,8 @@
 // Lists each stage's trainable layers for reports: the job's patterns, with `ranked(n)` resolved to block names.
 
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { withRanked } from '@thaw/common/model/stages/ranked.ts';
-import type { Report } from '@thaw/common/results/report.ts';
+import { withRanked } from '@thaw/graph/stages/ranked.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { Report } from '@thaw/results/report.ts';
 
 /** Counts the stages that were not rolled back. */
 export function retainedStageCount({ stages }: Pick<Report, 'stages'>): number {

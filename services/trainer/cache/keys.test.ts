@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { canonicalJson, digestOf } from '@thaw/common/data/digest.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { sampleKeyBytes } from '@thaw/common/features/pack.ts';
-import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
+import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import { blockPrefetcher } from '../train/step/mixed-input.ts';
 import { addComputed, noFeatureCounts, samplesComputed, takeCounts } from './feature-counts.ts';
 import type { InputBlock } from './input-level.ts';

@@ -6,7 +6,7 @@
 import { plainView } from '@thaw/common/data/epoch-order.ts';
 import type { SetName, TimeRange } from '@thaw/common/data/manifest.ts';
 import type { PackLevel } from '@thaw/common/features/pack.ts';
-import type { Framing } from '@thaw/common/modalities/test-views.ts';
+import type { Framing } from '@thaw/tasks/modalities/test-views.ts';
 
 export interface SampleRef {
   readonly set: SetName;

@@ -3,10 +3,10 @@
 
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '@thaw/common/data/digest.ts';
-import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
-import type { Graph, Partition } from '@thaw/common/model/graph.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { tensorDigest } from '@thaw/common/tensors/weight-digests.ts';
+import type { Graph, Partition } from '@thaw/graph/graph.ts';
+import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import type { EngineClass } from '../engine/engine.ts';
 
 export interface PrefixKeyInputs {

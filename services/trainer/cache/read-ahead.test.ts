@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { readAheadBytes } from '@thaw/common/modalities/loader-layout.ts';
+import { readAheadBytes } from '@thaw/tasks/modalities/loader-layout.ts';
 import { fc } from '../../../test/support/fast-check.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { featureSource } from './feature-source.ts';

@@ -6,7 +6,7 @@
 // depth limits the blocks that are being decoded. The frozen layers run in this thread, when a block's first row is due.
 
 import { setImmediate as turn } from 'node:timers/promises';
-import { readAheadBytes } from '@thaw/common/modalities/loader-layout.ts';
+import { readAheadBytes } from '@thaw/tasks/modalities/loader-layout.ts';
 import { type BlockRunner, blockRunner } from './block-runner.ts';
 import type { FeatureSourceOptions } from './feature-options.ts';
 import type { Tier } from './feature-store.ts';

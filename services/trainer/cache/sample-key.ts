@@ -5,7 +5,7 @@ import { canonicalJson } from '@thaw/common/data/digest.ts';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { columnsOf, type DataManifest, identityOf, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { sampleKeyBytes } from '@thaw/common/features/pack.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { refKey, type SampleRef, takesAugmentation } from './level.ts';
 
 /** Returns a sample's key (32 hex digits), or null if the manifest does not identify the sample's content. */

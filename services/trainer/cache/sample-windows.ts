@@ -2,7 +2,7 @@
 // keyed by its position in the file, so overlapping samples of a video share rows.
 
 import { columnsOf, type DataManifest, type SetName, timeRangeOf } from '@thaw/common/data/manifest.ts';
-import type { Windowing } from '@thaw/common/modalities/modality.ts';
+import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
 import type { SampleRef } from './level.ts';
 
 export interface SampleWindows {

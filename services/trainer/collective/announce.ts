@@ -3,8 +3,8 @@
 // totals are therefore independent of which member computes which shard.
 
 import { createHash } from 'node:crypto';
-import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { type Announcement, addFixedPoint, sumVectors, toFixedPoint } from '@thaw/common/wire/frames/announcement.ts';
+import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import type { OpenOptions, StepContribution } from './collective.ts';
 import { maximaOf } from './core/gradient-sum.ts';
 

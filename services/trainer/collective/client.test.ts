@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { collectiveClient } from './client.ts';
 import type { OpenOptions } from './collective.ts';
 import type { Outcome } from './core/outcome.ts';

@@ -3,7 +3,7 @@
 // A step goes through client.ts on the compute thread, then server.ts, open-exchange.ts and core/exchange.ts on the
 // communication thread.
 
-import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import type { SumBits } from './core/scale.ts';
 import type { VectorSize } from './shared-buffers.ts';
 

@@ -1,8 +1,8 @@
 // Messages between the compute thread and the comms thread about an exchange. They are small, because vectors stay in
 // shared memory. `opening` counts the calls to open(), so that stale messages can be dropped.
 
-import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { Announcement } from '@thaw/common/wire/frames/announcement.ts';
+import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import type { Generation } from './collective.ts';
 import type { Outcome } from './core/outcome.ts';
 import type { SumBits } from './core/scale.ts';

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { encodeAnnouncement } from '@thaw/common/wire/frames/announcement.ts';
 import { headerBytes } from '@thaw/common/wire/frames/frame.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { reduce } from '../../../test/support/production-step.ts';
 import { announcementOf, broadcastAnnouncement } from './announce.ts';
 import { geometryDefaults } from './core/geometry.ts';

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { scriptedBroker } from '../nats/testing/scripted-broker.ts';
 import { collectiveClient } from './client.ts';
 import { machineMemory } from './machine-memory.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, mock, test } from 'node:test';
 import { setInterval as every } from 'node:timers/promises';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { reduce } from '../../../test/support/production-step.ts';
 import { singleMemberCollective, singleMemberGeneration } from './single-member.ts';
 

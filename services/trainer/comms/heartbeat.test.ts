@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { activitySecondsOf } from '@thaw/common/results/activities.ts';
+import { activitySecondsOf } from '@thaw/results/activities.ts';
 import { heartbeat, overlappedBeatsMax, sourceWatch } from './heartbeat.ts';
 import { newBoardBuffer, progressBoard } from './progress-board.ts';
 

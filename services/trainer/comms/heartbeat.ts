@@ -1,6 +1,6 @@
 // The heartbeat that a trainer sends to its coordinator every second, with the values on its progress board.
 
-import type { ResourceSeconds } from '@thaw/common/results/outlook.ts';
+import type { ResourceSeconds } from '@thaw/results/outlook.ts';
 import type { ProgressBoard } from './progress-board.ts';
 
 export const heartbeatMilliseconds = 1000;

@@ -2,7 +2,7 @@
 // has one writer, one reader and no lock. Each field is a separate float64, and a heartbeat that mixes values from two
 // steps is harmless.
 
-import { type Activity, type ActivitySeconds, activities } from '@thaw/common/results/activities.ts';
+import { type Activity, type ActivitySeconds, activities } from '@thaw/results/activities.ts';
 
 export const phases = ['loading', 'idle', 'features', 'compute', 'exchange', 'apply', 'evaluate'] as const;
 export type Phase = (typeof phases)[number];

@@ -1,7 +1,7 @@
 // Divides a trainer's time among resources. The compute thread knows only that it waits for samples. That time is a wait
 // for the bucket while the oldest requested samples are still downloading, and a wait for decoding otherwise.
 
-import type { ResourceSeconds } from '@thaw/common/results/outlook.ts';
+import type { ResourceSeconds } from '@thaw/results/outlook.ts';
 import type { ProgressBoard } from './progress-board.ts';
 
 export interface ResourceLedger {

@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { durationFolder } from '@thaw/common/data/duration-cache.ts';
 import type { DataManifest, SampleColumns } from '@thaw/common/data/manifest.ts';
 import { contentOf, sampleBytesMax } from '@thaw/common/data/sample-file.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import sharp from 'sharp';
 import { smallVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';

@@ -4,13 +4,13 @@
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import { type LoaderLayout, loaderLayout } from '@thaw/common/modalities/loader-layout.ts';
-import type { ResolvedSamples } from '@thaw/common/modalities/modality.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import { startThread } from '@thaw/common/system/start-thread.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { type LoaderLayout, loaderLayout } from '@thaw/tasks/modalities/loader-layout.ts';
+import type { ResolvedSamples } from '@thaw/tasks/modalities/modality.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { InputBlock } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
 import { type Numbered, requestThread } from './request-thread.ts';

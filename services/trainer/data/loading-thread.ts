@@ -4,7 +4,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { readManifest } from '@thaw/common/data/manifest-file.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { FromLoader, LoaderOptions } from './loader-pool.ts';
 import type { Numbered } from './request-thread.ts';
 import { createRowSource, type RowRequest } from './row-source.ts';

@@ -7,7 +7,7 @@ import { type SampleColumns, type SetName, setNames } from '@thaw/common/data/ma
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { sampleBytesMax, sampleFile } from '@thaw/common/data/sample-file.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { diskBudget } from '../cache/open-store.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import type { JobContext } from '../train/stage/job-context.ts';

@@ -12,8 +12,8 @@ import { readSampleFile, requireOpenable, sampleFile, sampleStamp } from '@thaw/
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { withRetries } from '@thaw/common/errors/with-retries.ts';
-import type { Content, RowReader } from '@thaw/common/modalities/modality.ts';
-import { readConcurrency } from '@thaw/common/modalities/read-concurrency.ts';
+import type { Content, RowReader } from '@thaw/tasks/modalities/modality.ts';
+import { readConcurrency } from '@thaw/tasks/modalities/read-concurrency.ts';
 import type { InputBlock, LoadBlock } from '../cache/input-level.ts';
 import { type SampleRef, takesAugmentation } from '../cache/level.ts';
 import { detectChanges } from './detect-changes.ts';

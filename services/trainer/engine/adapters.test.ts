@@ -2,17 +2,17 @@
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { adaptersFor } from '@thaw/common/model/adapters/adapted-layers.ts';
-import { initialAdapterWeights, withAdapters, withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
-import { mergeAdapters } from '@thaw/common/model/adapters/merge-adapters.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { replaceHead } from '@thaw/common/model/head.ts';
-import { inflate } from '@thaw/common/model/inflate.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { adaptersFor } from '@thaw/graph/adapters/adapted-layers.ts';
+import { initialAdapterWeights, withAdapters, withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
+import { mergeAdapters } from '@thaw/graph/adapters/merge-adapters.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import { replaceHead } from '@thaw/graph/head.ts';
+import { inflate } from '@thaw/graph/inflate.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '../testing/small-model.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine } from './engine.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import type { Graph, Partition } from '@thaw/common/model/graph.ts';
+import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import { joinBoundary, splitBoundary } from './boundary-rows.ts';
 import { createEngine } from './create-engine.ts';
 

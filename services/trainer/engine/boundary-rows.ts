@@ -2,7 +2,7 @@
 // concatenated in boundary order.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { Graph, Partition } from '@thaw/common/model/graph.ts';
+import type { Graph, Partition } from '@thaw/graph/graph.ts';
 
 /**
  * Joins the boundary's outputs into rows, [batch, boundaryFloats]; `outputs` are by layer path. Call it inside tf.tidy.

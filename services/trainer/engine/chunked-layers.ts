@@ -1,7 +1,7 @@
 // Runs the layers with the largest intermediate results in chunks: the LM head by positions, and attention by samples.
 
 import * as tf from '@tensorflow/tfjs-core';
-import { attentionScores } from '@thaw/common/layers/attention.ts';
+import { attentionScores } from '@thaw/graph/layers/attention.ts';
 import type { RunOptions } from '../model/execute.ts';
 import { asRows, type Program, type runUnchanged } from './compiled-stage.ts';
 import type { RowByRow } from './tensor-function.ts';

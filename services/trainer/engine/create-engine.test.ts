@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import type { ToInput } from '@thaw/common/modalities/modality.ts';
-import { partitionFor } from '@thaw/common/model/stages/partition.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
-import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { partitionFor } from '@thaw/graph/stages/partition.ts';
+import { layerChain } from '@thaw/graph/testing/layer-chain.ts';
+import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import sharp from 'sharp';
 import { createEngine } from './create-engine.ts';
 import type { Engine, EngineModel } from './engine.ts';

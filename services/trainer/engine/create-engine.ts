@@ -4,13 +4,13 @@
 import * as tf from '@tensorflow/tfjs-core';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { ToInput } from '@thaw/common/modalities/modality.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { noStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
-import { standardizationWeights } from '@thaw/common/model/standardization.ts';
 import { smallFloatsMax, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { noStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
+import { standardizationWeights } from '@thaw/graph/standardization.ts';
+import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
 import { type Residency, residencyOf } from './device/residency.ts';
 import type { Engine, EngineClass, EngineModel, EngineOptions } from './engine.ts';
 import { createGenerator } from './generator.ts';

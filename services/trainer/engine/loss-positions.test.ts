@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Mask } from '@thaw/common/labels/label.ts';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
-import { adaptersFor } from '@thaw/common/model/adapters/adapted-layers.ts';
-import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
-import { allAdapters, selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { withTargets } from '@thaw/common/tasks.ts';
+import { adaptersFor } from '@thaw/graph/adapters/adapted-layers.ts';
+import { withAdapters } from '@thaw/graph/adapters/adapters.ts';
+import { allAdapters, selectTrainable } from '@thaw/graph/stages/select.ts';
 import type { DecoderFacts } from '@thaw/models/transformers/decoder-facts.ts';
 import { llama } from '@thaw/models/transformers/families/llama.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
+import { withTargets } from '@thaw/tasks/tasks.ts';
 import { randomWeights } from '../testing/small-model.ts';
 import { createEngine } from './create-engine.ts';
 

@@ -3,7 +3,7 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { LabelColumn } from '@thaw/common/labels/label.ts';
-import type { TargetMatcher } from '@thaw/common/objectives/objective.ts';
+import type { TargetMatcher } from '@thaw/tasks/objectives/objective.ts';
 
 interface Predicted {
   /** The outputs of all samples. */

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import type { ToInput } from '@thaw/common/modalities/modality.ts';
-import { statisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
-import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { statisticsLayout } from '@thaw/graph/stages/batch-statistics.ts';
+import { layerChain } from '@thaw/graph/testing/layer-chain.ts';
+import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { randomWeights } from '../testing/small-model.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine } from './engine.ts';

@@ -3,8 +3,8 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Moments, MomentsOf } from '@thaw/common/layers/layer-kind.ts';
-import type { StatisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts';
+import type { Moments, MomentsOf } from '@thaw/graph/layers/layer-kind.ts';
+import type { StatisticsLayout } from '@thaw/graph/stages/batch-statistics.ts';
 import { batchMoments } from '../model/batch-moments.ts';
 import type { Feed } from './tensor-function.ts';
 

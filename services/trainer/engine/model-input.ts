@@ -2,7 +2,7 @@
 // the host's normalization table, so both give the same values.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { ToInput } from '@thaw/common/modalities/modality.ts';
+import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
 import type { DeviceTrace, Feed } from './tensor-function.ts';
 
 export function feedSamples<Argument>(

@@ -2,9 +2,9 @@
 // only in weight values share one small program, because compiling the whole model's graph takes as long as processing
 // several hundred tokens.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
 
 export interface ModelPart {
   /** Path of the layer whose output is the part's input. */

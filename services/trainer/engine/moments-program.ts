@@ -2,8 +2,8 @@
 // current block's statistics, so each sees the input it will get once its predecessors' statistics are replaced. All
 // other layers are in inference mode.
 
-import type { ToInput } from '@thaw/common/modalities/modality.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
 import type { Values } from '../model/affine.ts';
 import { compile, execute } from '../model/execute.ts';
 import type { MomentsProgram, MomentsProgramOptions } from './engine.ts';

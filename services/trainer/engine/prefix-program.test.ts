@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { partitionFor } from '@thaw/common/model/stages/partition.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import { partitionFor } from '@thaw/graph/stages/partition.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '../testing/small-model.ts';
 import { createEngine } from './create-engine.ts';
 

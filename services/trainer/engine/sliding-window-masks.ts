@@ -2,8 +2,8 @@
 // the fixed-size KV cache is only partly filled.
 
 import * as tf from '@tensorflow/tfjs-core';
-import { windowOf } from '@thaw/common/layers/attention.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
+import { windowOf } from '@thaw/graph/layers/attention.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import type { Feed } from './tensor-function.ts';
 
 interface MaskSize {

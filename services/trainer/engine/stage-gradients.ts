@@ -3,8 +3,8 @@
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Label } from '@thaw/common/labels/label.ts';
-import type { Call } from '@thaw/common/layers/layer-kind.ts';
-import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import type { Call } from '@thaw/graph/layers/layer-kind.ts';
+import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { type Values, weightsOf } from '../model/affine.ts';
 import { dropoutMask, dropoutRate } from '../model/dropout-mask.ts';
 import { execute, type RunOptions } from '../model/execute.ts';

@@ -2,7 +2,7 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { windowsOfSample } from '@thaw/common/model/windows.ts';
+import { windowsOfSample } from '@thaw/graph/windows.ts';
 import { execute } from '../model/execute.ts';
 import { disposeFolded, type FoldedWeights, foldWeights } from '../model/folded-weights.ts';
 import { joinBoundary } from './boundary-rows.ts';

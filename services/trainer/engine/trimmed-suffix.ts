@@ -1,7 +1,7 @@
 // Runs the trainable layers on only the first positions of a micro-batch of texts, because the others are padding.
 
 import * as tf from '@tensorflow/tfjs-core';
-import { bucketOf, partitionIn } from '@thaw/common/model/length-buckets.ts';
+import { bucketOf, partitionIn } from '@thaw/graph/length-buckets.ts';
 import { compile, execute, type RunOptions } from '../model/execute.ts';
 import type { Program } from './compiled-stage.ts';
 

@@ -4,11 +4,11 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { booleanOf } from '@thaw/common/layers/layer-config.ts';
-import type { AffineKind, WeightValues } from '@thaw/common/layers/layer-kind.ts';
-import { kindOf } from '@thaw/common/layers/layers.ts';
-import { scaleAndShift } from '@thaw/common/layers/normalization.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { booleanOf } from '@thaw/graph/layers/layer-config.ts';
+import type { AffineKind, WeightValues } from '@thaw/graph/layers/layer-kind.ts';
+import { kindOf } from '@thaw/graph/layers/layers.ts';
+import { scaleAndShift } from '@thaw/graph/layers/normalization.ts';
 
 /** Value of a weight by its name. */
 export type Values = (name: string) => tf.Tensor;

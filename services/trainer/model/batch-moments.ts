@@ -2,7 +2,7 @@
 // differentiable.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { Moments } from '@thaw/common/layers/layer-kind.ts';
+import type { Moments } from '@thaw/graph/layers/layer-kind.ts';
 
 /** The moments of `x`. `presence` is a [1, batch] mask of ones and zeros, and `present` is its sum (at least 1). */
 export function batchMoments(x: tf.Tensor, presence: tf.Tensor2D, present: tf.Tensor): Moments {

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { before, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { graphVersion } from '@thaw/common/model/graph.ts';
-import { addClipPooling, clipPoolings, poolClip, pooledWidth } from '@thaw/common/model/head-search/clip-pooling.ts';
-import { addLayer } from '@thaw/common/model/infer.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { graphVersion } from '@thaw/graph/graph.ts';
+import { addClipPooling, clipPoolings, poolClip, pooledWidth } from '@thaw/graph/head-search/clip-pooling.ts';
+import { addLayer } from '@thaw/graph/infer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { createEngine } from '../engine/create-engine.ts';
 import { compile, execute } from './execute.ts';
 

@@ -1,10 +1,10 @@
 // Deterministic dropout masks. A mask is derived from (seed, layer path, epoch, sample ID), so it does not depend on
 // the trainer or the rest of the batch. This is inverted dropout: surviving values are scaled by 1 / (1 - rate).
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { numberOf } from '@thaw/common/layers/layer-config.ts';
 import { streamKey } from '@thaw/common/random/stream.ts';
 import { instantiateKernels, type KernelMemory } from '@thaw/common/system/instantiate.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { numberOf } from '@thaw/graph/layers/layer-config.ts';
 import { dropoutKernelsBase64 } from './gen/dropout-kernels.ts';
 
 export interface MaskOptions {

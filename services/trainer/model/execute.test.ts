@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { createEngine } from '../engine/create-engine.ts';
 import { type Compile, runEagerly } from '../engine/tensor-function.ts';
 import { randomPixels, randomWeights, smallGraph, smallSide } from '../testing/small-model.ts';

@@ -3,8 +3,8 @@
 // memory.
 
 import * as tf from '@tensorflow/tfjs-core';
-import { kindOf } from '@thaw/common/layers/layers.ts';
-import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import { kindOf } from '@thaw/graph/layers/layers.ts';
+import { parametersOf } from '@thaw/graph/weights/parameters.ts';
 import type { Compile } from '../engine/tensor-function.ts';
 import { type Affine, affineOf, isAffine, type Values } from './affine.ts';
 import type { Operation } from './execute.ts';

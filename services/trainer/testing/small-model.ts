@@ -1,12 +1,12 @@
 // A synthetic model for training tests: convolutions with batch normalization and a residual connection, and a
 // multilayer head with dropout. All weights and statistics are random, so that no value is trivially 0 or 1.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { ImageSettings } from '@thaw/common/modalities/images/settings.ts';
-import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
-import { addLayer, type NewLayer } from '@thaw/common/model/infer.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
+import { addLayer, type NewLayer } from '@thaw/graph/infer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 
 export const smallClasses = 4;
 export const smallSide = 10;

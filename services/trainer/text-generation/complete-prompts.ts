@@ -1,9 +1,9 @@
 // Generates example completions with the current weights, to show next to a language model's metrics. The prompts are
 // prefixes of held-out texts, or held-out questions.
 
-import { quotedTokens, stopTokensOf, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { Completion } from '@thaw/proto/gen/thaw/v1/Completion.ts';
+import { quotedTokens, stopTokensOf, type TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import type { ProgressBoard } from '../comms/progress-board.ts';
 import type { EngineModel } from '../engine/engine.ts';
 import { generateTokens } from './generate-tokens.ts';

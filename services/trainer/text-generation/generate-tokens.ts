@@ -1,7 +1,7 @@
 // The token-by-token generation loop of a language model.
 
-import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
+import { contextLengthOf } from '@thaw/graph/sequence-length.ts';
 import type { EngineModel, Generator as Reader } from '../engine/engine.ts';
 import { type SamplingParams, sampleToken } from './sample-token.ts';
 

@@ -1,7 +1,7 @@
 // Reuses a language model's generator between requests, because compiling it takes as long as generating several words.
 // In chat, the KV cache is reused too (prefix caching), so a turn processes only its own tokens.
 
-import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
+import { contextLengthOf } from '@thaw/graph/sequence-length.ts';
 import type { EngineModel, Generator } from '../engine/engine.ts';
 
 /** Cache capacities are powers of two, so that requests of similar length can share a generator. */

@@ -1,6 +1,6 @@
 // Computes a language model's top-k log probabilities at each position of an answer that another program generated.
 
-import { contextLengthOf } from '@thaw/common/model/sequence-length.ts';
+import { contextLengthOf } from '@thaw/graph/sequence-length.ts';
 import type { EngineModel } from '../engine/engine.ts';
 
 /** Tokens with the natural logarithms of their probabilities, the likeliest first. */

@@ -3,11 +3,11 @@
 import { evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
 import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { FeatureWork } from '@thaw/proto/gen/thaw/v1/FeatureWork.ts';
+import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { type FeatureCounts, samplesComputed, takeCounts, takeSavings } from '../cache/feature-counts.ts';
 import type { FeatureStore } from '../cache/feature-store.ts';
 import type { LoadBlock } from '../cache/input-level.ts';

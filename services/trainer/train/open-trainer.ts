@@ -3,8 +3,8 @@
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
-import { jobSettingsDigest } from '@thaw/common/job/settings-digests.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { jobSettingsDigest } from '@thaw/job/settings-digests.ts';
 import { hasFixedPositions } from '../cache/block-positions.ts';
 import { noFeatureCounts } from '../cache/feature-counts.ts';
 import { openFeatureStore, originOf, type StoreOptions } from '../cache/open-store.ts';

@@ -2,7 +2,7 @@
 // weights of an undisturbed run, and every intermediate status is validated. Takes 30 minutes.
 // Usage: `node --import tsx test/cluster/scenarios/faults.ts [CASE…]`
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import { apply, kubectl, readJob, until, untilCondition, watchJobs } from '../kubectl.ts';
 import { smallJob } from '../small-job.ts';
 import { brokenRules } from '../status-rules.ts';

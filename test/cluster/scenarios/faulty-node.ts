@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
-import { labels } from '@thaw/common/cluster/names.ts';
+import { conditionOf } from '@thaw/cluster/fine-tune-job.ts';
+import { labels } from '@thaw/cluster/names.ts';
 import { apply, kubectl, podsOf, readJob, state, until, untilCondition } from '../kubectl.ts';
 import { smallJob } from '../small-job.ts';
 

@@ -10,9 +10,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import type { V1Pod } from '@kubernetes/client-node';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { defaultClaim, labels, ports, trainerSelector } from '@thaw/common/cluster/names.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { defaultClaim, labels, ports, trainerSelector } from '@thaw/cluster/names.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { stringify } from 'yaml';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import {

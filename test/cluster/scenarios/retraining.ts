@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
-import { conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
+import { conditionOf } from '@thaw/cluster/fine-tune-job.ts';
 import { stringify } from 'yaml';
 import { reportIn } from '../../support/determinism.ts';
 import { writeDiscs } from '../../support/fixtures/discs.ts';

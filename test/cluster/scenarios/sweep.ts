@@ -4,8 +4,8 @@
 // Usage: `node --import tsx test/cluster/scenarios/sweep.ts`
 
 import assert from 'node:assert/strict';
-import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
+import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { apply, kubectl, readJob, until, untilCondition } from '../kubectl.ts';
 import { smallJob } from '../small-job.ts';
 

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
+import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { apply, kubectl, readJob, until, untilCondition, watchJobs } from '../kubectl.ts';
 import { brokenRules } from '../status-rules.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
+import type { Report } from '@thaw/results/report.ts';
 import { withBucket } from '../../../bench/large-video/scenarios.ts';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../../support/needed-parts.ts';

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { type Digest, fileNameOf } from '@thaw/common/data/digest.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../../support/needed-parts.ts';
 import { eventsOf, runThaw } from '../../support/thaw-process.ts';

@@ -4,8 +4,8 @@
 import { mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { ownCache } from '../../support/own-cache.ts';
 import { mountSmallDisk, type SmallDisk } from '../../support/small-disk.ts';

@@ -7,10 +7,10 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { ExportCheck } from '@thaw/common/results/export-check.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { openForExport } from '@thaw/inference/model/open-for-export.ts';
 import { writeCausalLm } from '@thaw/models/onnx/causal-lm-files.ts';
+import type { ExportCheck } from '@thaw/results/export-check.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { tinyDecoder, tinyGemma, writeTinyDecoder } from '../../support/fixtures/tiny-gemma.ts';
 import { aTinyJob } from '../../support/fixtures/tiny-job.ts';
 import { chatChanges, writeTinyChat } from '../../support/fixtures/tiny-texts.ts';

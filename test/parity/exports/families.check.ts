@@ -8,7 +8,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
+import { openTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
 import { stringify } from 'yaml';
 import { cacheDirectory } from '../../../services/setup/locations.mjs';
 import {

@@ -3,9 +3,9 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { anySample } from '@thaw/common/tasks.ts';
 import { indexDataset } from '@thaw/datasets/index-dataset.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { anySample } from '@thaw/tasks/tasks.ts';
 import { jsonLines } from '../../support/json-lines.ts';
 
 /** Returns a class-balanced CSV with a split column, and one validation and test sample per class. */

@@ -8,7 +8,7 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
-import { type ClassLoss, lossesOfClasses } from '@thaw/common/objectives/classification/losses.ts';
+import { type ClassLoss, lossesOfClasses } from '@thaw/tasks/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { kerasPython } from '../../support/keras.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { scoreAnswer } from '@thaw/common/objectives/question-answering/squad-metrics.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
+import { scoreAnswer } from '@thaw/tasks/objectives/question-answering/squad-metrics.ts';
 import { recorded } from './recorded.ts';
 
 /** A small vocabulary, so that answers overlap. It has everything that the script strips, and near misses. */

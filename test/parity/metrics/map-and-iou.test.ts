@@ -3,17 +3,17 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { addTotals, newTally } from '@thaw/common/evaluation/totals.ts';
-import { unscaled } from '@thaw/common/model/output-spec.ts';
+import { unscaled } from '@thaw/graph/output-spec.ts';
+import { addTotals, newTally } from '@thaw/tasks/evaluation/totals.ts';
 import {
   averagePrecisions,
   type BoxMetrics,
   boxMetrics,
   countBoxes,
-} from '@thaw/common/objectives/object-detection/average-precision.ts';
-import { matchBoxes } from '@thaw/common/objectives/object-detection/match-boxes.ts';
-import type { EvaluationRequest } from '@thaw/common/objectives/objective.ts';
-import { maskAccumulator, maskMetrics } from '@thaw/common/objectives/semantic-segmentation/mean-iou.ts';
+} from '@thaw/tasks/objectives/object-detection/average-precision.ts';
+import { matchBoxes } from '@thaw/tasks/objectives/object-detection/match-boxes.ts';
+import type { EvaluationRequest } from '@thaw/tasks/objectives/objective.ts';
+import { maskAccumulator, maskMetrics } from '@thaw/tasks/objectives/semantic-segmentation/mean-iou.ts';
 import { type DrawnBoxes, type DrawnMasks, drawnBoxes, drawnMasks } from './random-predictions.ts';
 import { recorded } from './recorded.ts';
 

@@ -2,22 +2,22 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addTotals, newTally } from '@thaw/common/evaluation/totals.ts';
 import { encodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
 import { rleCountsOf } from '@thaw/common/labels/instance-mask.ts';
 import type { Keypoint } from '@thaw/common/labels/label.ts';
-import { maskIouMeasure } from '@thaw/common/objectives/instance-segmentation/instance-segmentation.ts';
-import { oksMeasure } from '@thaw/common/objectives/keypoints/oks.ts';
+import { rasterizeInstance } from '@thaw/datasets/formats/annotations/instance-masks/rasterize-instance.ts';
+import { cocoPerson } from '@thaw/datasets/formats/annotations/keypoints/coco-person.ts';
+import { addTotals, newTally } from '@thaw/tasks/evaluation/totals.ts';
+import { maskIouMeasure } from '@thaw/tasks/objectives/instance-segmentation/instance-segmentation.ts';
+import { oksMeasure } from '@thaw/tasks/objectives/keypoints/oks.ts';
 import {
   averagePrecisions,
   type BoxMetrics,
   boxMetrics,
   countBoxes,
-} from '@thaw/common/objectives/object-detection/average-precision.ts';
-import { type MatchMeasure, matchObjects } from '@thaw/common/objectives/object-detection/extra-channels.ts';
-import type { PredictedBox } from '@thaw/common/objectives/object-detection/predictions.ts';
-import { rasterizeInstance } from '@thaw/datasets/formats/annotations/instance-masks/rasterize-instance.ts';
-import { cocoPerson } from '@thaw/datasets/formats/annotations/keypoints/coco-person.ts';
+} from '@thaw/tasks/objectives/object-detection/average-precision.ts';
+import { type MatchMeasure, matchObjects } from '@thaw/tasks/objectives/object-detection/extra-channels.ts';
+import type { PredictedBox } from '@thaw/tasks/objectives/object-detection/predictions.ts';
 import { type DrawnImage, type DrawnObject, drawnObjects, drawnPolygon, size } from './random-objects.ts';
 import { recorded } from './recorded.ts';
 

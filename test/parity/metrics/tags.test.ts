@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type EvaluationSums, sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
-import { newTally } from '@thaw/common/evaluation/totals.ts';
 import { tagSet } from '@thaw/common/labels/label.ts';
-import { type OutputSpec, unscaled } from '@thaw/common/model/output-spec.ts';
-import { f1Of, labelMetrics } from '@thaw/common/objectives/multi-label/evaluation.ts';
-import { multiLabel } from '@thaw/common/objectives/multi-label/multi-label.ts';
+import { type OutputSpec, unscaled } from '@thaw/graph/output-spec.ts';
+import { type EvaluationSums, sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
+import { newTally } from '@thaw/tasks/evaluation/totals.ts';
+import { f1Of, labelMetrics } from '@thaw/tasks/objectives/multi-label/evaluation.ts';
+import { multiLabel } from '@thaw/tasks/objectives/multi-label/multi-label.ts';
 import { type DrawnTags, drawnTags } from './random-predictions.ts';
 import { recorded } from './recorded.ts';
 

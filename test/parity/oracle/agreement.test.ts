@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { randomPixels, randomWeights, smallClasses, smallGraph } from '@thaw/trainer/testing/small-model.ts';
 import { agreement, farthest } from './agreement.ts';

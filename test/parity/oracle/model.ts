@@ -3,9 +3,9 @@
 // and the keyed random numbers with the trainer that it checks.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 
 export interface OracleBatch {
   /** [samples, height, width, 3], rgb bytes. */

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import type { Boxes } from '@thaw/common/labels/label.ts';
-import type { ToInput } from '@thaw/common/modalities/modality.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { setPrediction } from '@thaw/common/objectives/object-detection/set-prediction/set-loss.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
+import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
+import { setPrediction } from '@thaw/tasks/objectives/object-detection/set-prediction/set-loss.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { uniform } from './synthetic-weights.ts';
 

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
 import * as tf from '@tensorflow/tfjs-core';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import type { NamedTensor } from '@thaw/common/tensors/safetensors.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
 
 /** Tensor shapes by PyTorch name. */

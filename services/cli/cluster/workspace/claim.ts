@@ -1,8 +1,8 @@
 // Finds the PersistentVolumeClaim of a job's workspace. A missing claim is created as the operator would create it, so
 // that data can be uploaded before the first job.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { defaultClaim } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { defaultClaim } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Settings } from '@thaw/operator/objects/settings.ts';
 import { workspaceObjects } from '@thaw/operator/objects/workspace.ts';

@@ -2,13 +2,13 @@
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import { workspaceCache } from '@thaw/common/cluster/names.ts';
-import { downloadReporter } from '@thaw/common/command/download-progress.ts';
-import type { World } from '@thaw/common/command/world.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
+import { workspaceCache } from '@thaw/cluster/names.ts';
 import { exampleData } from '@thaw/datasets/examples/example-data.ts';
 import { shippedData } from '@thaw/fetching/packages/shipped.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
 import { exampleWeights } from '@thaw/models/sources/example-weights.ts';
+import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { filesBelow } from './files-below.ts';
 import { localDigests } from './local-digests.ts';
 import type { FileToSend } from './send-files.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../../test/support/fixtures/tiny-job.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';

@@ -1,14 +1,14 @@
 // Downloads a job's hub model for upload to the workspace, so that an offline cluster finds it in the coordinators'
 // shared cache.
 
-import { workspaceCache } from '@thaw/common/cluster/names.ts';
-import { downloadReporter } from '@thaw/common/command/download-progress.ts';
-import type { World } from '@thaw/common/command/world.ts';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
+import { workspaceCache } from '@thaw/cluster/names.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { packSnapshot } from '@thaw/fetching/hub/pack-snapshot.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
 import { hubModelFiles, shardedModelFiles } from '@thaw/models/hub/hub-model.ts';
 import { hubOnnxFiles } from '@thaw/models/hub/hub-onnx.ts';
+import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import type { FileToSend } from './send-files.ts';
 
 export interface HubModelFiles {

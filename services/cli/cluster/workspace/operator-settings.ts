@@ -1,7 +1,7 @@
 // Reads the operator's installation settings from its ConfigMap: container images and workspace defaults.
 
-import { managerName } from '@thaw/common/cluster/names.ts';
-import { type PodUsers, podUsersApi } from '@thaw/common/cluster/restricted-pod.ts';
+import { managerName } from '@thaw/cluster/names.ts';
+import { type PodUsers, podUsersApi } from '@thaw/cluster/restricted-pod.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Settings, type SettingsData, settingsOf } from '@thaw/operator/objects/settings.ts';
 import type { Kubectl } from '../kubectl.ts';

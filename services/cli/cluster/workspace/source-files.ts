@@ -3,10 +3,9 @@
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import type { JobSource } from '@thaw/common/cluster/job-sources.ts';
+import type { JobSource } from '@thaw/cluster/job-sources.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { escapesFolder } from '@thaw/common/system/leads-out.ts';
-import { anySample } from '@thaw/common/tasks.ts';
 import { expandPath } from '@thaw/datasets/formats/brace-expansion.ts';
 import { DataPath } from '@thaw/datasets/formats/data-path.ts';
 import { findData } from '@thaw/datasets/formats/formats.ts';
@@ -15,6 +14,7 @@ import { layersModelFiles } from '@thaw/models/keras/layers-model-file.ts';
 import { isOnnxSource, onnxFilesAt } from '@thaw/models/onnx/reading/onnx-source.ts';
 import { peftFileNames } from '@thaw/models/peft/peft-adapters.ts';
 import { folderFiles } from '@thaw/models/sources/open-folder.ts';
+import { anySample } from '@thaw/tasks/tasks.ts';
 import { localDigests } from './local-digests.ts';
 import type { FileToSend } from './send-files.ts';
 

@@ -1,10 +1,10 @@
 // Gives a command access to a workspace: finds the image, starts a pod and always deletes it, even after Ctrl-C.
 
-import { watchSignals } from '@thaw/common/command/signals.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import type { Settings } from '@thaw/operator/objects/settings.ts';
+import { watchSignals } from '@thaw/terminal/command/signals.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import type { Kubectl } from '../kubectl.ts';
 import { makeClaim, namespaceOfClaim } from './claim.ts';
 import type { Workspace } from './open-workspace.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { V1Pod } from '@kubernetes/client-node';
-import { restrictedContainer, restrictedPod, workspaceAffinity } from '@thaw/common/cluster/restricted-pod.ts';
+import { restrictedContainer, restrictedPod, workspaceAffinity } from '@thaw/cluster/restricted-pod.ts';
 import { podOf } from './workspace-pod.ts';
 
 const podFor = (architecture: string | null): V1Pod =>

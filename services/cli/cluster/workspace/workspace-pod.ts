@@ -3,7 +3,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { labels, workspaceFolder } from '@thaw/common/cluster/names.ts';
+import { labels, workspaceFolder } from '@thaw/cluster/names.ts';
 import {
   architectureSelector,
   type PodUsers,
@@ -11,7 +11,7 @@ import {
   restrictedPod,
   workspaceAffinity,
   workspaceLabel,
-} from '@thaw/common/cluster/restricted-pod.ts';
+} from '@thaw/cluster/restricted-pod.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { podFacts } from '@thaw/operator/core/pod-facts.ts';
 import type { Pod } from '@thaw/operator/objects/kubernetes.ts';

@@ -1,14 +1,14 @@
 // Checks that a cluster has the storage and the GPU nodes that jobs need. Findings never fail an installation, because
 // both can be added later, and an autoscaled node pool may be empty.
 
-import { isGpuName } from '@thaw/common/cluster/names.ts';
+import { isGpuName } from '@thaw/cluster/names.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { podCoresMax, podDiskBytesMax } from '@thaw/common/schedule/cost-constants.ts';
 import { defaultClassCommand } from '@thaw/operator/core/pod-facts.ts';
 import { bytesInQuantity, coresInQuantity } from '@thaw/operator/objects/job-container.ts';
 import type { ObjectMeta, Quantities } from '@thaw/operator/objects/kubernetes.ts';
 import type { SettingsData } from '@thaw/operator/objects/settings.ts';
 import { gpuTolerations } from '@thaw/operator/objects/trainer-size.ts';
+import { podCoresMax, podDiskBytesMax } from '@thaw/schedule/cost-constants.ts';
 import type { Kubectl } from '../../cluster/kubectl.ts';
 
 interface Named {

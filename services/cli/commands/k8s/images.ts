@@ -2,12 +2,12 @@
 // a registry.
 
 import path from 'node:path';
-import { ensureComponents } from '@thaw/common/command/ensure-components.ts';
-import { typedPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { version } from '@thaw/common/system/version.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { ensureComponents } from '@thaw/terminal/command/ensure-components.ts';
+import { typedPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { engineUnavailableReason } from '../../../setup/engine.mjs';
 import { repositoryRoot } from '../../../setup/locations.mjs';

@@ -1,13 +1,13 @@
 // The command `thaw k8s install`, which installs the operator and the FineTuneJob CRD. It waits for the rollout and
 // reports anything that blocks it. Existing namespaces are never modified.
 
-import { managerName } from '@thaw/common/cluster/names.ts';
-import { watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
-import { typedPath } from '@thaw/common/command/paths.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import { managerName } from '@thaw/cluster/names.ts';
+import { watchedNamespacesOf } from '@thaw/cluster/watched-namespaces.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import type { SettingsData } from '@thaw/operator/objects/settings.ts';
+import { typedPath } from '@thaw/terminal/command/paths.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { createKubectl, type Kubectl } from '../../cluster/kubectl.ts';
 import { checkCluster } from './cluster-checks.ts';

@@ -1,6 +1,6 @@
 // The `thaw k8s` commands, which install Thaw on a cluster. Each subcommand has its own file.
 
-import type { World } from '@thaw/common/command/world.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { Command } from 'commander';
 import { imagesCommand } from './images.ts';
 import { installCommand } from './install.ts';

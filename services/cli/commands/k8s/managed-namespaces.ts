@@ -1,7 +1,7 @@
 // Restricts a cluster-wide operator to a list of namespaces. A RoleBinding in each namespace replaces the
 // ClusterRoleBinding, so the operator has no permissions elsewhere.
 
-import { onlyNamespaces, servedNamespaces, watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
+import { onlyNamespaces, servedNamespaces, watchedNamespacesOf } from '@thaw/cluster/watched-namespaces.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ClusterObject } from './manifests.ts';
 import { isOperator, namespaceOf, servesAll } from './operators.ts';

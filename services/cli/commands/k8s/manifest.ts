@@ -2,11 +2,11 @@
 // contact a cluster.
 
 import path from 'node:path';
-import { fileSources } from '@thaw/common/cluster/job-sources.ts';
-import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '@thaw/common/command/options.ts';
-import type { World } from '@thaw/common/command/world.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
+import { fileSources } from '@thaw/cluster/job-sources.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
+import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '@thaw/terminal/command/options.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { stringify } from 'yaml';
 

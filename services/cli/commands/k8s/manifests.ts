@@ -4,9 +4,9 @@
 import { mkdtemp, readFile, realpath, rm, stat, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
-import { managerName } from '@thaw/common/cluster/names.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import { managerName } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { parse, parseAllDocuments } from 'yaml';
 import { repositoryRoot } from '../../../setup/locations.mjs';
 import type { Kubectl } from '../../cluster/kubectl.ts';

@@ -1,8 +1,8 @@
 // Finds a cluster's operators by their Deployments. An operator manages all namespaces, a list of them, or only its
 // own.
 
-import { managerName } from '@thaw/common/cluster/names.ts';
-import { nameLabel, watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
+import { managerName } from '@thaw/cluster/names.ts';
+import { nameLabel, watchedNamespacesOf } from '@thaw/cluster/watched-namespaces.ts';
 import type { Kubectl } from '../../cluster/kubectl.ts';
 import type { ClusterObject } from './manifests.ts';
 

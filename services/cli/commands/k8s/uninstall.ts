@@ -2,12 +2,12 @@
 // outputs are kept, and a later install adopts them. Namespaces are never deleted, because that would delete their
 // contents. The FineTuneJob CRD is kept while any jobs exist.
 
-import { labels, managerName, operatorKeyName } from '@thaw/common/cluster/names.ts';
-import { watchedNamespacesOf } from '@thaw/common/cluster/watched-namespaces.ts';
-import type { World } from '@thaw/common/command/world.ts';
+import { labels, managerName, operatorKeyName } from '@thaw/cluster/names.ts';
+import { watchedNamespacesOf } from '@thaw/cluster/watched-namespaces.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { writeText } from '@thaw/common/terminal/write-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { resource } from '../../cluster/cluster-job.ts';
 import { createKubectl, type Kubectl } from '../../cluster/kubectl.ts';

@@ -1,8 +1,8 @@
 // Chooses the GPUs of the self-test, or explains why it cannot run here.
 
-import { assignGpus } from '@thaw/common/command/trainer-gpus.ts';
 import type { InstalledImage } from '@thaw/common/environment/installed-image.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { assignGpus } from '@thaw/terminal/command/trainer-gpus.ts';
 import { engineUnavailableReason } from '../../../setup/engine.mjs';
 import { visibleDevices } from '../../../setup/gpus.mjs';
 

@@ -3,13 +3,13 @@
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
-import type { World } from '@thaw/common/command/world.ts';
 import { withoutMlflow } from '@thaw/common/environment/mlflow-environment.ts';
-import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
-import type { Report } from '@thaw/common/results/report.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import type { RunUnfinished } from '@thaw/common/results/run-ended.ts';
+import { initialWeights } from '@thaw/graph/weights/initial-weights.ts';
 import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import type { RunUnfinished } from '@thaw/results/run-ended.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
 import { describeExit, startChild } from '../../processes/child.ts';
 import { reasonOf } from '../check.ts';
 import { seed } from './workloads.ts';

@@ -3,10 +3,10 @@
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { initialWeights } from '@thaw/graph/weights/initial-weights.ts';
 import { layerBuilder } from '@thaw/models/builtin/layer-builder.ts';
 import { weightsFileName, writeLayersModel } from '@thaw/models/keras/write-layers-model.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';

@@ -3,17 +3,17 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
-import { sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
-import { newTally } from '@thaw/common/evaluation/totals.ts';
-import type { PausePoint } from '@thaw/common/job/job-plan.ts';
-import { unscaled } from '@thaw/common/model/output-spec.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { type TestedFold, testedFoldVersion } from '@thaw/common/results/tested-fold.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
 import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
+import { unscaled } from '@thaw/graph/output-spec.ts';
+import type { PausePoint } from '@thaw/job/job-plan.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { type TestedFold, testedFoldVersion } from '@thaw/results/tested-fold.ts';
+import { sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
+import { newTally } from '@thaw/tasks/evaluation/totals.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { fakeRunProcesses } from '../../processes/testing/run-processes.ts';
 

@@ -2,9 +2,9 @@
 
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
-import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
 import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { sweepFiles } from '@thaw/results/sweep-files.ts';
+import type { Trial } from '@thaw/sweep/compare-trials.ts';
 import { stringify } from 'yaml';
 import { aTinyJob } from '../../../../test/support/fixtures/tiny-job.ts';
 import { type SweepRecord, writeSweepRecord } from '../sweep-folder.ts';

@@ -1,16 +1,16 @@
 // Simulates the updates of a whole run for tests and the demo, using the real coordinator core, status and protobuf
 // messages. The trainers are fake: their metrics improve, and they report one bad sample.
 
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import type { Report } from '@thaw/common/results/report.ts';
 import { jobStatus } from '@thaw/coordinator/core/progress/status.ts';
 import { eventLine } from '@thaw/coordinator/core/state/event-log.ts';
 import { buildReport } from '@thaw/coordinator/output/build-report.ts';
 import { aHello, aPlan, aReady, aStage, incarnationOf, JobDriver } from '@thaw/coordinator/testing/builders.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import { thawProto } from '@thaw/proto/load.ts';
+import type { Report } from '@thaw/results/report.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 
 export interface SimulatedUpdate {
   /** Time of the update, in milliseconds since the command started. */

@@ -2,7 +2,7 @@
 // view uses, and fails on any other.
 
 import assert from 'node:assert/strict';
-import { displayWidth } from '@thaw/common/terminal/display-width.ts';
+import { displayWidth } from '@thaw/terminal/display-width.ts';
 
 export interface ScreenSize {
   readonly columns: number;

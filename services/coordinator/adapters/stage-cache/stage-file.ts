@@ -3,6 +3,7 @@
 
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import { setNames } from '@thaw/common/data/manifest.ts';
+import { clipPoolings } from '@thaw/graph/head-search/clip-pooling.ts';
 import type {
   EpochRecord,
   Metrics,
@@ -10,8 +11,7 @@ import type {
   Ranking,
   Retention,
   RolledBack,
-} from '@thaw/common/evaluation/measurements.ts';
-import { clipPoolings } from '@thaw/common/model/head-search/clip-pooling.ts';
+} from '@thaw/tasks/evaluation/measurements.ts';
 import { z } from 'zod';
 import { migrateSchedule } from '../../core/state/migrate.ts';
 import type { StageRecord, StageResult, StoredState } from '../../core/state/state.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { noSums } from '@thaw/common/evaluation/step-metrics.ts';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
+import { noSums } from '@thaw/tasks/evaluation/step-metrics.ts';
 import {
   aBestReport,
   aCheckpointReport,

@@ -3,10 +3,10 @@
 // the same digest, and the state, the best epoch that it refers to and the checkpoint's metadata file are stored.
 
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
-import { noSums } from '@thaw/common/evaluation/step-metrics.ts';
-import { uploadLagMax } from '@thaw/common/schedule/upload-lag.ts';
 import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
 import type { SyncPoint } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
+import { uploadLagMax } from '@thaw/schedule/upload-lag.ts';
+import { noSums } from '@thaw/tasks/evaluation/step-metrics.ts';
 import { chosenMembers } from '../membership/choose-members.ts';
 import { directedMembers } from '../membership/directive.ts';
 import { fail } from '../membership/failing.ts';

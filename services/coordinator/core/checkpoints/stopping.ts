@@ -2,7 +2,7 @@
 // cancelled and can be resumed. A second request ends the job immediately.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
-import { noSums } from '@thaw/common/evaluation/step-metrics.ts';
+import { noSums } from '@thaw/tasks/evaluation/step-metrics.ts';
 import { cancel } from '../membership/failing.ts';
 import { scheduleOf } from '../state/checkpoint.ts';
 import type { CoreEvent, Decision } from '../state/events.ts';

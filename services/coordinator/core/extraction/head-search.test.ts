@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { candidatesOf } from '@thaw/common/model/head-search/candidates.ts';
+import { candidatesOf } from '@thaw/graph/head-search/candidates.ts';
 import { aPlan, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { directiveMessage } from '../membership/directive.ts';
 import { chooseHead } from './head-search.ts';

@@ -1,9 +1,9 @@
 // The head search chooses the backbone's depth and the head's pooling before the first stage (ADR 39). Its two steps are
 // handed out in chunks like the extraction pass that follows them, so trainers may join and leave at any time.
 
-import type { ChosenHead, HeadScore } from '@thaw/common/evaluation/measurements.ts';
-import { candidatesOf, type HeadSearch, isSameCandidate } from '@thaw/common/model/head-search/candidates.ts';
+import { candidatesOf, type HeadSearch, isSameCandidate } from '@thaw/graph/head-search/candidates.ts';
 import type { HeadScore__Output } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
+import type { ChosenHead, HeadScore } from '@thaw/tasks/evaluation/measurements.ts';
 import { record } from '../state/event-log.ts';
 import type { JobState } from '../state/state.ts';
 

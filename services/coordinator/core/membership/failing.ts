@@ -2,7 +2,7 @@
 
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { boundedText } from '@thaw/common/errors/thaw-error.ts';
-import type { JobFailure } from '@thaw/common/results/phase.ts';
+import type { JobFailure } from '@thaw/results/phase.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision, Effect } from '../state/events.ts';
 import { isDone, isTerminal, type JobState } from '../state/state.ts';

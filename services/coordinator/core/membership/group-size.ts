@@ -1,8 +1,8 @@
 // How many trainers a job uses. The extraction pass uses all of them. Training keeps at most one per shard, and each stage
 // trains on the number that is fastest, while the others stay idle. The weights do not depend on that number.
 
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { GroupSize, JobState } from '../state/state.ts';
 
 export interface SizedState extends Pick<JobState, 'isPassOver' | 'firstUnsharedStage' | 'groupSize' | 'cursor'> {

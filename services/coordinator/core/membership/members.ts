@@ -3,12 +3,12 @@
 // does not compute bitwise identical results.
 
 import { disconnectedCodes, type ErrorCode, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
-import type { JobFailure } from '@thaw/common/results/phase.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { Failure__Output } from '@thaw/proto/gen/thaw/v1/Failure.ts';
 import type { Hello__Output } from '@thaw/proto/gen/thaw/v1/Hello.ts';
 import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
+import type { JobFailure } from '@thaw/results/phase.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision, Effect } from '../state/events.ts';
 import type { JobEngine, Member } from '../state/member.ts';

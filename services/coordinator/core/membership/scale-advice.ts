@@ -2,9 +2,9 @@
 // works for longer than it takes to start. It speeds up training steps only until gradient exchange dominates. The
 // recommendation never affects the trained weights.
 
-import type { Resource } from '@thaw/common/results/outlook.ts';
-import { defaultTopology, exchangeParts } from '@thaw/common/schedule/scale-estimate.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import type { Resource } from '@thaw/results/outlook.ts';
+import { defaultTopology, exchangeParts } from '@thaw/schedule/scale-estimate.ts';
 
 export interface ScaleAdvice {
   readonly trainers: number;

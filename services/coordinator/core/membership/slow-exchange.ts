@@ -1,9 +1,9 @@
 // Detects that the exchange takes most of a step, and finds the remedies: local steps or fewer trainers.
 
-import { adviseLocalSteps, savedShareMin } from '@thaw/common/schedule/local-steps-advice.ts';
-import { exchangesPerStep } from '@thaw/common/schedule/scale-estimate.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
+import { adviseLocalSteps, savedShareMin } from '@thaw/schedule/local-steps-advice.ts';
+import { exchangesPerStep } from '@thaw/schedule/scale-estimate.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
 import { isTerminal, type JobState } from '../state/state.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
-import type { PausePoint } from '@thaw/common/job/job-plan.ts';
+import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aCheckpointReport, aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { lose } from '../../testing/driver-actions.ts';

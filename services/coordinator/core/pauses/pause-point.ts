@@ -2,9 +2,9 @@
 // compare it with other trials. The run ends as if the user had stopped it. If the coordinator outlives its trainers,
 // the job is suspended instead and reports its validation metrics.
 
-import type { PausePoint } from '@thaw/common/job/job-plan.ts';
-import { progressOf } from '@thaw/common/sweep/trial-progress.ts';
+import type { PausePoint } from '@thaw/job/job-plan.ts';
 import type { TrialStanding__Output } from '@thaw/proto/gen/thaw/v1/TrialStanding.ts';
+import { progressOf } from '@thaw/sweep/trial-progress.ts';
 import type { JobState, Paused } from '../state/state.ts';
 
 /** Whether the run has reached its pause point, between two epochs or after the last one. */

@@ -3,7 +3,7 @@
 // halts training immediately.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { localStepsOf, roundsOf } from '@thaw/common/schedule/rounds.ts';
+import { localStepsOf, roundsOf } from '@thaw/schedule/rounds.ts';
 import { changeText } from '../membership/change-text.ts';
 import { chosenMembers, isTraining } from '../membership/choose-members.ts';
 import { formGeneration } from '../membership/generation.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import { aHello, aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { lose, setSteps, training } from '../../testing/driver-actions.ts';

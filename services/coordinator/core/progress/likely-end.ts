@@ -1,8 +1,8 @@
 // Estimates the remaining steps of a stage with early stopping.
 
-import type { StagePlan } from '@thaw/common/job/job-plan.ts';
-import type { AdvanceRule } from '@thaw/common/schedule/resolved-stage.ts';
-import { expectedSteps } from '@thaw/common/schedule/steps.ts';
+import type { StagePlan } from '@thaw/job/job-plan.ts';
+import type { AdvanceRule } from '@thaw/schedule/resolved-stage.ts';
+import { expectedSteps } from '@thaw/schedule/steps.ts';
 import { nextPlateau } from '../stages/judge.ts';
 import type { PlateauState, StageRecord } from '../state/state.ts';
 

@@ -2,8 +2,8 @@
 // sooner it would end with twice the trainers.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
-import type { Bottleneck, Operation } from '@thaw/common/results/outlook.ts';
 import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
+import type { Bottleneck, Operation } from '@thaw/results/outlook.ts';
 import { isPassDue } from '../membership/group-size.ts';
 import type { ScalingLimits } from '../membership/scale-advice.ts';
 import type { JobState } from '../state/state.ts';

@@ -2,8 +2,8 @@
 // clock, so a delayed heartbeat distorts nothing.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
-import { type Resource, resources } from '@thaw/common/results/outlook.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import { type Resource, resources } from '@thaw/results/outlook.ts';
 
 /** A value of 0 is not measured yet. */
 export interface Pace {

@@ -3,9 +3,9 @@
 
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
-import { type JobPlan, totalSteps } from '@thaw/common/job/job-plan.ts';
-import type { Operation } from '@thaw/common/results/outlook.ts';
+import { type JobPlan, totalSteps } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import type { Operation } from '@thaw/results/outlook.ts';
 import { countUnfinished } from '../extraction/chunks.ts';
 import { passChunks, searchStepOf } from '../extraction/head-search.ts';
 import { isPassDue } from '../membership/group-size.ts';

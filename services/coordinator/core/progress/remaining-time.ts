@@ -3,7 +3,7 @@
 // layers calibrates those estimates.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
-import { type EstimatedTimes, epochsOf, type JobPlan, type StagePlan, totalSteps } from '@thaw/common/job/job-plan.ts';
+import { type EstimatedTimes, epochsOf, type JobPlan, type StagePlan, totalSteps } from '@thaw/job/job-plan.ts';
 import type { JobState, StageRecord } from '../state/state.ts';
 import { likelySteps, type StepsOf } from './likely-end.ts';
 

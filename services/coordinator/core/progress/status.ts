@@ -1,11 +1,11 @@
 // Builds the user-facing job status from the stored state and the trainers' latest heartbeats. Heartbeats supply the
 // fast-changing values and affect no decision.
 
-import { epochsOf, stepsInEpoch } from '@thaw/common/job/job-plan.ts';
-import { namedMetricsIn } from '@thaw/common/results/metric-text.ts';
+import { epochsOf, stepsInEpoch } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { namedMetricsIn } from '@thaw/results/metric-text.ts';
 import { wantedNow } from '../membership/choose-members.ts';
 import { usableTrainers } from '../membership/group-size.ts';
 import { scoreAtPause } from '../pauses/pause-point.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EpochRecord } from '@thaw/common/evaluation/measurements.ts';
+import type { EpochRecord } from '@thaw/tasks/evaluation/measurements.ts';
 import { aStage } from '../../testing/builders.ts';
 import { epochRecordsPerStageMax, retainedEpochs } from './epoch-history.ts';
 

@@ -1,8 +1,8 @@
 // Bounds the epoch history in the job state to each stage's newest epochs and its best one. The event log has all
 // epochs.
 
-import type { EpochRecord } from '@thaw/common/evaluation/measurements.ts';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
+import type { EpochRecord } from '@thaw/tasks/evaluation/measurements.ts';
 
 /** Maximum number of epoch records per stage. */
 export const epochRecordsPerStageMax = 30;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import { aPlan } from '../../testing/builders.ts';
 import { evaluatedModel } from './evaluated-model.ts';
 

@@ -1,11 +1,11 @@
 // Selects the objective that interprets a split's totals: the job's own, or the pretrained classifier's for the
 // previous task.
 
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import { type OutputSpec, unscaled } from '@thaw/common/model/output-spec.ts';
-import { classification } from '@thaw/common/objectives/classification/classification.ts';
-import type { Objective } from '@thaw/common/objectives/objective.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
+import { type OutputSpec, unscaled } from '@thaw/graph/output-spec.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
+import { classification } from '@thaw/tasks/objectives/classification/classification.ts';
+import type { Objective } from '@thaw/tasks/objectives/objective.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { EvaluatedSplit } from '../state/state.ts';
 
 export interface EvaluatedModel extends OutputSpec {

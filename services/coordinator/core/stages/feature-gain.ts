@@ -1,9 +1,9 @@
 // Feature cache statistics, summed over members and directives. Only the report uses them. No decision may depend on
 // them, because timings and cache contents differ between runs.
 
-import type { FeatureCacheReport, LevelChoice } from '@thaw/common/results/report.ts';
 import type { FeatureChoice__Output } from '@thaw/proto/gen/thaw/v1/FeatureChoice.ts';
 import type { FeatureWork__Output } from '@thaw/proto/gen/thaw/v1/FeatureWork.ts';
+import type { FeatureCacheReport, LevelChoice } from '@thaw/results/report.ts';
 
 export const noFeatureGain: FeatureCacheReport = {
   computed: 0,

@@ -3,10 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Metrics } from '@thaw/common/evaluation/measurements.ts';
-import type { StagePlan } from '@thaw/common/job/job-plan.ts';
-import type { AdvanceRule } from '@thaw/common/schedule/resolved-stage.ts';
-import { isLowerBetter, metricNames } from '@thaw/common/tasks.ts';
+import type { StagePlan } from '@thaw/job/job-plan.ts';
+import type { AdvanceRule } from '@thaw/schedule/resolved-stage.ts';
+import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
+import { isLowerBetter, metricNames } from '@thaw/tasks/tasks.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import type { StageRecord } from '../state/state.ts';

@@ -2,11 +2,11 @@
 // accuracy drop on the previous task ends the stage, and counts as best only if it is the stage's first epoch.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Metrics } from '@thaw/common/evaluation/measurements.ts';
-import { epochsOf, type StagePlan } from '@thaw/common/job/job-plan.ts';
-import type { AdvanceRule } from '@thaw/common/schedule/resolved-stage.ts';
-import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { epochsOf, type StagePlan } from '@thaw/job/job-plan.ts';
+import type { AdvanceRule } from '@thaw/schedule/resolved-stage.ts';
+import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
+import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { acceptedValue } from '../state/accepted-stages.ts';
 import type { PlateauState, StageRecord } from '../state/state.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Metrics } from '@thaw/common/evaluation/measurements.ts';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
+import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { logged } from '../../testing/driver-actions.ts';
 

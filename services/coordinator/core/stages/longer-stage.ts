@@ -2,7 +2,7 @@
 // longer stage's early stopping rules are replayed on those epochs, because they might have stopped it sooner.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
-import { epochsOf, type StagePlan } from '@thaw/common/job/job-plan.ts';
+import { epochsOf, type StagePlan } from '@thaw/job/job-plan.ts';
 import { record } from '../state/event-log.ts';
 import { needsRanking } from '../state/ranking.ts';
 import { epochsKey, inputAfter, inputOf, stageKey } from '../state/stage-key.ts';

@@ -6,11 +6,11 @@
 
 import { assignParts } from '@thaw/common/data/evaluation-parts.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Ranking, RolledBack } from '@thaw/common/evaluation/measurements.ts';
-import { epochsOf, type StagePlan, stepsInEpoch } from '@thaw/common/job/job-plan.ts';
-import { temperatureGrid } from '@thaw/common/objectives/classification/temperature.ts';
-import { isLowerBetter } from '@thaw/common/tasks.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
+import { epochsOf, type StagePlan, stepsInEpoch } from '@thaw/job/job-plan.ts';
+import type { Ranking, RolledBack } from '@thaw/tasks/evaluation/measurements.ts';
+import { temperatureGrid } from '@thaw/tasks/objectives/classification/temperature.ts';
+import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { withSchedule } from '../checkpoints/checkpoints.ts';
 import { allChunks } from '../extraction/chunks.ts';
 import { passChunks, searchStepOf } from '../extraction/head-search.ts';

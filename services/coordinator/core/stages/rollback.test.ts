@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { StagePlan } from '@thaw/common/job/job-plan.ts';
+import type { StagePlan } from '@thaw/job/job-plan.ts';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { statesAfter } from '../state/cached-stage.ts';
 import type { StageResult } from '../state/state.ts';

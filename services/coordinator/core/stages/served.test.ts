@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ScoreTally } from '@thaw/common/objectives/multi-label/scores.ts';
+import { ScoreTally } from '@thaw/tasks/objectives/multi-label/scores.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, aStage, JobDriver, someParts } from '../../testing/builders.ts';
 import { logged } from '../../testing/driver-actions.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import { aHello, aPlan, aReady, aStage, incarnationOf, JobDriver, type Script } from '../../testing/builders.ts';
 import { assertIgnored } from '../../testing/driver-actions.ts';
 import type { JobState, StageResult } from '../state/state.ts';

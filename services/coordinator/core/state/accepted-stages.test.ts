@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EpochRecord } from '@thaw/common/evaluation/measurements.ts';
+import type { EpochRecord } from '@thaw/tasks/evaluation/measurements.ts';
 import { aPlan } from '../../testing/builders.ts';
 import { chosenWeights, entryOf, lastEpochOf } from './accepted-stages.ts';
 import { statesAfter, statesOf } from './cached-stage.ts';

@@ -2,10 +2,10 @@
 // final weights.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { StagePlan } from '@thaw/common/job/job-plan.ts';
-import { decideServing } from '@thaw/common/repeat/serving.ts';
-import { metricsIn } from '@thaw/common/results/metric-text.ts';
-import type { Serving } from '@thaw/common/results/report.ts';
+import type { StagePlan } from '@thaw/job/job-plan.ts';
+import { metricsIn } from '@thaw/results/metric-text.ts';
+import type { Serving } from '@thaw/results/report.ts';
+import { decideServing } from '@thaw/results/serving.ts';
 import type { JobState, StageRecord, StoredState } from './state.ts';
 
 export function lastAcceptedStage(stages: readonly StageRecord[]): StageRecord | undefined {

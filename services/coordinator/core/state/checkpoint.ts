@@ -4,7 +4,7 @@
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
+import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import { migrateCheckpointFile } from './migrate.ts';
 import { referencedStates } from './references.ts';
 import type { Checkpoint, JobState, Schedule, SeenBadSamples } from './state.ts';

@@ -2,7 +2,7 @@
 // stored, and leaves the outbox when the stream acknowledges it. OUT/events.jsonl, the live page and the report show
 // only these entries.
 
-import type { LogEntry } from '@thaw/common/results/job-event.ts';
+import type { LogEntry } from '@thaw/results/job-event.ts';
 import type { JobState, OutboxEvent } from './state.ts';
 
 /**

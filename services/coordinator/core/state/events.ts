@@ -3,7 +3,7 @@
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { BestStored__Output } from '@thaw/proto/gen/thaw/v1/BestStored.ts';
 import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';

@@ -1,6 +1,6 @@
 // The state of a job that no trainer has worked on yet.
 
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import { nothingPending } from './pending.ts';
 import { type JobState, jobStateVersion } from './state.ts';
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { rankedBlocksMax } from '@thaw/common/model/stages/ranked.ts';
+import { rankedBlocksMax } from '@thaw/graph/stages/ranked.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
 import { aPlan, aStage, incarnationOf, JobDriver, someNorms } from '../../testing/builders.ts';

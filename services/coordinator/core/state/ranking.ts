@@ -3,10 +3,10 @@
 // it. It is stored in the preceding stage's record, so it is cached with that stage.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { RankedBlock, Ranking } from '@thaw/common/evaluation/measurements.ts';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import { rankedBlocksMax } from '@thaw/common/model/stages/ranked.ts';
+import { rankedBlocksMax } from '@thaw/graph/stages/ranked.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { Ranked__Output } from '@thaw/proto/gen/thaw/v1/Ranked.ts';
+import type { RankedBlock, Ranking } from '@thaw/tasks/evaluation/measurements.ts';
 import type { JobState } from './state.ts';
 
 /** Sorts blocks by descending ratio. Ties keep the reported order, from output to input. */

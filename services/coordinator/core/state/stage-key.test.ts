@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
+import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import { aPlan, aReady, aStage } from '../../testing/builders.ts';
 import { training } from '../../testing/driver-actions.ts';
 import { epochsKey, stageKey } from './stage-key.ts';

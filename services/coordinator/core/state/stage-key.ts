@@ -3,7 +3,7 @@
 
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { numericsVersion } from '@thaw/common/job/settings-digests.ts';
+import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import { lastAcceptedStage, lastEpochOf } from './accepted-stages.ts';
 import { rankedSet } from './ranking.ts';
 import type { JobState, StageRecord, StageResult, StoredState } from './state.ts';

@@ -3,7 +3,18 @@
 // stored, because trainers repeat them.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
-import type { EvaluationSums } from '@thaw/common/evaluation/evaluation-sums.ts';
+import type { JobPlan, PausePoint } from '@thaw/job/job-plan.ts';
+import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
+import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
+import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
+import type { HeadScore__Output } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
+import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
+import type { ActivitySeconds } from '@thaw/results/activities.ts';
+import type { LogEntry } from '@thaw/results/job-event.ts';
+import { isTerminalPhase, type JobFailure, type Phase } from '@thaw/results/phase.ts';
+import type { EngineChange, FeatureCacheReport } from '@thaw/results/report.ts';
+import type { TrialProgress } from '@thaw/sweep/trial-progress.ts';
+import type { EvaluationSums } from '@thaw/tasks/evaluation/evaluation-sums.ts';
 import type {
   BadSamples,
   Calibration,
@@ -13,18 +24,7 @@ import type {
   Metrics,
   Ranking,
   RolledBack,
-} from '@thaw/common/evaluation/measurements.ts';
-import type { JobPlan, PausePoint } from '@thaw/common/job/job-plan.ts';
-import type { ActivitySeconds } from '@thaw/common/results/activities.ts';
-import type { LogEntry } from '@thaw/common/results/job-event.ts';
-import { isTerminalPhase, type JobFailure, type Phase } from '@thaw/common/results/phase.ts';
-import type { EngineChange, FeatureCacheReport } from '@thaw/common/results/report.ts';
-import type { TrialProgress } from '@thaw/common/sweep/trial-progress.ts';
-import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
-import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
-import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
-import type { HeadScore__Output } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
-import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
+} from '@thaw/tasks/evaluation/measurements.ts';
 import type { Chunks } from '../extraction/chunks.ts';
 import type { Generation, JobEngine, Member, NodeFault } from './member.ts';
 

@@ -1,7 +1,7 @@
 // Describes a run's bottlenecks, one sentence each. Reports only measured facts, never generic advice.
 
-import { adviceText, idleText, slowExchangeText } from '@thaw/common/results/advice-text.ts';
 import { countText, groupedText } from '@thaw/common/text/number-text.ts';
+import { adviceText, idleText, slowExchangeText } from '@thaw/results/advice-text.ts';
 import type { LiveData } from '../live-data.ts';
 
 /** Smallest share of an epoch's steps that is worth mentioning. */

@@ -1,12 +1,12 @@
 // The top of the page after the run has ended: the outcome, output paths and next steps.
 
-import { lossSummary } from '@thaw/common/results/metric-text.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { nounOf } from '@thaw/common/tasks.ts';
 import { countText } from '@thaw/common/text/number-text.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 import { type Fact, factList, note } from '@thaw/pages/parts.ts';
+import { lossSummary } from '@thaw/results/metric-text.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { nounOf } from '@thaw/tasks/tasks.ts';
 import type { LiveData } from '../live-data.ts';
 
 export function endingMarkup(data: LiveData): Markup {

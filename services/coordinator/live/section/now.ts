@@ -1,15 +1,6 @@
 // The top of the page during a run: current activity, progress, metrics, remaining time and bottlenecks.
 
 import {
-  describeBottleneck,
-  describePhase,
-  isInEpoch,
-  isWaiting,
-  percentDone,
-  trainersExpected,
-} from '@thaw/common/results/describe-phase.ts';
-import { mainMetric, metricsOfSplit, metricText, namedMetricText } from '@thaw/common/results/metric-text.ts';
-import {
   durationWithUnits,
   groupedText,
   metricValueText,
@@ -18,6 +9,15 @@ import {
   shortText,
 } from '@thaw/common/text/number-text.ts';
 import { type Insert, type Markup, markup } from '@thaw/pages/markup.ts';
+import {
+  describeBottleneck,
+  describePhase,
+  isInEpoch,
+  isWaiting,
+  percentDone,
+  trainersExpected,
+} from '@thaw/results/describe-phase.ts';
+import { mainMetric, metricsOfSplit, metricText, namedMetricText } from '@thaw/results/metric-text.ts';
 import type { LiveData } from '../live-data.ts';
 import { delays } from './delays.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import type { Markup } from '@thaw/pages/markup.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import type { LiveData } from '../live-data.ts';

@@ -1,10 +1,10 @@
 // The stages of the schedule: done, reused, running or pending.
 
-import { epochsOf, type StagePlan } from '@thaw/common/job/job-plan.ts';
-import { metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
 import { durationWithUnits } from '@thaw/common/text/number-text.ts';
+import { epochsOf, type StagePlan } from '@thaw/job/job-plan.ts';
 import { markup } from '@thaw/pages/markup.ts';
 import { type Fact, factList, type Section } from '@thaw/pages/parts.ts';
+import { metricText, metricTitle } from '@thaw/results/metric-text.ts';
 import type { StageRecord } from '../../core/state/state.ts';
 import type { LiveData } from '../live-data.ts';
 

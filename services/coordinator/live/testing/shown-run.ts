@@ -1,7 +1,7 @@
 // A run for tests of the live page. The real core decides, and the log is a file as a coordinator writes it.
 
 import { appendFile } from 'node:fs/promises';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { jobStatus } from '../../core/progress/status.ts';
 import { eventLine } from '../../core/state/event-log.ts';

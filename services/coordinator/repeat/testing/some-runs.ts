@@ -1,9 +1,9 @@
 // Test fixtures: output folders of a recurring job, with just the files that later runs read.
 
 import path from 'node:path';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { makeFolder, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { writeJobMarker } from '../../output/output-folder.ts';
 import { writeSavedJob } from '../../output/saved-job.ts';
 import { aPreparedJob } from '../../testing/a-prepared-job.ts';

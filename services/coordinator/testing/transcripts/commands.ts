@@ -1,6 +1,6 @@
 // The commands of a transcript. Each is named after an event in core/state/events.ts or a result that trainers report.
 
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { Report, Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { CoreEvent } from '../../core/state/events.ts';
 import { decodeState, encodeState } from '../../core/state/stored-form.ts';

@@ -1,7 +1,7 @@
 // Converts run events to MLflow updates, with the metric names of MLflow's Keras autologging (`loss`, `val_loss`).
 // Pure.
 
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
 import type { TrackedSplit } from '../run-points.ts';
 import type { RunUpdate } from '../tracker.ts';
 import type { KeyValue, MlflowMetric, MlflowStatus } from './mlflow-store.ts';

@@ -4,7 +4,7 @@
 
 import { type FileHandle, mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
-import type { JobEvent } from '@thaw/common/results/job-event.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
 import type { Parameters } from '../job-parameters.ts';
 import { type TrackedSplit, trackedSplits } from '../run-points.ts';
 import type { RunUpdate, Tracker } from '../tracker.ts';

@@ -1,9 +1,9 @@
 // Accounts for `data.columns`: each name that a job specifies is used, or else is reported.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 
 export type ColumnRole = keyof ColumnNames;

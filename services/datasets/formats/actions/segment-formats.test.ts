@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
 import { folderWith, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { loadSegments } from './testing/load-segments.ts';

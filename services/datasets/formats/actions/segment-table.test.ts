@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { readManifest, writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
 import { indexDataset } from '../../index-dataset.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { labelStudio } from './label-studio.ts';

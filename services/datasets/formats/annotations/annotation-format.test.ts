@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import sharp from 'sharp';
 import { folderWith, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { DataPath } from '../data-path.ts';

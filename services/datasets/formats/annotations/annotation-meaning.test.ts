@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, test } from 'node:test';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { encodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
+import type { Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { parseConversation } from '../../testing/parse-conversation.ts';
 import { conversationGroups, longParagraphs } from './conversation-groups.ts';
 

@@ -2,9 +2,9 @@
 // training on one question about a document helps with the others. A document is identified by its long paragraphs
 // anywhere before the first assistant reply.
 
-import { isLearned, type Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
+import { isLearned, type Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
 
 /** Minimum length of a long paragraph in characters. Most shared instructions are shorter. */
 const longMin = 100;

@@ -1,7 +1,7 @@
 // Parses conversations as data rules 4 and earlier do, for resumed runs: only roles, texts and `weight: 0` are read.
 
-import { assistantRole, type Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
+import { assistantRole, type Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
 
 /** Parses a record. If it is not a conversation, returns a phrase that describes the problem. */
 export function earlierConversation(fields: Fields): readonly Turn[] | string {

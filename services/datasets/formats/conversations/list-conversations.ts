@@ -3,13 +3,13 @@
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import {
   conversationFormats,
   isConversation,
   isLearned,
   type Turn,
-} from '@thaw/common/modalities/texts/conversation.ts';
-import type { Fields } from '@thaw/common/text/parsed-fields.ts';
+} from '@thaw/tasks/modalities/texts/conversation.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { noGrouping } from '../../splits/likely-groups.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';

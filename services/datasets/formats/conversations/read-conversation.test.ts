@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { isConversation, isLearned, type Turn } from '@thaw/common/modalities/texts/conversation.ts';
+import { isConversation, isLearned, type Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
 import { parseConversation } from '../../testing/parse-conversation.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';

@@ -1,14 +1,14 @@
 // Normalizes a record in any chat format (OpenAI, ShareGPT, prompt-completion, Alpaca, Dolly) to a list of turns, and
 // accounts for all of its fields.
 
-import { assistantRole, conversationFormats, type Turn } from '@thaw/common/modalities/texts/conversation.ts';
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
+import { assistantRole, conversationFormats, type Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
 import {
   answerNames,
   type ConversationFields,
   conversationFields,
   fieldNamed,
-} from '@thaw/common/modalities/texts/conversation-fields.ts';
-import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
+} from '@thaw/tasks/modalities/texts/conversation-fields.ts';
 import { isProse } from '../accounting/metadata.ts';
 import type { ReaderOptions } from '../sample-format.ts';
 import { booleanIn, isEmptyValue, structureIn } from '../shared/cell-values.ts';

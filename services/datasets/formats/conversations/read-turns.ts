@@ -1,9 +1,9 @@
 // Reads a list of turns with their roles, content parts, reasoning, tool calls and loss flags. Turns are stored as
 // JSON, so the order of their keys is part of the dataset's digest.
 
-import { assistantRole, type ToolCall, type Turn } from '@thaw/common/modalities/texts/conversation.ts';
-import { conversationFields, fieldNamed } from '@thaw/common/modalities/texts/conversation-fields.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
+import { assistantRole, type ToolCall, type Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
+import { conversationFields, fieldNamed } from '@thaw/tasks/modalities/texts/conversation-fields.ts';
 import { booleanIn, isEmptyValue, structureIn } from '../shared/cell-values.ts';
 import { asText, type RecordPart } from './record-part.ts';
 import { toolCallOf, toolCallsAt } from './tool-calls.ts';

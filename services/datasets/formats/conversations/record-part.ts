@@ -2,8 +2,8 @@
 // that are read, so that all others go to the ledger.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { fieldNamed } from '@thaw/common/modalities/texts/conversation-fields.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
+import { fieldNamed } from '@thaw/tasks/modalities/texts/conversation-fields.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
 import { isEmptyValue } from '../shared/cell-values.ts';
 

@@ -1,7 +1,7 @@
 // Reads tool definitions and tool calls as OpenAI, Anthropic, transformers and LLaMA-Factory write them.
 
-import { type ToolCall, type Turn, toolCallId } from '@thaw/common/modalities/texts/conversation.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
+import { type ToolCall, type Turn, toolCallId } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { isEmptyValue, structureIn } from '../shared/cell-values.ts';
 import { asText, type RecordPart } from './record-part.ts';
 

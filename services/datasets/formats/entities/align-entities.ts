@@ -2,8 +2,6 @@
 // inferred from the entity's text if the file includes it, and otherwise from how well the offsets match word
 // boundaries across all texts.
 
-import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
-import { identifiersIn, isWithinWord } from '@thaw/common/modalities/texts/word-segmentation.ts';
 import {
   charactersIn,
   hasAmbiguousOffsets,
@@ -13,6 +11,8 @@ import {
   offsetConverter,
 } from '@thaw/common/text/characters.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
+import { identifiersIn, isWithinWord } from '@thaw/tasks/modalities/texts/word-segmentation.ts';
 import type { ListedEntity, ListedText } from './listed-text.ts';
 
 export interface AlignedEntity {

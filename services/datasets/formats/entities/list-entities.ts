@@ -4,7 +4,7 @@
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
-import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
+import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { SampleList } from '../../sample-list.ts';
 import type { DataPath } from '../data-path.ts';
 import { classNameWarnings } from '../folders/class-names.ts';

@@ -2,7 +2,7 @@
 // names as in Stanford NER.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { isUnspaced } from '@thaw/common/modalities/texts/word-segmentation.ts';
+import { isUnspaced } from '@thaw/tasks/modalities/texts/word-segmentation.ts';
 import type { RecordRoles } from '../records/record-roles.ts';
 import type { ListedEntity, ListedText } from './listed-text.ts';
 

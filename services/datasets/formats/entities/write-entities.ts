@@ -1,8 +1,8 @@
 // Writes texts with predicted entities, as Doccano JSONL or in CoNLL format.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { identifiersIn, wordsIn } from '@thaw/common/modalities/texts/word-segmentation.ts';
 import { offsetConverter } from '@thaw/common/text/characters.ts';
+import { identifiersIn, wordsIn } from '@thaw/tasks/modalities/texts/word-segmentation.ts';
 import { type LabelWriter, labelOf, type SuggestedSample } from '../label-writer.ts';
 
 export const doccanoWriter: LabelWriter = {

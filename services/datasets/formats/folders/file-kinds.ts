@@ -3,7 +3,7 @@
 import path from 'node:path';
 import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 
 const kindsShownMax = 5;
 

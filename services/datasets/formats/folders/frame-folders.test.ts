@@ -3,7 +3,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { requireFileContent, sampleFile } from '@thaw/common/data/sample-file.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { guessJob } from '../../guessing/guess-job.ts';
 import { indexFiles } from '../../testing/index-files.ts';

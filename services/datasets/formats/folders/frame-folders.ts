@@ -3,7 +3,7 @@
 import { TextList } from '@thaw/common/data/columns.ts';
 import { isFrameFolder, listFrames } from '@thaw/common/data/frames/frame-folder.ts';
 import { framesAmong, parseFrameName } from '@thaw/common/data/frames/frame-names.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { FolderListing } from '../../storage/storage.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
 import { isSampleFile } from '../data-path.ts';

@@ -3,8 +3,8 @@
 
 import path from 'node:path';
 import type { Column } from '@thaw/common/data/columns.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { modalities } from '@thaw/common/tasks.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
+import { modalities } from '@thaw/tasks/tasks.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
 import { animationCandidates } from '../folders/animations.ts';
 import { foldersIn, withFrameFolders } from '../folders/frame-folders.ts';

@@ -1,8 +1,8 @@
 // Identifies the columns of a table of images or videos by their values: the column that names the dataset's files, and
 // a label column that no common name reveals.
 
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { isSampleFile } from '../data-path.ts';
 import { areTypically } from '../shared/typical.ts';
 import { columnKey, commonColumnNames, isTimeColumn, timeColumns } from '../tables/column-names.ts';

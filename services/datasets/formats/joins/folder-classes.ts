@@ -1,7 +1,7 @@
 // Decides between the folders of media files and a table that names the same files. Folders can be classes, but also
 // participants, recordings or camera types.
 
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { SampleList } from '../../sample-list.ts';
 import { isSampleFile } from '../data-path.ts';
 import type { ReaderOptions } from '../sample-format.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';

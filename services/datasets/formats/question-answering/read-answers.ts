@@ -3,10 +3,10 @@
 
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
-import { normalizeNewlines } from '@thaw/common/modalities/texts/read-text.ts';
 import { offsetConventions, offsetConverter } from '@thaw/common/text/characters.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
+import { joinQuestion } from '@thaw/tasks/modalities/texts/question-text.ts';
+import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { booleanIn, isEmptyValue, structureIn } from '../shared/cell-values.ts';
 
 export interface ListedQuestion {

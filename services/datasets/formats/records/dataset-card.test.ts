@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { stringify } from 'yaml';
 import { tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';

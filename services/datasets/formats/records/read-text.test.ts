@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
 import { textOf } from './read-text.ts';

@@ -1,7 +1,7 @@
 // Common column names. Matching ignores case, spaces and punctuation: "File Name" equals file_name.
 
-import type { NamedColumn } from '@thaw/common/job/resolved-job.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
+import type { NamedColumn } from '@thaw/job/resolved-job.ts';
 
 /** Indices of the columns in a row. */
 export interface TableColumns {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import { readRows } from './csv-rows.ts';
 
 /** The header, then each row prefixed by its line. Values are separated by slashes. */

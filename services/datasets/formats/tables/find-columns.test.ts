@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';
 import type { TableColumns } from './column-names.ts';
 import { type ColumnOptions, findColumns } from './table-columns.ts';

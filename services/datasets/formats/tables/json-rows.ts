@@ -2,8 +2,8 @@
 // go to the ledger.
 
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
-import { isConversation } from '@thaw/common/modalities/texts/conversation.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
+import { isConversation } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import type { ListedObject } from '../records/json-objects.ts';
 import { objectsOf } from '../records/json-objects.ts';

@@ -8,7 +8,7 @@ import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
-import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
+import { joinQuestion } from '@thaw/tasks/modalities/texts/question-text.ts';
 import type { ListedSample } from '../../sample-list.ts';
 import { SampleList } from '../../sample-list.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';

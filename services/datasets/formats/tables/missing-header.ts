@@ -1,8 +1,8 @@
 // Detects a table whose first line is a sample instead of a header, as in AG News, Sentiment140 and the SMS Spam
 // Collection.
 
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { isSampleFile } from '../data-path.ts';
 import { numberIn } from '../shared/cell-values.ts';
 import { columnKey, commonColumnNames } from './column-names.ts';

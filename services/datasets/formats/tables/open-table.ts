@@ -3,8 +3,8 @@
 
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import { isSampleFile } from '../data-path.ts';
 import { DatasetFiles } from '../joins/dataset-files.ts';
 import { evidentColumns } from '../joins/evident-columns.ts';

@@ -2,7 +2,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { isSampleFile } from '../data-path.ts';
 import type { ListedFiles, ListingTable } from '../joins/listed-files.ts';
 import type { SampleReadOptions } from '../sample-format.ts';

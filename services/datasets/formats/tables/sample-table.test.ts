@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { ListedSample } from '../../sample-list.ts';
 import type { TableReadOptions } from './list-rows.ts';

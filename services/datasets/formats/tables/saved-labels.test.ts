@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { anySample } from '@thaw/common/tasks.ts';
+import { anySample } from '@thaw/tasks/tasks.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { type IndexedDataset, indexDataset } from '../../index-dataset.ts';
 import type { DataSpec } from '../../list-samples.ts';

@@ -5,8 +5,8 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
-import { anySample } from '@thaw/common/tasks.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
+import { anySample } from '@thaw/tasks/tasks.ts';
 import { folderWith, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataset } from '../../index-dataset.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import type { TableColumns } from './column-names.ts';

@@ -3,8 +3,8 @@
 
 import path from 'node:path';
 import { CountList } from '@thaw/common/data/columns.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import {
   columnKey,
   commonColumnNames,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import { readTable } from '../../testing/read-table.ts';

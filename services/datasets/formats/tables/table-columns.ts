@@ -4,10 +4,10 @@
 import path from 'node:path';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames, NamedColumn } from '@thaw/common/job/resolved-job.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
+import type { ColumnNames, NamedColumn } from '@thaw/job/resolved-job.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { areTypically } from '../shared/typical.ts';
 import {
   columnKey,

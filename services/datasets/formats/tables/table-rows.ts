@@ -3,8 +3,8 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import type { ParquetFile } from '../records/parquet-file.ts';
 import { linesOf } from '../records/text-lines.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 import { readTable } from '../../testing/read-table.ts';

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { readManifest, writeManifest } from '@thaw/common/data/manifest-file.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { sampleKeys } from '@thaw/trainer/cache/sample-key.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataset } from '../../index-dataset.ts';

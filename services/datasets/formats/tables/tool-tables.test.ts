@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataset } from '../../index-dataset.ts';
 import type { SampleListing } from '../../sample-list.ts';

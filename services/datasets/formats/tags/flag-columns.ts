@@ -1,8 +1,8 @@
 // Merges multi-hot columns (one per label, containing 1/0, yes/no or x) into a single "label" column.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { booleanIn, isEmptyValue } from '../shared/cell-values.ts';
 import { accountForColumns } from '../tables/account-columns.ts';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { classesIn } from '@thaw/common/labels/annotations.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
-import type { Modality } from '@thaw/common/modalities/modality.ts';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
+import type { Modality } from '@thaw/tasks/modalities/modality.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { readTable } from '../../testing/read-table.ts';
 

@@ -1,6 +1,6 @@
 // Groups the samples of tars by a field of their JSON files, so that clips of one video stay in one split.
 
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { SampleList } from '../../sample-list.ts';
 import { noGrouping } from '../../splits/likely-groups.ts';
 import { columnKey, commonColumnNames, groupColumnNames } from '../tables/column-names.ts';

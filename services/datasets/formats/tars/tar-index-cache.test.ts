@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import { type TarFiles, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { tarReader } from './tar-index-cache.ts';

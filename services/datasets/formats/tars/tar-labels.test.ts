@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import type { TarFiles } from '../../../../test/support/fixtures/tar-file.ts';
 import { tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';

@@ -2,9 +2,9 @@
 
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
-import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import { isEmptyValue } from '../shared/cell-values.ts';
 import { columnKey, commonColumnNames } from '../tables/column-names.ts';
 import type { TarMember } from './tar-members.ts';

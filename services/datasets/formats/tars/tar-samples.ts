@@ -5,7 +5,7 @@
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { SkippedInput } from '../accounting/input-ledger.ts';
 import { groupField, groupOf, type TarGroupOptions } from './tar-groups.ts';
 import type { Sidecar, TarLabelOptions } from './tar-labels.ts';

@@ -3,7 +3,7 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
-import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
+import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import { storageOf } from '../../storage/mounts.ts';
 import { type ClassList, findClassList, isClassList } from '../annotations/classes/class-list.ts';

@@ -3,7 +3,7 @@
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { documentSeparators } from '@thaw/common/modalities/texts/end-of-text.ts';
+import { documentSeparators } from '@thaw/tasks/modalities/texts/end-of-text.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { isMetadataFile } from '../accounting/metadata.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';

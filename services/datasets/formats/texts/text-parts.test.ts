@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { documentSeparators, defaultEosToken as mark } from '@thaw/common/modalities/texts/end-of-text.ts';
+import { documentSeparators, defaultEosToken as mark } from '@thaw/tasks/modalities/texts/end-of-text.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { SampleList } from '../../sample-list.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';

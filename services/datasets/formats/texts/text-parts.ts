@@ -2,9 +2,9 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { defaultEosToken } from '@thaw/common/modalities/texts/end-of-text.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
+import { defaultEosToken } from '@thaw/tasks/modalities/texts/end-of-text.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { storageOf } from '../../storage/mounts.ts';
 import type { SampleReadOptions } from '../sample-format.ts';

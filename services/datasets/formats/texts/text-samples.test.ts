@@ -3,7 +3,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
-import { textModality } from '@thaw/common/modalities/texts/texts.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { type IndexedDataset, indexDataset } from '../../index-dataset.ts';
 import type { DataSpec } from '../../list-samples.ts';

@@ -1,7 +1,7 @@
 // A text classification job on a test's bucket. Its samples need no decoder.
 
 import type { TestContext } from 'node:test';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { dataSpecOf } from '../../data-spec.ts';
 import { indexDataset } from '../../index-dataset.ts';

@@ -3,7 +3,7 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { assistantRole } from '@thaw/common/modalities/texts/conversation.ts';
+import { assistantRole } from '@thaw/tasks/modalities/texts/conversation.ts';
 import type { GeneratedText } from '../../process/messages.ts';
 import { type GenerationQueue, requireCapacity } from '../generation-queue.ts';
 import { createBodies, type HttpResponse, openEvents, sendJson } from '../http-responses.ts';

@@ -1,7 +1,7 @@
 // Error responses in the format of the OpenAI API, which its clients map to exceptions.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { isTooLong } from '@thaw/common/modalities/texts/chat-prompt.ts';
+import { isTooLong } from '@thaw/tasks/modalities/texts/chat-prompt.ts';
 import { errorResponse, type HttpResponse } from '../http-responses.ts';
 
 /** A request field is invalid or unsupported. */

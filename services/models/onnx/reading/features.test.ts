@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ChainedLayer, layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { type ChainedLayer, layerChain } from '@thaw/graph/testing/layer-chain.ts';
 import { withFeatures } from './features.ts';
 
 const conv = (name: string, kernel_size = 1): ChainedLayer => [name, 'Conv2D', { filters: 4, kernel_size }];

@@ -2,12 +2,12 @@
 
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { kindOf } from '@thaw/common/layers/layers.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { addLayer } from '@thaw/common/model/infer.ts';
-import { cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { addLayer } from '@thaw/graph/infer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { kindOf } from '@thaw/graph/layers/layers.ts';
+import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
 
 export interface WithFeatures {
   readonly graph: Graph;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { layerChain } from '@thaw/graph/testing/layer-chain.ts';
 import { withBlocks } from './named-blocks.ts';
 import type { OnnxNode } from './onnx-model.ts';
 import { moduleOf } from './translate.ts';

@@ -1,8 +1,8 @@
 // Infers a model's blocks from its module names. A block is a numbered module with named children, such as `blocks.11`
 // or `layer4.1`. A numbered module that mostly consists of such modules is a stage, not a block.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { kindOf } from '@thaw/common/layers/layers.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { kindOf } from '@thaw/graph/layers/layers.ts';
 
 /** Sets `config.block` on each layer with weights. `modules` maps layer paths to module names. */
 export function withBlocks(layers: readonly Layer[], modules: ReadonlyMap<string, string>): Layer[] {

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
-import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { replaceHead } from '@thaw/common/model/head.ts';
-import { addLayer } from '@thaw/common/model/infer.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import { replaceHead } from '@thaw/graph/head.ts';
+import { addLayer } from '@thaw/graph/infer.ts';
+import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
 import { randomWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-model.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { frozenCases, layerCases } from '../../../../test/support/layer-cases.ts';

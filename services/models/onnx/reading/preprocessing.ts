@@ -4,7 +4,7 @@
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { DeclaredSettings } from '@thaw/common/modalities/images/settings.ts';
+import type { DeclaredSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { readImageProcessor, requireKnownProcessor } from '../../hub/image-processor.ts';
 import { parseModelJson, readModelJson } from '../../sources/model-file.ts';
 import { thawMetadata } from '../../sources/thaw-metadata.ts';

@@ -1,10 +1,10 @@
 // Translates an ONNX graph into Thaw layers, node by node, for a fixed image size.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
-import { ancestorsOf } from '@thaw/common/model/head.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
+import { ancestorsOf } from '@thaw/graph/head.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import type { ImageInput } from './image-input.ts';
 import { withBlocks } from './named-blocks.ts';
 import type { OnnxModel, OnnxNode } from './onnx-model.ts';

@@ -1,7 +1,7 @@
 // EfficientNet (Tan and Le, 2019), EfficientNetV2 (Tan and Le, 2021), and MnasNet (Tan et al., 2019), from which
 // EfficientNet derives. Names that start with `tf_` have the authors' TensorFlow weights.
 
-import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
+import type { ActivationName } from '@thaw/graph/layers/layer-config.ts';
 import { roundedFilters } from '../../builtin/layer-builder.ts';
 import { normalizedConvolution } from '../convolutions.ts';
 import { addBody, type Blocks } from '../inverted-residuals.ts';

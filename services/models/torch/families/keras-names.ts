@@ -1,7 +1,7 @@
 // timm's MobileNetV2 and EfficientNet-B0. They share their builders and layer names with the Keras versions, and job
 // files select layers by those names. This file maps each layer to its timm module (`blocks.2.0.conv_pw`).
 
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { efficientnetDepths, timmEfficientnetB0 } from '../../builtin/efficientnet-b0.ts';
 import type { BuildOptions } from '../../builtin/layer-builder.ts';
 import { mobilenetDepths, timmMobilenets, timmMobilenetV2 } from '../../builtin/mobilenet-v2.ts';

@@ -1,7 +1,7 @@
 // VideoMAE (Tong et al., 2022): a ViT for video. Exports keep Thaw's weight names, because the tensors that are added
 // on import, mainly the position embeddings, are not removed again.
 
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { z } from 'zod';
 import { count, encoderFacts, patchEncoder } from '../config-fields.ts';
 import type { ClipFacts, ClipFamily } from '../family.ts';

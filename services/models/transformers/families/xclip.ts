@@ -1,7 +1,7 @@
 // The vision encoder of X-CLIP (Ni et al., 2022): CLIP's ViT on each frame, with a message token through which the frames
 // attend to each other in every block. The text encoder is dropped, and exports keep Thaw's weight names.
 
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { z } from 'zod';
 import { type Add, addAttention, addMlp } from '../add-blocks.ts';
 import { count, dropoutRate, epsilon } from '../config-fields.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { conditionOf, type FineTuneJob, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
+import { conditionOf, type FineTuneJob, isRepeating } from '@thaw/cluster/fine-tune-job.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { repeatedRun } from '../../objects/repeated-run.ts';
 import { aJob, annotated, conditionText, someFacts } from '../../testing/some-facts.ts';

@@ -1,9 +1,9 @@
 // Reconciles a recurring job. Only one run is active at a time, and any number of missed schedule times result in a
 // single run. Each run decides for itself whether its model is served.
 
-import type { FineTuneJob, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations } from '@thaw/common/cluster/names.ts';
-import { runName, runsToRemove } from '@thaw/common/repeat/run-names.ts';
+import type { FineTuneJob, FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations } from '@thaw/cluster/names.ts';
+import { runName, runsToRemove } from '@thaw/job/run-names.ts';
 import { recordedOutcome } from '../outcome.ts';
 import { activeRun, cancelReason, nextRunTime, type RepeatFacts } from './repeat-facts.ts';
 import { repeatStatus } from './repeat-status.ts';

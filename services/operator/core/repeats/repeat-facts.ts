@@ -1,9 +1,9 @@
 // The observed state of a recurring job. Like a CronJob, it has no pods of its own and creates a job for each run.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations, nameLengthMax } from '@thaw/common/cluster/names.ts';
-import { cronProblems, nextTime } from '@thaw/common/job/cron-schedule.ts';
-import { stampLength } from '@thaw/common/repeat/run-names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations, nameLengthMax } from '@thaw/cluster/names.ts';
+import { cronProblems, nextTime } from '@thaw/job/cron-schedule.ts';
+import { stampLength } from '@thaw/job/run-names.ts';
 import type { Problem } from '../facts.ts';
 import { recordedOutcome } from '../outcome.ts';
 

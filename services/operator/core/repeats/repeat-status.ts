@@ -7,8 +7,8 @@ import {
   type FineTuneJob,
   type FineTuneJobStatus,
   type RepeatStatus,
-} from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations, trainerSelector } from '@thaw/common/cluster/names.ts';
+} from '@thaw/cluster/fine-tune-job.ts';
+import { annotations, trainerSelector } from '@thaw/cluster/names.ts';
 import { type ConditionState, falseCondition, withTransitionTimes } from '../conditions.ts';
 import { recordedOutcome } from '../outcome.ts';
 import { activeRun, cancelReason, lastRunTime, nextRunTime, type RepeatFacts, refusalOf } from './repeat-facts.ts';

@@ -1,12 +1,12 @@
 // Reconciles one sweep. Trial scheduling is shared with local sweeps (advance.ts). The status records every trial and
 // is stored before any trial's job is changed.
 
-import { conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { FineTuneSweepStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { annotations } from '@thaw/common/cluster/names.ts';
-import { advance, type SweepPlan, type SweepState } from '@thaw/common/sweep/advance.ts';
-import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
+import { conditionOf } from '@thaw/cluster/fine-tune-job.ts';
+import type { FineTuneSweepStatus } from '@thaw/cluster/fine-tune-sweep.ts';
+import { annotations } from '@thaw/cluster/names.ts';
+import { advance, type SweepPlan, type SweepState } from '@thaw/sweep/advance.ts';
+import type { Trial } from '@thaw/sweep/compare-trials.ts';
+import { trialName } from '@thaw/sweep/parse-sweep.ts';
 import { activeSeconds } from '../active-time.ts';
 import type { Outcome } from '../outcome.ts';
 import { isChanged, jobOfTrial, type SweepFacts } from './sweep-facts.ts';

@@ -1,11 +1,11 @@
 // The observed state of one sweep: the FineTuneSweep object, its parsed plan and its trials' jobs.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { type FineTuneSweep, unrecordedDefaults } from '@thaw/common/cluster/fine-tune-sweep.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { type FineTuneSweep, unrecordedDefaults } from '@thaw/cluster/fine-tune-sweep.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import { latestDefaults } from '@thaw/common/job/defaults-version.ts';
-import type { SweepPlan } from '@thaw/common/sweep/advance.ts';
-import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
+import { latestDefaults } from '@thaw/job/defaults-version.ts';
+import type { SweepPlan } from '@thaw/sweep/advance.ts';
+import { trialName } from '@thaw/sweep/parse-sweep.ts';
 import type { Problem } from '../facts.ts';
 
 export interface SweepFacts {

@@ -1,10 +1,10 @@
 // Builds the status of a FineTuneSweep: the columns of `kubectl get`, the trials and the conditions.
 
-import { type Condition, conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { FineTuneSweepStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { sweepProgress } from '@thaw/common/cluster/sweep-progress.ts';
-import { type SweepPlan, type SweepState, wantedRuns } from '@thaw/common/sweep/advance.ts';
-import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
+import { type Condition, conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import type { FineTuneSweepStatus } from '@thaw/cluster/fine-tune-sweep.ts';
+import { sweepProgress } from '@thaw/cluster/sweep-progress.ts';
+import { type SweepPlan, type SweepState, wantedRuns } from '@thaw/sweep/advance.ts';
+import { trialName } from '@thaw/sweep/parse-sweep.ts';
 import { activeTime } from '../active-time.ts';
 import { type ConditionState, withTransitionTimes } from '../conditions.ts';
 import type { Outcome } from '../outcome.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Condition, FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { nextPause, sweepPlan } from '@thaw/common/sweep/advance.ts';
-import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
+import type { Condition, FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { nextPause, sweepPlan } from '@thaw/sweep/advance.ts';
+import type { Trial } from '@thaw/sweep/compare-trials.ts';
+import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aJob } from '../../testing/some-facts.ts';
 import { pauseText, recordOf, shortened, trialOf, updateFromJob } from './trial-record.ts';

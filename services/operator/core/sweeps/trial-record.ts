@@ -2,16 +2,16 @@
 // and an object is limited to 1.5 MB: hyperparameters are stored as positions in their ranges (`places`), and strings
 // are truncated.
 
-import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { TrialStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import type { PausePoint } from '@thaw/common/job/job-plan.ts';
-import { metricsOfSplit } from '@thaw/common/results/metric-text.ts';
-import { afterRun, nextPause, type SweepPlan, validateTrial } from '@thaw/common/sweep/advance.ts';
-import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
-import type { Parameter } from '@thaw/common/sweep/schema.ts';
-import { valueAt } from '@thaw/common/sweep/search-space.ts';
-import { settingsText } from '@thaw/common/sweep/settings-text.ts';
-import { type Suggestion, suggest } from '@thaw/common/sweep/suggest.ts';
+import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import type { TrialStatus } from '@thaw/cluster/fine-tune-sweep.ts';
+import type { PausePoint } from '@thaw/job/job-plan.ts';
+import { metricsOfSplit } from '@thaw/results/metric-text.ts';
+import { afterRun, nextPause, type SweepPlan, validateTrial } from '@thaw/sweep/advance.ts';
+import type { Trial } from '@thaw/sweep/compare-trials.ts';
+import type { Parameter } from '@thaw/sweep/schema.ts';
+import { valueAt } from '@thaw/sweep/search-space.ts';
+import { settingsText } from '@thaw/sweep/settings-text.ts';
+import { type Suggestion, suggest } from '@thaw/sweep/suggest.ts';
 
 const settingsCharactersMax = 160;
 const failureCharactersMax = 300;

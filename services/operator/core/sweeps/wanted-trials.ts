@@ -1,11 +1,11 @@
 // Diffs the trials' jobs against the sweep's status: creates a job, advances it to its next pause point, suspends it
 // with the sweep, or cancels it once another trial is better.
 
-import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations } from '@thaw/common/cluster/names.ts';
-import { type SweepPlan, type SweepState, wantedRuns } from '@thaw/common/sweep/advance.ts';
-import { ranked, type Trial } from '@thaw/common/sweep/compare-trials.ts';
-import { trialName } from '@thaw/common/sweep/parse-sweep.ts';
+import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations } from '@thaw/cluster/names.ts';
+import { type SweepPlan, type SweepState, wantedRuns } from '@thaw/sweep/advance.ts';
+import { ranked, type Trial } from '@thaw/sweep/compare-trials.ts';
+import { trialName } from '@thaw/sweep/parse-sweep.ts';
 import type { Outcome } from '../outcome.ts';
 import { isOfSweep, jobOfTrial, type SweepFacts } from './sweep-facts.ts';
 import { pauseText } from './trial-record.ts';

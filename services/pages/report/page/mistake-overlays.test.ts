@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Annotations, packAnnotations } from '@thaw/common/labels/annotations.ts';
-import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
-import { encodeRetainedAnnotations } from '@thaw/common/objectives/retained-annotations.ts';
+import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
+import { encodeRetainedAnnotations } from '@thaw/tasks/objectives/retained-annotations.ts';
 import { mistakeOverlays } from './mistake-overlays.ts';
 
 /** A box in an image of this size. */

@@ -1,16 +1,16 @@
 // Builds the overlays for the worst mistakes: ground truth in white, and the model's predictions.
 
 import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
-import type { KeptSample } from '@thaw/common/evaluation/totals.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { type InputTransform, inverse } from '@thaw/common/labels/affine.ts';
 import type { Annotations } from '@thaw/common/labels/annotations.ts';
 import { annotationsOfLabel, isSpatial, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { transformAnnotations } from '@thaw/common/labels/transform-annotations.ts';
-import type { Overlay } from '@thaw/common/modalities/modality.ts';
-import { decodeRetainedAnnotations } from '@thaw/common/objectives/retained-annotations.ts';
-import { labelRulesOf, modalityOf } from '@thaw/common/tasks.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { KeptSample } from '@thaw/tasks/evaluation/totals.ts';
+import type { Overlay } from '@thaw/tasks/modalities/modality.ts';
+import { decodeRetainedAnnotations } from '@thaw/tasks/objectives/retained-annotations.ts';
+import { labelRulesOf, modalityOf } from '@thaw/tasks/tasks.ts';
 
 interface Tested {
   readonly job: Pick<ResolvedJob, 'task' | 'model'>;

@@ -1,7 +1,7 @@
 // The data that the report page is made from; it shows nothing else.
 
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Report } from '@thaw/common/results/report.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { Report } from '@thaw/results/report.ts';
 import type { RunHistory } from '../../run-history.ts';
 import type { Thumbnail } from './thumbnails.ts';
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
-import type { Loss } from '@thaw/common/model/output-spec.ts';
-import { calibrationMetrics } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
-import type { LevelChoice } from '@thaw/common/results/report.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
 import { noFeatureGain } from '@thaw/coordinator/core/stages/feature-gain.ts';
 import { someData, someTest } from '@thaw/coordinator/testing/some-page-data.ts';
+import type { Loss } from '@thaw/graph/output-spec.ts';
+import type { LevelChoice } from '@thaw/results/report.ts';
+import { calibrationMetrics } from '@thaw/tasks/objectives/classification/calibration-and-mistakes.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { heatClass } from '../../chart/heat-table.ts';
 import { sortScript } from '../../sort-script.ts';
 import type { PageData } from './page-data.ts';

@@ -6,8 +6,8 @@ import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { fileLocation, readSampleFile, type SampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import type { AnswerSpan, ContextWindow } from '@thaw/common/labels/label.ts';
-import type { Modality, Overlay, Thumbnail as Shown } from '@thaw/common/modalities/modality.ts';
 import { type Quote, quoteAround } from '@thaw/common/text/quote-around.ts';
+import type { Modality, Overlay, Thumbnail as Shown } from '@thaw/tasks/modalities/modality.ts';
 
 export type Thumbnail =
   /** A JPEG image. */

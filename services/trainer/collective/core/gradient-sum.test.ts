@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { dequantize, maximaOf, quantizeRange, roundingKey } from './gradient-sum.ts';
 
 test('integer gradient sums are dequantized with a separate scale for each tensor', () => {

@@ -1,7 +1,7 @@
 // Prepares a member's shard gradients for the exchange: first their magnitudes, then their quantized sum, range by
 // range.
 
-import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { dequantizeRange, ditherSum, largestMagnitude, quantizeSum } from './vector-kernels.ts';
 
 /** Returns each tensor's largest |g| over the individual shards, as a float32 bit pattern. */

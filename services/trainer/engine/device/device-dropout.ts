@@ -2,10 +2,10 @@
 // are those of dropoutMask(). Only one 64-bit key per layer and sample is uploaded.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Call } from '@thaw/common/layers/layer-kind.ts';
-import { kindOf } from '@thaw/common/layers/layers.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { Call } from '@thaw/graph/layers/layer-kind.ts';
+import { kindOf } from '@thaw/graph/layers/layers.ts';
 import { dropoutKey, dropoutRate, dropoutThreshold } from '../../model/dropout-mask.ts';
 import type { MicroBatch } from '../engine.ts';
 import type { DeviceTrace } from '../tensor-function.ts';

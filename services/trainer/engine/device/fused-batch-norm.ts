@@ -2,10 +2,10 @@
 // operation has no mask, so it runs on the rows that hold samples, and the padding rows become zeros.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { booleanOf } from '@thaw/common/layers/layer-config.ts';
-import type { Moments, WeightValues } from '@thaw/common/layers/layer-kind.ts';
-import type { StatisticsEntry } from '@thaw/common/model/stages/batch-statistics.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { booleanOf } from '@thaw/graph/layers/layer-config.ts';
+import type { Moments, WeightValues } from '@thaw/graph/layers/layer-kind.ts';
+import type { StatisticsEntry } from '@thaw/graph/stages/batch-statistics.ts';
 import type { MicroBatch } from '../engine.ts';
 import type { DeviceTrace } from '../tensor-function.ts';
 import type { Node } from '../tensorflow/graph.ts';

@@ -2,8 +2,8 @@
 // padded with zeros. A row belongs to one tensor, so per-tensor factors broadcast over rows and one kernel processes
 // many tensors. Kernels process the matrix in chunks, and it crosses the bus in smaller pieces.
 
-import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { copyBytes } from '@thaw/common/system/copy-bytes.ts';
+import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 
 export const rowElements = 256;
 

@@ -1,7 +1,7 @@
 // Builds a TensorFlow graph node by node, with shape inference, and runs it in a reusable session.
 
-import type { MatmulPrecision } from '@thaw/common/job/resolved-job.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import type { MatmulPrecision } from '@thaw/job/resolved-job.ts';
 import { type Library, type NodeOutput, type Pointer, requireSuccess } from './library.ts';
 import { isLargeMatmul } from './mixed-precision.ts';
 import {

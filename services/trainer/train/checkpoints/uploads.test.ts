@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { uploadLagMax } from '@thaw/common/schedule/upload-lag.ts';
+import { uploadLagMax } from '@thaw/schedule/upload-lag.ts';
 import { blobOf, slowUploads } from './testing/slow-uploads.ts';
 import type { StateCopy } from './uploads.ts';
 

@@ -1,7 +1,7 @@
 // Uploads copies of the training state while training continues, one at a time and in order. Uploads never pile up: a
 // large copy that is released before its turn is skipped, and training waits for small ones.
 
-import { uploadLagMax } from '@thaw/common/schedule/upload-lag.ts';
+import { uploadLagMax } from '@thaw/schedule/upload-lag.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { Blob } from '../../comms/messages.ts';
 import type { TrainedStages } from '../stage/training-stage.ts';

@@ -1,8 +1,8 @@
 // Holds a stage's running batch statistics on the device, and computes there what state/batch-statistics.ts computes on
 // the host, with the same float64 operations. One vector of integer sums crosses the bus each way per step.
 
-import type { StatisticsEntry } from '@thaw/common/model/stages/batch-statistics.ts';
 import { notANumber } from '@thaw/common/wire/frames/announcement.ts';
+import type { StatisticsEntry } from '@thaw/graph/stages/batch-statistics.ts';
 import { magnitudeExponent } from '../../collective/core/scale.ts';
 import { type Device, type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
 import { deviceKernel } from '../../engine/device/device-kernel.ts';

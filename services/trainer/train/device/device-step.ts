@@ -2,8 +2,8 @@
 // gradient at all; with several, each downloads the quantized sum of its shards and uploads the all-reduced sum.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { packMetrics } from '@thaw/common/evaluation/step-metrics.ts';
-import { statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
+import { statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
+import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { ShardContribution, StepResult } from '../../collective/collective.ts';
 import type { SumBits } from '../../collective/core/scale.ts';
 import { type Device, disposeAll } from '../../engine/device/device.ts';

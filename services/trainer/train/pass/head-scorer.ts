@@ -3,18 +3,18 @@
 
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import { searchedClassesMax, searchSamples } from '@thaw/common/data/search-samples.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import type { HeadSearch } from '@thaw/common/model/head-search/candidates.ts';
-import { poolClip, storedShapeOf } from '@thaw/common/model/head-search/clip-pooling.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import type { HeadSearch } from '@thaw/graph/head-search/candidates.ts';
+import { poolClip, storedShapeOf } from '@thaw/graph/head-search/clip-pooling.ts';
+import type { HeadScore } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
 import {
   canCrossValidate,
   type Example,
   predictLabels,
   probeAccuracy,
   probeAveragePrecision,
-} from '@thaw/common/probes/probe-score.ts';
-import { labelRulesOf } from '@thaw/common/tasks.ts';
-import type { HeadScore } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
+} from '@thaw/tasks/probes/probe-score.ts';
+import { labelRulesOf } from '@thaw/tasks/tasks.ts';
 import type { FeatureSource } from '../../cache/feature-source.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';

@@ -2,10 +2,10 @@
 
 import { hashOrder } from '@thaw/common/data/hash-order.ts';
 import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
-import { fitsOnValidation } from '@thaw/common/job/total-test-views.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { hasPretrainedPrefix, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
-import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { hasPretrainedPrefix, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
+import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { fitsOnValidation } from '@thaw/job/total-test-views.ts';
 import { hasFixedPositions, openBlocksMax, samplePositions } from '../../cache/block-positions.ts';
 import type { CacheFiller } from '../../cache/cache-filler.ts';
 import type { FeatureStore } from '../../cache/feature-store.ts';

@@ -2,13 +2,13 @@
 // fails before feature extraction, and not hours later. The updates are discarded.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { stageStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
-import { withBlocksBySize } from '@thaw/common/model/stages/ranked.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { windowsOfSample } from '@thaw/common/model/windows.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
-import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { stageStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
+import { withBlocksBySize } from '@thaw/graph/stages/ranked.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { windowsOfSample } from '@thaw/graph/windows.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import type { StepResult } from '../../collective/collective.ts';
 import type { ShardWork } from '../../engine/engine.ts';
 import { withTrainingRemedies } from '../../engine/gpu-memory-error.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import type { Partition } from '@thaw/common/model/graph.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import type { Partition } from '@thaw/graph/graph.ts';
 import type { EngineModel, PrefixPass } from '../../engine/engine.ts';
 import { prefixFeatures } from './probe-prefix.ts';
 

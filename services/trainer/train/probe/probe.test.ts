@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
-import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { createEngine } from '../../engine/create-engine.ts';
 import type {

@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { blocksOf } from '@thaw/graph/stages/blocks.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { JobContext } from '../stage/job-context.ts';

@@ -1,9 +1,9 @@
 // The replica of CPU jobs: a second TrainState, which the ordinary optimizer updates in place.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
 import { copyBytes } from '@thaw/common/system/copy-bytes.ts';
 import { nonFiniteBits } from '@thaw/common/wire/frames/announcement.ts';
+import { statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
 import { maximaOf } from '../../collective/core/gradient-sum.ts';
 import type { MicroBatchGradient } from '../../engine/engine.ts';
 import { pooledMoments, shardStatistics, updateRunningStatistics } from '../state/batch-statistics.ts';

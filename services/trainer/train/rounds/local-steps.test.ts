@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { noStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { philox } from '@thaw/common/random/stream.ts';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import { noStatistics } from '@thaw/graph/stages/batch-statistics.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
+import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import { relativeDistance } from '../../../../test/support/tensor-distance.ts';
 import { singleMemberCollective, singleMemberGeneration } from '../../collective/single-member.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';

@@ -2,7 +2,7 @@
 // all-reduce averages the results. A round that is abandoned leaves the shared state as it was.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Round } from '@thaw/common/schedule/rounds.ts';
+import type { Round } from '@thaw/schedule/rounds.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
 import type { ShardWork } from '../../engine/engine.ts';
 import { invalidStatistics } from '../state/batch-statistics.ts';

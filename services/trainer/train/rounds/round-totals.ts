@@ -1,9 +1,9 @@
 // The loss, metrics and step counts of a round. Each shard sends its own as integers in the announcement, so the totals
 // do not depend on the member that computed it.
 
-import { packMetrics, type StepMetrics, stepMetrics, unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
-import type { Round } from '@thaw/common/schedule/rounds.ts';
 import { fromFixedPoint, toFixedPoint } from '@thaw/common/wire/frames/announcement.ts';
+import type { Round } from '@thaw/schedule/rounds.ts';
+import { packMetrics, type StepMetrics, stepMetrics, unpackMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
 import type { Applied } from '../state/update-rule.ts';
 import type { RoundOutcome } from '../step/epoch-work.ts';

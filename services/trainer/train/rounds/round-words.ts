@@ -3,7 +3,7 @@
 // device/round-graph.ts has the same formulas for a GPU.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
+import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import { roundingKey } from '../../collective/core/gradient-sum.ts';
 import { decayOf, powerOf, stepSize } from '../state/optimizers.ts';
 import type { TensorState } from '../state/train-state.ts';

@@ -1,10 +1,10 @@
 // Builds a stage's feature source for texts in length buckets. Each bucket has its own levels and programs.
 
 import { createHash } from 'node:crypto';
-import type { Partition } from '@thaw/common/model/graph.ts';
-import { boundarySizes, bucketOf, partitionIn } from '@thaw/common/model/length-buckets.ts';
-import { sameBoundary } from '@thaw/common/model/stages/feature-levels.ts';
-import { rowBytesOf } from '@thaw/common/model/stored-features.ts';
+import type { Partition } from '@thaw/graph/graph.ts';
+import { boundarySizes, bucketOf, partitionIn } from '@thaw/graph/length-buckets.ts';
+import { sameBoundary } from '@thaw/graph/stages/feature-levels.ts';
+import { rowBytesOf } from '@thaw/graph/stored-features.ts';
 import { type BucketFeatureOptions, featuresOfBuckets } from '../../cache/bucket-features.ts';
 import type { FeatureSourceOptions } from '../../cache/feature-options.ts';
 import { featureSource } from '../../cache/feature-source.ts';

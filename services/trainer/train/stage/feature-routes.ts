@@ -1,7 +1,7 @@
 // Builds the routes by which a stage's features are computed: from the samples, or from an earlier cached boundary.
 
-import type { Partition } from '@thaw/common/model/graph.ts';
-import { isPrefixOf, leadsTo, sameBoundary } from '@thaw/common/model/stages/feature-levels.ts';
+import type { Partition } from '@thaw/graph/graph.ts';
+import { isPrefixOf, leadsTo, sameBoundary } from '@thaw/graph/stages/feature-levels.ts';
 import type { Route } from '../../cache/feature-options.ts';
 import type { Level } from '../../cache/level.ts';
 import type { EngineModel, PrefixProgram, StageProgram } from '../../engine/engine.ts';

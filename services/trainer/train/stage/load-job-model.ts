@@ -1,8 +1,8 @@
 // Loads a job's model into its engine, together with a loader for the job's samples.
 
-import type { RowReader } from '@thaw/common/modalities/modality.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import type { RowReader } from '@thaw/tasks/modalities/modality.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
 import { gpuLoader, loaderPool } from '../../data/loader-pool.ts';
 import { createRowSource, type RowSourceOptions } from '../../data/row-source.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Graph } from '@thaw/common/model/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { smallGraph } from '../../testing/small-model.ts';
 import { openPreviousTask } from './previous-task.ts';
 

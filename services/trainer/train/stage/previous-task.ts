@@ -2,10 +2,10 @@
 // backbone. Nothing is trained here. The program's frozen prefix is also frozen in the stage, so its features are
 // computed once per sample.
 
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { previousTaskLoss, previousTaskSuffix } from '@thaw/common/model/previous-task.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { previousTaskLoss, previousTaskSuffix } from '@thaw/graph/previous-task.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { FeatureSource } from '../../cache/feature-source.ts';
 import type { EngineModel, StageProgram } from '../../engine/engine.ts';
 import type { JobContext } from './job-context.ts';

@@ -2,11 +2,11 @@
 // chosen depth's rows. One forward pass through the whole backbone fills the levels of all depths.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import { chosenModel } from '@thaw/common/job/chosen-model.ts';
-import { withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
-import { upToEmbedding, wholePrefix } from '@thaw/common/model/embedding-output.ts';
-import type { Graph, Partition } from '@thaw/common/model/graph.ts';
-import { storesFeatures } from '@thaw/common/model/stored-features.ts';
+import { withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
+import { upToEmbedding, wholePrefix } from '@thaw/graph/embedding-output.ts';
+import type { Graph, Partition } from '@thaw/graph/graph.ts';
+import { storesFeatures } from '@thaw/graph/stored-features.ts';
+import { chosenModel } from '@thaw/job/chosen-model.ts';
 import type { FeatureSourceOptions, Route } from '../../cache/feature-options.ts';
 import { type FeatureSource, featureSource } from '../../cache/feature-source.ts';
 import type { Level } from '../../cache/level.ts';

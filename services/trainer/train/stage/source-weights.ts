@@ -4,18 +4,18 @@
 
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
 import { settledStamp } from '@thaw/common/system/file-stamp.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { readAt } from '@thaw/common/system/read-at.ts';
 import { floatsOfBytes, largeTensor, smallFloatsMax } from '@thaw/common/tensors/large-tensor.ts';
 import { floatEntries } from '@thaw/common/tensors/safetensors.ts';
 import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { mappedBytes } from '../../engine/mapped-bytes.ts';
 
 interface SourceOptions {

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import type { Graph, Partition } from '@thaw/common/model/graph.ts';
-import { stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import type { Graph, Partition } from '@thaw/graph/graph.ts';
+import { stageCuts } from '@thaw/graph/stages/feature-levels.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { noFeatureCounts } from '../../cache/feature-counts.ts';
 import { FeatureStore } from '../../cache/feature-store.ts';
 import type { Level, SampleRef } from '../../cache/level.ts';

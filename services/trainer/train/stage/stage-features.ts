@@ -1,9 +1,9 @@
 // Builds a stage's feature source: the cached levels it can start from, the levels it caches for later stages, and the
 // programs between them. Level keys include the weight values, so no explicit invalidation is needed.
 
-import type { RowReader } from '@thaw/common/modalities/modality.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import type { Graph, Partition } from '@thaw/common/model/graph.ts';
+import type { Logger } from '@thaw/common/system/logger.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import {
   boundariesOfOtherJobs,
   needsInputAgain,
@@ -12,14 +12,14 @@ import {
   sameBoundary,
   stageCuts,
   upcomingBoundaries,
-} from '@thaw/common/model/stages/feature-levels.ts';
-import { beforeStoredFeatures } from '@thaw/common/model/stages/partition.ts';
-import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
-import { precisionOf, rowBytesOf } from '@thaw/common/model/stored-features.ts';
-import { windowsOfSample } from '@thaw/common/model/windows.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
-import type { Logger } from '@thaw/common/system/logger.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
+} from '@thaw/graph/stages/feature-levels.ts';
+import { beforeStoredFeatures } from '@thaw/graph/stages/partition.ts';
+import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { precisionOf, rowBytesOf } from '@thaw/graph/stored-features.ts';
+import { windowsOfSample } from '@thaw/graph/windows.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import type { RowReader } from '@thaw/tasks/modalities/modality.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { hasFixedPositions, samplePositions } from '../../cache/block-positions.ts';
 import { choiceText } from '../../cache/discover-rows.ts';
 import { addMemoryHits, type FeatureChoice, type FeatureCounts } from '../../cache/feature-counts.ts';

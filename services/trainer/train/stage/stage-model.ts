@@ -1,12 +1,12 @@
 // The model that a stage runs. It differs from the job's planned model after a head search, and in a stage that skips the
 // adapters. All variants share the engine's weights.
 
-import { chosenModel } from '@thaw/common/job/chosen-model.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { initialHeadWeights } from '@thaw/common/model/head.ts';
-import type { HeadCandidate } from '@thaw/common/model/head-search/candidates.ts';
-import { stageGraph } from '@thaw/common/model/stages/feature-levels.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { initialHeadWeights } from '@thaw/graph/head.ts';
+import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
+import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
+import { chosenModel } from '@thaw/job/chosen-model.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { EngineModel } from '../../engine/engine.ts';
 import type { JobContext } from './job-context.ts';
 

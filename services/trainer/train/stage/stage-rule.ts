@@ -1,12 +1,12 @@
 // Builds a stage's update rule: the optimizer, the regularization and each tensor's factor on the learning rate.
 
-import { linearProbeBiasRate } from '@thaw/common/job/linear-probe.ts';
-import type { WeightRole } from '@thaw/common/layers/layer.ts';
-import { clipProbeOf } from '@thaw/common/model/head-search/clip-pooling.ts';
-import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
-import { linearProbeWeights, standardizationOf } from '@thaw/common/model/standardization.ts';
-import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
+import { clipProbeOf } from '@thaw/graph/head-search/clip-pooling.ts';
+import type { WeightRole } from '@thaw/graph/layers/layer.ts';
+import { blocksOf } from '@thaw/graph/stages/blocks.ts';
+import { linearProbeWeights, standardizationOf } from '@thaw/graph/standardization.ts';
+import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
+import { linearProbeBiasRate } from '@thaw/job/linear-probe.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { UpdateRule } from '../state/update-rule.ts';
 import type { JobContext } from './job-context.ts';
 

@@ -2,17 +2,17 @@
 // to both the state and the engine, and checks that frozen tensors are unchanged.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { boundaryGrids, type Grid, inputGrids } from '@thaw/common/model/grid.ts';
-import { type StageStatistics, stageStatistics, statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
-import { withRanked } from '@thaw/common/model/stages/ranked.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import type { ResolvedStage } from '@thaw/common/schedule/resolved-stage.ts';
-import { localStepsOf } from '@thaw/common/schedule/rounds.ts';
-import { stageStepsMax, stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
 import { prefault } from '@thaw/common/tensors/prefault.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { boundaryGrids, type Grid, inputGrids } from '@thaw/graph/grid.ts';
+import { type StageStatistics, stageStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
+import { withRanked } from '@thaw/graph/stages/ranked.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { localStepsOf } from '@thaw/schedule/rounds.ts';
+import { stageStepsMax, stepsPerEpoch } from '@thaw/schedule/steps.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
 import { fitText, type StoreFit } from '../../cache/store-fit.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { distinctViews } from '@thaw/common/job/duplicate-views.ts';
+import { distinctViews } from '@thaw/job/duplicate-views.ts';
 import { rowsNewIn, trainRefs } from './train-refs.ts';
 
 const ids = Array.from({ length: 40 }, (_, i) => `${i}.png`);

@@ -2,7 +2,7 @@
 // cached once.
 
 import { plainView, viewOf } from '@thaw/common/data/epoch-order.ts';
-import { duplicateViews } from '@thaw/common/job/duplicate-views.ts';
+import { duplicateViews } from '@thaw/job/duplicate-views.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { JobContext } from './job-context.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StatisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts';
 import { notANumber, sumVectors } from '@thaw/common/wire/frames/announcement.ts';
+import type { StatisticsLayout } from '@thaw/graph/stages/batch-statistics.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
 import {
   invalidStatistics,

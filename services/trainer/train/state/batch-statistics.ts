@@ -4,9 +4,9 @@
 // large ones in range.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { StatisticsEntry, StatisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { notANumber } from '@thaw/common/wire/frames/announcement.ts';
+import type { StatisticsEntry, StatisticsLayout } from '@thaw/graph/stages/batch-statistics.ts';
 import { magnitudeExponent } from '../../collective/core/scale.ts';
 import type { TrainState } from './train-state.ts';
 

@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, test } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
+import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import { decayOf, slotNames, updateTensor } from './optimizers.ts';
 import { type Range, updateBlock } from './update-kernels.ts';
 

@@ -2,7 +2,7 @@
 // rounding to float32 per stored value, so results are bitwise identical on every machine.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
+import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import { areFinite, blocksOf, bytesIn, type Range, type UpdateBlock, updateBlock } from './update-kernels.ts';
 
 export interface TensorUpdate {

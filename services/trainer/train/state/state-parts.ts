@@ -2,8 +2,8 @@
 // state's structure, so that the receiver can allocate it. Values are copied in place, without a second copy of the state.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
+import { type TensorLayout, tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import type { StateTransfer__Output } from '@thaw/proto/gen/thaw/v1/StateTransfer.ts';
 import type { TensorState, TrainState } from './train-state.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { WeightSpec } from '@thaw/common/layers/layer.ts';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { floatsOf, readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { WeightSpec } from '@thaw/graph/layers/layer.ts';
+import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
 import {
   decodeState,

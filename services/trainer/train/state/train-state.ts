@@ -4,9 +4,6 @@
 import { createHash } from 'node:crypto';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { WeightSpec } from '@thaw/common/layers/layer.ts';
-import { standardizationWeights } from '@thaw/common/model/standardization.ts';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import { freeBytes } from '@thaw/common/system/free-bytes.ts';
 import {
   floatsOf,
@@ -18,6 +15,9 @@ import {
 import { averagePrefix, slotPrefix } from '@thaw/common/tensors/state-names.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
+import type { WeightSpec } from '@thaw/graph/layers/layer.ts';
+import { standardizationWeights } from '@thaw/graph/standardization.ts';
+import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import { slotNames } from './optimizers.ts';
 
 export interface WeightAverage {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { WeightRole } from '@thaw/common/layers/layer.ts';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
+import type { WeightRole } from '@thaw/graph/layers/layer.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
+import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import { slotNames } from './optimizers.ts';
 import type { TrainState } from './train-state.ts';
 import { type Applied, applyUpdate, type UpdateRule } from './update-rule.ts';

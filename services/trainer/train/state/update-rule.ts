@@ -3,10 +3,10 @@
 // values are float32.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { WeightRole } from '@thaw/common/layers/layer.ts';
-import type { LayoutEntry, TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import type { Optimizer } from '@thaw/common/schedule/resolved-stage.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { WeightRole } from '@thaw/graph/layers/layer.ts';
+import type { LayoutEntry, TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
+import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import { decayOf, updateTensor } from './optimizers.ts';
 import type { TensorState, TrainState } from './train-state.ts';
 import { blocksOf, bytesIn, type Range, readSums, updateBlock } from './update-kernels.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { decodeState, encodeState, enterStage, stateDigest, type TrainState } from './train-state.ts';
 import { applyUpdate } from './update-rule.ts';
 import { averagesOf, settleAverages, updateAverage } from './weight-averages.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
-import type { StatisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts';
 import { sumVectors } from '@thaw/common/wire/frames/announcement.ts';
+import type { StatisticsLayout } from '@thaw/graph/stages/batch-statistics.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { StepContribution } from '../../collective/collective.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';

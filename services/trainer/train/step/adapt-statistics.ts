@@ -5,8 +5,8 @@
 
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
 import { sumVectors } from '@thaw/common/wire/frames/announcement.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
 import { followingMax } from '../../cache/input-level.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { ShardContribution } from '../../collective/collective.ts';

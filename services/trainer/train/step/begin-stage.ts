@@ -1,6 +1,6 @@
 // The measurements that precede a stage's first step.
 
-import { standardizationOf } from '@thaw/common/model/standardization.ts';
+import { standardizationOf } from '@thaw/graph/standardization.ts';
 import type { Stages } from '../stage/stage-runtime.ts';
 import { type AdaptWork, adaptStatistics } from './adapt-statistics.ts';
 import { measureFeatures } from './feature-statistics.ts';

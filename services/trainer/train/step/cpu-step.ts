@@ -1,8 +1,8 @@
 // The training step of CPU jobs. Gradients are written to the collective's buffers, and the optimizer updates the
 // TrainState in place.
 
-import { packMetrics } from '@thaw/common/evaluation/step-metrics.ts';
-import { statisticsNames } from '@thaw/common/model/stages/batch-statistics.ts';
+import { statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
+import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
 import { cpuReplica, type ReplicaMemory } from '../rounds/cpu-replica.ts';
 import {

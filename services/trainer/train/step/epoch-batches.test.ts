@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
-import type { Mixing } from '@thaw/common/job/resolved-job.ts';
+import type { Mixing } from '@thaw/job/resolved-job.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { type EpochBatchesOptions, epochBatches } from './epoch-batches.ts';
 import { mixOf, partnersOf } from './mix.ts';

@@ -4,7 +4,7 @@
 import { viewOf } from '@thaw/common/data/epoch-order.ts';
 import { assignParts, evaluationPartCount, evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { FillPurpose } from '../../cache/cache-filler.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { Upcoming } from '../../cache/read-ahead.ts';

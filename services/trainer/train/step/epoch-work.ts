@@ -1,8 +1,8 @@
 // The inputs of the training loop, and what it learns from a round.
 
-import type { Round } from '@thaw/common/schedule/rounds.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
+import type { Round } from '@thaw/schedule/rounds.ts';
 import type { Upcoming } from '../../cache/read-ahead.ts';
 import type { Collective, Generation, StepResult } from '../../collective/collective.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { epochOrder, microBatchRows } from '@thaw/common/data/epoch-order.ts';
-import type { StatisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts';
 import { fixedPointScale, notANumber } from '@thaw/common/wire/frames/announcement.ts';
+import type { StatisticsLayout } from '@thaw/graph/stages/batch-statistics.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { StepResult } from '../../collective/collective.ts';
 import { anEpoch, haltingPlan, microBatch, noGradients, perEpoch, seed, shards } from './testing/recorded-epoch.ts';

@@ -1,9 +1,9 @@
 // The training loop: one epoch of a stage, or its remainder after a stop or a membership change. Results depend on the
 // job, the step and the shard, never on which trainer computes them.
 
-import { noSums, unpackMetrics } from '@thaw/common/evaluation/step-metrics.ts';
-import { localStepsOf, type Round, roundsOf } from '@thaw/common/schedule/rounds.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
+import { localStepsOf, type Round, roundsOf } from '@thaw/schedule/rounds.ts';
+import { noSums, unpackMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { StepResult } from '../../collective/collective.ts';
 import { trainRound } from '../rounds/local-steps.ts';
 import { addRound, requireSamples } from './epoch-sums.ts';

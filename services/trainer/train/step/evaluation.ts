@@ -4,16 +4,16 @@
 
 import type { ChunkedVideo, SetName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { newTally } from '@thaw/common/evaluation/totals.ts';
 import type { Label, LabelColumn } from '@thaw/common/labels/label.ts';
-import { framingsOf, meanOutputs, type TestViews } from '@thaw/common/modalities/test-views.ts';
-import { type JackknifeTally, jackknifeTally } from '@thaw/common/objectives/jackknife.ts';
-import type { Accumulator, EvaluationRequest } from '@thaw/common/objectives/objective.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
+import { newTally } from '@thaw/tasks/evaluation/totals.ts';
+import { framingsOf, meanOutputs, type TestViews } from '@thaw/tasks/modalities/test-views.ts';
+import { type JackknifeTally, jackknifeTally } from '@thaw/tasks/objectives/jackknife.ts';
+import type { Accumulator, EvaluationRequest } from '@thaw/tasks/objectives/objective.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { framedRef, type SampleRef } from '../../cache/level.ts';
 import type { Upcoming } from '../../cache/read-ahead.ts';
 import type { ProgressBoard } from '../../comms/progress-board.ts';

@@ -5,13 +5,13 @@
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Label } from '@thaw/common/labels/label.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import { blockSizeOf } from '@thaw/common/model/block-size.ts';
-import { clipProbeOf } from '@thaw/common/model/head-search/clip-pooling.ts';
-import { standardizationWeights } from '@thaw/common/model/standardization.ts';
-import { objectiveOf } from '@thaw/common/tasks.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { notANumber } from '@thaw/common/wire/frames/announcement.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { clipProbeOf } from '@thaw/graph/head-search/clip-pooling.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { standardizationWeights } from '@thaw/graph/standardization.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
 import { labelsOf } from '../../data/labels.ts';
 import { firstView, trainRefs } from '../stage/train-refs.ts';

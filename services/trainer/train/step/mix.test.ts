@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Grid } from '@thaw/common/model/grid.ts';
+import type { Grid } from '@thaw/graph/grid.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
 import { type Mix, mixOf, mixRows, partnersOf } from './mix.ts';
 

@@ -4,10 +4,10 @@
 // excluded.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Mixing, ResolvedTrain } from '@thaw/common/job/resolved-job.ts';
-import type { Grid } from '@thaw/common/model/grid.ts';
 import { symmetricBeta } from '@thaw/common/random/beta.ts';
 import { keyedStream, permutation } from '@thaw/common/random/stream.ts';
+import type { Grid } from '@thaw/graph/grid.ts';
+import type { Mixing, ResolvedTrain } from '@thaw/job/resolved-job.ts';
 
 export interface MixKey {
   readonly step: number;

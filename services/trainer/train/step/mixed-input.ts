@@ -1,7 +1,7 @@
 // Computes features for micro-batches that are mixed at the input. Each mixed sample is unique and cannot be cached, so
 // every step reads, mixes and runs them through the frozen prefix. The next micro-batch is prefetched.
 
-import type { Grid } from '@thaw/common/model/grid.ts';
+import type { Grid } from '@thaw/graph/grid.ts';
 import type { InputBlock, LoadBlock } from '../../cache/input-level.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { refKey } from '../../cache/level.ts';

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
-import { imageInput } from '@thaw/common/modalities/images/to-input.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
-import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import { rankableBlocks } from '@thaw/graph/stages/ranked.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { tensorSetOf } from '../../collective/announce.ts';
 import { singleMemberCollective, singleMemberGeneration } from '../../collective/single-member.ts';

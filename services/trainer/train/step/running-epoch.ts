@@ -1,8 +1,8 @@
 // What every round of an epoch needs besides its inputs: this member's batches, the learning rate, the all-reduce, and
 // the accounting of time.
 
-import { learningRateAt } from '@thaw/common/schedule/learning-rate.ts';
-import { localStepsOf, type Round, roundsPerEpoch } from '@thaw/common/schedule/rounds.ts';
+import { learningRateAt } from '@thaw/schedule/learning-rate.ts';
+import { localStepsOf, type Round, roundsPerEpoch } from '@thaw/schedule/rounds.ts';
 import type { StepContribution, StepResult } from '../../collective/collective.ts';
 import { type EpochData, type EpochWork, ownedShards } from './epoch-work.ts';
 import { type StepClock, stepClock } from './step-clock.ts';

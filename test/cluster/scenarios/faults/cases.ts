@@ -1,7 +1,7 @@
 // The faults that are injected into a training job.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { labels, type PodRole } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { labels, type PodRole } from '@thaw/cluster/names.ts';
 import { kubectl, readJob, until } from '../../kubectl.ts';
 import { evictTrainer, killForMemory, loseNode, suspendAndResume } from './disruptions.ts';
 

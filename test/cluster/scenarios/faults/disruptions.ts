@@ -3,8 +3,8 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { labels, type PodRole } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { labels, type PodRole } from '@thaw/cluster/names.ts';
 import { kubectl, readJob, until } from '../../kubectl.ts';
 
 /** Trainer resource limits: enough for the job, but low enough to exceed on purpose. */

@@ -1,7 +1,7 @@
 // Jobs that the cluster cannot run. Each must report the reason within ten seconds of the cluster first showing it,
 // measured by API server timestamps.
 
-import { type Condition, conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { type Condition, conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import type { Pod } from '../../../../services/operator/objects/kubernetes.ts';
 import { apply, kubectl, until, watchObjects } from '../../kubectl.ts';
 import { smallJob } from '../../small-job.ts';

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { annotations, defaultClaim, resultFolder } from '@thaw/common/cluster/names.ts';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations, defaultClaim, resultFolder } from '@thaw/cluster/names.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { apply, kubectl, readJob, until, untilCondition } from '../../kubectl.ts';
 import { smallJob } from '../../small-job.ts';
 

@@ -4,8 +4,8 @@
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { labels, type PodRole, ports } from '@thaw/common/cluster/names.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { labels, type PodRole, ports } from '@thaw/cluster/names.ts';
 import { credentialsName } from '../../../../services/operator/objects/credentials.ts';
 import { apply, kubectl, readJob, until } from '../../kubectl.ts';
 import { changed } from '../../refused-jobs.ts';

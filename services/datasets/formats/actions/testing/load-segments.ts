@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
-import { clipModality } from '@thaw/common/modalities/clips/clips.ts';
+import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { writeVideo } from '../../../../../test/support/fixtures/small-video.ts';
 import { listSamplesAt } from '../../../list-samples.ts';
 import type { ListedSample, SampleList } from '../../../sample-list.ts';

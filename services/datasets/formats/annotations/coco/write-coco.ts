@@ -1,7 +1,7 @@
 // Writes bounding boxes as COCO JSON, at the path that CVAT, FiftyOne and other tools expect. Confidences go into
 // `score`, as in COCO's results format.
 
-import { hundredths } from '@thaw/common/objectives/object-detection/predictions.ts';
+import { hundredths } from '@thaw/tasks/objectives/object-detection/predictions.ts';
 import { type LabelWriter, labelOf } from '../../label-writer.ts';
 
 export const cocoWriter: LabelWriter = {

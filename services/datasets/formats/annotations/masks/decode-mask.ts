@@ -28,7 +28,7 @@ export async function decodeMask(bytes: Buffer, location: string, part?: 'colour
 async function asPng(bytes: Buffer): Promise<Buffer> {
   if (!/^(GIF8|BM|II\*|MM.\*)/.test(bytes.toString('latin1', 0, 4))) return bytes;
   const { default: sharp } = await import('sharp');
-  const { isBitmap, readBitmap } = await import('@thaw/common/modalities/images/decoding/bitmap.ts');
+  const { isBitmap, readBitmap } = await import('@thaw/tasks/modalities/images/decoding/bitmap.ts');
   const unreadable = (cause: unknown): never => {
     throw new Error('a corrupt or truncated image', { cause });
   };

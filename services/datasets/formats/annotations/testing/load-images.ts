@@ -3,7 +3,7 @@
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { type Annotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
-import { imageModality } from '@thaw/common/modalities/images/images.ts';
+import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import sharp from 'sharp';
 import { listSamplesAt } from '../../../list-samples.ts';
 import type { ListedSample } from '../../../sample-list.ts';

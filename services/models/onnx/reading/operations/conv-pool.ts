@@ -1,9 +1,9 @@
 // Convolution and pooling operators. ONNX is channels-first with arbitrary padding per side. Thaw's layers are
 // channels-last with `same` or `valid` padding, so any other padding becomes a separate layer.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Settings } from '@thaw/common/layers/layer-kind.ts';
-import { sameSliding } from '@thaw/common/layers/window.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { Settings } from '@thaw/graph/layers/layer-kind.ts';
+import { sameSliding } from '@thaw/graph/layers/window.ts';
 import { product } from '../values/arithmetic.ts';
 import { arranged } from '../values/arrange.ts';
 import { floats, transposedConstant } from '../values/constants.ts';

@@ -1,8 +1,8 @@
 // Elementwise operators: arithmetic, math functions and activations.
 
-import type { FunctionName } from '@thaw/common/layers/elementwise.ts';
-import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
-import type { ArithmeticOperation } from '@thaw/common/layers/tables.ts';
+import type { FunctionName } from '@thaw/graph/layers/elementwise.ts';
+import type { ActivationName } from '@thaw/graph/layers/layer-config.ts';
+import type { ArithmeticOperation } from '@thaw/graph/layers/tables.ts';
 import { sourceNames } from '../../source-names.ts';
 import { isFloat, typeName } from '../stored-tensors.ts';
 import {

@@ -1,7 +1,7 @@
 // Reads the kernel size, stride, dilation and padding of a convolution or pooling node.
 
-import { sameSliding } from '@thaw/common/layers/window.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { sameSliding } from '@thaw/graph/layers/window.ts';
 import { sizeOf, unsupported, type Value } from '../values/value.ts';
 import { type Call, intOf, intsOf, stringOf } from './call.ts';
 

@@ -3,8 +3,8 @@
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
 import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { layerOutput } from '../../../../../test/support/layer-gradients.ts';
 import { modelMessage, type StoredTensor } from '../onnx-model.ts';
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { graphVersion } from '@thaw/common/model/graph.ts';
+import { graphVersion } from '@thaw/graph/graph.ts';
 import type { Attribute, OnnxNode } from '../onnx-model.ts';
 import type { Operation } from '../operations/call.ts';
 import { operations } from '../operations/operations.ts';

@@ -1,9 +1,9 @@
 // Elementwise arithmetic during import. Constants are folded, and symbolic tensors get the simplest suitable layer.
 
-import type { FunctionName } from '@thaw/common/layers/elementwise.ts';
-import type { Shape } from '@thaw/common/layers/layer-kind.ts';
-import type { ArithmeticOperation } from '@thaw/common/layers/tables.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import type { FunctionName } from '@thaw/graph/layers/elementwise.ts';
+import type { Shape } from '@thaw/graph/layers/layer-kind.ts';
+import type { ArithmeticOperation } from '@thaw/graph/layers/tables.ts';
 import { addElementwise, arranged, learns, tableOf } from './arrange.ts';
 import { broadcastConstant, computed, erf, scalar, zeros } from './constants.ts';
 import type { ModelBuilder } from './model-builder.ts';

@@ -1,8 +1,8 @@
 // Materializes values in the axis order and shape that a layer needs.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Settings, Shape } from '@thaw/common/layers/layer-kind.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { Settings, Shape } from '@thaw/graph/layers/layer-kind.ts';
 import { transposedConstant } from './constants.ts';
 import type { ModelBuilder, NewLayer } from './model-builder.ts';
 import { type Constant, isConstant, range, type SymbolicTensor, sizeOf, type Value } from './value.ts';

@@ -1,7 +1,7 @@
 // Constant folding for shapes, masks, position embeddings and weights that the graph transforms before use.
 
-import type { Shape } from '@thaw/common/layers/layer-kind.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import type { Shape } from '@thaw/graph/layers/layer-kind.ts';
 import { broadcastShape, type Constant, type Numbers, range, sizeOf, unsupported } from './value.ts';
 
 /** Maximum element count of a folded constant: 1 GB in float32. */

@@ -1,11 +1,11 @@
 // Accumulates the model during ONNX translation: its layers, their names and their weight values.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Settings, Shape } from '@thaw/common/layers/layer-kind.ts';
-import { addLayer } from '@thaw/common/model/infer.ts';
-import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
 import { elementsOf, type Tensor } from '@thaw/common/tensors/tensor.ts';
+import { addLayer } from '@thaw/graph/infer.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { Settings, Shape } from '@thaw/graph/layers/layer-kind.ts';
+import { requireFinite } from '@thaw/graph/weights/finite-weights.ts';
 import { uniqueNames } from '../../../program/file-names.ts';
 import type { SourceNames } from '../../source-names.ts';
 import { type Constant, malformed } from './value.ts';

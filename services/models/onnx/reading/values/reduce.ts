@@ -1,7 +1,7 @@
 // Reductions of constants and symbolic tensors. Reduced axes keep a size of 1.
 
-import type { ReducingOperation } from '@thaw/common/layers/reduction.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import type { ReducingOperation } from '@thaw/graph/layers/reduction.ts';
 import { applied, clipped, difference, product, quotient, sum } from './arithmetic.ts';
 import { arranged } from './arrange.ts';
 import { reducedConstant } from './constants.ts';

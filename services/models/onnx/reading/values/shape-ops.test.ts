@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { graphVersion } from '@thaw/common/model/graph.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { graphVersion } from '@thaw/graph/graph.ts';
 import { fc } from '../../../../../test/support/fast-check.ts';
 import { outputOf, someNumbers } from '../testing/an-onnx-file.ts';
 import { product, sum } from './arithmetic.ts';

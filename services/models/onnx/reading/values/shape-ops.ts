@@ -1,8 +1,8 @@
 // Reshape, transpose, gather, concatenate and pad during import. Constants are folded, and symbolic tensors get a layer
 // only if a view is not enough.
 
-import type { Shape } from '@thaw/common/layers/layer-kind.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import type { Shape } from '@thaw/graph/layers/layer-kind.ts';
 import { arranged } from './arrange.ts';
 import { gatheredConstant, isInteger, joinedConstants, transposedConstant, zeros } from './constants.ts';
 import type { ModelBuilder } from './model-builder.ts';

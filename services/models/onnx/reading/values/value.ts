@@ -3,8 +3,8 @@
 // cannot mix samples, wherever the graph moves the batch axis.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Shape } from '@thaw/common/layers/layer-kind.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { Shape } from '@thaw/graph/layers/layer-kind.ts';
 
 export type Value = Constant | SymbolicTensor;
 

@@ -1,7 +1,7 @@
 // Strided views of a layer's output. These functions add no layers.
 
-import type { Layer } from '@thaw/common/layers/layer.ts';
-import type { Shape } from '@thaw/common/layers/layer-kind.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { Shape } from '@thaw/graph/layers/layer-kind.ts';
 import { stridesOf } from './constants.ts';
 import { range, type StridedRun, type SymbolicTensor, sizeOf } from './value.ts';
 

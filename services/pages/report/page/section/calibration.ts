@@ -1,9 +1,9 @@
 // Report section on calibration: whether the model's confidence matches its accuracy.
 
-import type { CalibrationBin } from '@thaw/common/evaluation/test-details.ts';
-import { calibrationMetrics } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
-import { type ClassifierTest, classifierTest } from '@thaw/common/results/report.ts';
 import { countText, groupedText, metricValueText, none, shareText } from '@thaw/common/text/number-text.ts';
+import { type ClassifierTest, classifierTest } from '@thaw/results/report.ts';
+import type { CalibrationBin } from '@thaw/tasks/evaluation/test-details.ts';
+import { calibrationMetrics } from '@thaw/tasks/objectives/classification/calibration-and-mistakes.ts';
 import { legend } from '../../../chart/legend.ts';
 import { reliabilityChart } from '../../../chart/reliability-chart.ts';
 import { type Markup, markup } from '../../../markup.ts';

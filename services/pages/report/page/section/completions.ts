@@ -1,6 +1,6 @@
 // Report section with the model's generations for held-out prompts, before and after training.
 
-import type { Completion } from '@thaw/common/results/report.ts';
+import type { Completion } from '@thaw/results/report.ts';
 import { type Markup, markup } from '../../../markup.ts';
 import { note, type Section } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';

@@ -1,7 +1,7 @@
 // Curves of losses, accuracies and the learning rate over the epochs, with the stages as a background.
 
-import { metricText, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
 import { countText, durationWithUnits, metricValueText, none, shortText } from '@thaw/common/text/number-text.ts';
+import { metricText, namedMetricsIn } from '@thaw/results/metric-text.ts';
 import { type ChartedRun, chartsMarkup, epochCharts } from '../../../epoch-charts.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
 import { type Column, collapsible, note, type Section, tableMarkup } from '../../../parts.ts';

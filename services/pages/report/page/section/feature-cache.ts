@@ -1,7 +1,7 @@
 // Report section on the feature cache: the time saved, and whether features from earlier runs were read or recomputed.
 
-import type { FeatureCacheReport, LevelChoice } from '@thaw/common/results/report.ts';
 import { bytesText, countText, durationWithUnits, groupedText, none } from '@thaw/common/text/number-text.ts';
+import type { FeatureCacheReport, LevelChoice } from '@thaw/results/report.ts';
 import { type Markup, markup } from '../../../markup.ts';
 import { type Fact, factList, note, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';

@@ -1,9 +1,9 @@
 // Report section on the choice of the backbone's depth and the head's pooling. Only jobs with a head search have it.
 
-import type { HeadScore } from '@thaw/common/evaluation/measurements.ts';
-import { isSameCandidate } from '@thaw/common/model/head-search/candidates.ts';
-import { chosenHeadText } from '@thaw/common/results/head-text.ts';
 import { shareText } from '@thaw/common/text/number-text.ts';
+import { isSameCandidate } from '@thaw/graph/head-search/candidates.ts';
+import { chosenHeadText } from '@thaw/results/head-text.ts';
+import type { HeadScore } from '@thaw/tasks/evaluation/measurements.ts';
 import { note, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 

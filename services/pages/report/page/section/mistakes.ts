@@ -1,10 +1,10 @@
 // Report section with thumbnails of the most confident test errors. These often reveal wrong labels, outliers or
 // overlapping classes.
 
-import type { WorstMistake } from '@thaw/common/evaluation/test-details.ts';
-import { metricsSummary } from '@thaw/common/results/metric-text.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
 import { countText, shareText } from '@thaw/common/text/number-text.ts';
+import { metricsSummary } from '@thaw/results/metric-text.ts';
+import type { WorstMistake } from '@thaw/tasks/evaluation/test-details.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { type Markup, markup } from '../../../markup.ts';
 import { note, type Section } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';

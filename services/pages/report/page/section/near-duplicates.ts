@@ -1,8 +1,8 @@
 // Report section on near-duplicates across splits, a form of data leakage that inflates the metrics.
 
-import type { NearDuplicate } from '@thaw/common/results/report.ts';
-import { modalityOf } from '@thaw/common/tasks.ts';
 import { countText, groupedText } from '@thaw/common/text/number-text.ts';
+import type { NearDuplicate } from '@thaw/results/report.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { type Markup, markup } from '../../../markup.ts';
 import { note, type Section } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';

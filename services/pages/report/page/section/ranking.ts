@@ -1,8 +1,8 @@
 // Report section on the order in which blocks were unfrozen, with the norms that determined it. Only jobs that rank
 // blocks have it.
 
-import type { RankedBlock } from '@thaw/common/evaluation/measurements.ts';
 import { countText, shortText } from '@thaw/common/text/number-text.ts';
+import type { RankedBlock } from '@thaw/tasks/evaluation/measurements.ts';
 import { note, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 

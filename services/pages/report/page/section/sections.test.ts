@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report, StageReport } from '@thaw/common/results/report.ts';
 import { noFeatureGain } from '@thaw/coordinator/core/stages/feature-gain.ts';
 import { someData, someTest } from '@thaw/coordinator/testing/some-page-data.ts';
+import type { Report, StageReport } from '@thaw/results/report.ts';
 import { goldenFile } from '../../../../../test/support/golden.ts';
 import type { Section } from '../../../parts.ts';
 import { imageCode } from '../../image-code.ts';

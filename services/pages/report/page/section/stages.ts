@@ -1,8 +1,5 @@
 // Report section with each stage's cost and gain, and a breakdown of its time.
 
-import type { Metrics, StepParts } from '@thaw/common/evaluation/measurements.ts';
-import { metricDeltaText, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
-import { isLowerBetter } from '@thaw/common/tasks.ts';
 import {
   bytesText,
   countText,
@@ -12,6 +9,9 @@ import {
   none,
   shortText,
 } from '@thaw/common/text/number-text.ts';
+import { metricDeltaText, metricText, metricTitle } from '@thaw/results/metric-text.ts';
+import type { Metrics, StepParts } from '@thaw/tasks/evaluation/measurements.ts';
+import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { legend } from '../../../chart/legend.ts';
 import { stackedBars } from '../../../chart/stacked-bars.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';

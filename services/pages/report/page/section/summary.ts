@@ -1,11 +1,5 @@
 // The report's header: the model, its completion time and its headline metrics.
 
-import { servingText } from '@thaw/common/repeat/serving.ts';
-import { uncertaintyText } from '@thaw/common/results/concerns.ts';
-import { metricText, metricTitle, namedMetricsIn } from '@thaw/common/results/metric-text.ts';
-import type { Report, TestReport } from '@thaw/common/results/report.ts';
-import { definedTest } from '@thaw/common/results/undefined-metrics.ts';
-import { modelDescription, nounOf } from '@thaw/common/tasks.ts';
 import {
   countText,
   dateText,
@@ -15,6 +9,12 @@ import {
   shareText,
 } from '@thaw/common/text/number-text.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
+import { uncertaintyText } from '@thaw/results/concerns.ts';
+import { metricText, metricTitle, namedMetricsIn } from '@thaw/results/metric-text.ts';
+import type { Report, TestReport } from '@thaw/results/report.ts';
+import { servingText } from '@thaw/results/serving.ts';
+import { definedTest } from '@thaw/results/undefined-metrics.ts';
+import { modelDescription, nounOf } from '@thaw/tasks/tasks.ts';
 import { type Markup, markup } from '../../../markup.ts';
 import { retainedStageCount } from '../../trained-blocks.ts';
 import type { PageData } from '../page-data.ts';

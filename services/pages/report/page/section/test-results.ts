@@ -1,10 +1,10 @@
 // Report section with the test set's confusion matrix and per-class metrics.
 
-import type { ConfusedPair, MetricTable } from '@thaw/common/evaluation/test-details.ts';
-import { testViewsText } from '@thaw/common/modalities/test-views.ts';
-import { withUndefinedAsNaN } from '@thaw/common/objectives/classification/undefined-metrics.ts';
-import { type ClassifierTest, classifierTest, type TestReport } from '@thaw/common/results/report.ts';
 import { countText, groupedText, metricValueText, none, shareText } from '@thaw/common/text/number-text.ts';
+import { type ClassifierTest, classifierTest, type TestReport } from '@thaw/results/report.ts';
+import type { ConfusedPair, MetricTable } from '@thaw/tasks/evaluation/test-details.ts';
+import { testViewsText } from '@thaw/tasks/modalities/test-views.ts';
+import { withUndefinedAsNaN } from '@thaw/tasks/objectives/classification/undefined-metrics.ts';
 import { heatTable } from '../../../chart/heat-table.ts';
 import { precisionRecallChart } from '../../../chart/precision-recall-chart.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';

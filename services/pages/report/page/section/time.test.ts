@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
 import { someData } from '@thaw/coordinator/testing/some-page-data.ts';
+import type { Report } from '@thaw/results/report.ts';
 import { reportPage } from '../report-page.ts';
 
 /** The text of the page's section on time. */

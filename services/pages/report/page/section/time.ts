@@ -1,7 +1,7 @@
 // Report section on where the job's wall time went.
 
-import { type Activity, activities, activityTitles } from '@thaw/common/results/activities.ts';
 import { durationWithUnits, shareText } from '@thaw/common/text/number-text.ts';
+import { type Activity, activities, activityTitles } from '@thaw/results/activities.ts';
 import { note, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 

@@ -1,14 +1,14 @@
 // Test fixture: an epoch over two small shards with a one-feature stub model, which records a member's actions.
 
-import { packMetrics } from '@thaw/common/evaluation/step-metrics.ts';
-import type { Mixing } from '@thaw/common/job/resolved-job.ts';
-import { blockSize } from '@thaw/common/model/block-size.ts';
-import { noStatistics, type StatisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import { sumVectors } from '@thaw/common/wire/frames/announcement.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import { noStatistics, type StatisticsLayout } from '@thaw/graph/stages/batch-statistics.ts';
+import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
+import type { Mixing } from '@thaw/job/resolved-job.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
+import { stepsPerEpoch } from '@thaw/schedule/steps.ts';
+import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { FeatureSource } from '../../../cache/feature-source.ts';
 import type { SampleRef } from '../../../cache/level.ts';
 import { programSource } from '../../../cache/program-source.ts';

@@ -1,0 +1,150 @@
+// Plans which cache boundaries one pass over the dataset can precompute: those of later stages whose frozen prefix no
+// earlier stage changes. The planner and the trainers share these pure functions. They only forecast: cache hits depend
+// on a key that includes the weights, so a wrong forecast costs time but never changes results.
+
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { withoutAdapters } from '../adapters/adapters.ts';
+import type { Graph, Partition } from '../graph.ts';
+import { stageStatistics, statisticsNames } from './batch-statistics.ts';
+import { partitionFor } from './partition.ts';
+import { selectionProblem, selectTrainable } from './select.ts';
+
+/** A stage's cache boundary and the layers that it changes. */
+export interface StageCut {
+  readonly partition: Partition;
+  /** Paths of layers with a trained weight or an updated moving statistic. */
+  readonly trained: ReadonlySet<string>;
+  /** Whether the stage starts by re-estimating the statistics of frozen layers. */
+  readonly entersChanged: boolean;
+  /** Whether the stage runs another graph than the later stages, and so caches nothing for them. */
+  readonly isSeparate: boolean;
+  /** Whether the stage draws new views in every epoch, and so reads nothing from the cache. */
+  readonly isFresh: boolean;
+}
+
+/** The graph that a stage runs. */
+export function stageGraph(graph: Graph, { skipsAdapters }: Pick<ResolvedStage, 'skipsAdapters'>): Graph {
+  return skipsAdapters ? withoutAdapters(graph) : graph;
+}
+
+export function stageCuts(
+  graph: Graph,
+  stages: readonly Pick<ResolvedStage, 'select' | 'batchNorm' | 'skipsAdapters' | 'boundary' | 'views'>[],
+): StageCut[] {
+  return stages.map((stage) => {
+    const { tensors } = selectTrainable(graph, stage.select);
+    const { moved } = stageStatistics(graph, stage);
+    const names = new Set([...tensors.map(({ name }) => name), ...statisticsNames(moved)]);
+    const trains = graph.layers.filter(({ weights }) => weights.some(({ name }) => names.has(name)));
+    return {
+      partition: partitionFor(stageGraph(graph, stage), [...names], stage.boundary),
+      trained: new Set(trains.map(({ path }) => path)),
+      entersChanged: stage.batchNorm === 'adapt',
+      isSeparate: stage.skipsAdapters === true,
+      isFresh: stage.views === 'fresh',
+    };
+  });
+}
+
+/**
+ * Returns whether the prefix computes anything. If not, the boundary is the input and the cache holds preprocessed
+ * samples.
+ */
+export function prefixComputes({ prefix, boundary }: Partition): boolean {
+  return prefix.some((path) => !boundary.includes(path)) || boundary.length > 1;
+}
+
+/** Returns whether the prefix of `inner` is contained in the prefix of `outer`. */
+export function isPrefixOf(inner: Partition, outer: Partition): boolean {
+  const layers = new Set(outer.prefix);
+  return inner.prefix.every((path) => layers.has(path));
+}
+
+export function sameBoundary(a: Partition, b: Partition): boolean {
+  return a.boundary.join() === b.boundary.join() && a.isHalf === b.isHalf;
+}
+
+/** Returns the later stages' boundaries that stage `index` caches along with its own, in stage order. */
+export function upcomingBoundaries(cuts: readonly StageCut[], index: number): Partition[] {
+  const current = cuts[index]?.partition;
+  if (cuts[index]?.isSeparate) return [];
+  const found: Partition[] = [];
+  for (let later = index + 1; later < cuts.length && current; later++) {
+    const { partition } = cuts[later] as StageCut;
+    const known = [current, ...found].some((other) => sameBoundary(other, partition));
+    if (known || !prefixComputes(partition) || !isPrefixOf(partition, current)) continue;
+    if (staysUnchanged(partition, cuts, { from: index, to: later })) found.push(partition);
+  }
+  return found;
+}
+
+/**
+ * Returns the boundaries within `current` that other jobs start from. `selections` are their trainable patterns; invalid
+ * ones are ignored.
+ */
+export function boundariesOfOtherJobs(
+  graph: Graph,
+  current: Partition,
+  selections: readonly (readonly string[])[],
+): Partition[] {
+  const known = selections.filter((select) => selectionProblem(graph, select) === null);
+  const found: Partition[] = [];
+  for (const { partition } of stageCuts(
+    graph,
+    known.map((select) => ({ select, batchNorm: 'frozen' })),
+  )) {
+    const isKnown = [current, ...found].some((other) => sameBoundary(other, partition));
+    if (!isKnown && prefixComputes(partition) && isPrefixOf(partition, current)) found.push(partition);
+  }
+  return found;
+}
+
+/** Returns whether an earlier stage has already cached or read valid features for the boundary of stage `index`. */
+export function isCachedEarlier(cuts: readonly StageCut[], index: number): boolean {
+  const current = cuts[index]?.partition;
+  if (!current || !prefixComputes(current)) return false;
+  return cuts
+    .slice(0, index)
+    .some(
+      ({ partition, isSeparate }, from) =>
+        !isSeparate && isPrefixOf(current, partition) && staysUnchanged(current, cuts, { from, to: index }),
+    );
+}
+
+/**
+ * Returns whether stage `index` or a later one needs the input samples again, because its prefix is empty or cannot be
+ * computed from a boundary that stage `index` caches.
+ */
+export function needsInputAgain(cuts: readonly StageCut[], index: number): boolean {
+  const { partition: current, isSeparate, isFresh } = cuts[index] as StageCut;
+  // Decoded validation clips alone would only crowd out features.
+  if (isFresh) return false;
+  if (!prefixComputes(current)) return true;
+  const stored = isSeparate ? [] : [current, ...upcomingBoundaries(cuts, index)];
+  const isServed = (partition: Partition, to: number): boolean =>
+    stored.some((level) => leadsTo(level, partition) && staysUnchanged(level, cuts, { from: index, to }));
+  return cuts.some((cut, later) => later > index && !cut.isFresh && !isServed(cut.partition, later));
+}
+
+/** Returns whether the features at `to` can be computed from those at `from`. Rounded features would change them. */
+export function leadsTo(from: Partition, to: Partition): boolean {
+  return from.isHalf ? sameBoundary(from, to) : isPrefixOf(from, to);
+}
+
+/** Returns whether the prefix of stage `index` still has the pretrained weights when the stage trains. */
+export function hasPretrainedPrefix(cuts: readonly StageCut[], index: number): boolean {
+  const { partition } = cuts[index] as StageCut;
+  return (
+    !prefixComputes(partition) || (!cuts[0]?.entersChanged && staysUnchanged(partition, cuts, { from: 0, to: index }))
+  );
+}
+
+/** Returns whether the prefix stays unchanged from stage `from` until stage `to` starts. */
+function staysUnchanged(
+  { prefix }: Partition,
+  cuts: readonly StageCut[],
+  { from, to }: { from: number; to: number },
+): boolean {
+  const touched = cuts.slice(from, to).some(({ trained }) => prefix.some((path) => trained.has(path)));
+  return !touched && !cuts.slice(from + 1, to + 1).some(({ entersChanged }) => entersChanged);
+}

@@ -1,0 +1,29 @@
+// Derives a candidate's model from the model that a job was planned with. Trainers and the export use the same function.
+
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { withAdapters, withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
+import { withDropout } from '@thaw/graph/dropout.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { inputShapeOf } from '@thaw/graph/grid.ts';
+import { headInput, replaceHead } from '@thaw/graph/head.ts';
+import { type HeadCandidate, withBlocksUpTo } from '@thaw/graph/head-search/candidates.ts';
+import type { ResolvedJob } from './resolved-job.ts';
+
+interface JobModel {
+  readonly job: ResolvedJob;
+  readonly graph: Graph;
+}
+
+/** The backbone's weights keep their names and shapes. The head needs new initial weights. */
+export function chosenModel({ job, graph }: JobModel, { cut, pooling }: HeadCandidate): JobModel {
+  const head = job.model.head.map((layer) => (layer.kind === 'clipPooling' ? { ...layer, pooling } : layer));
+  const whole = withoutAdapters(graph);
+  const shortened = cut === job.model.cut ? whole : withBlocksUpTo(whole, cut);
+  invariant(shortened !== null, `${cut} is the output of a block`);
+  const headed = replaceHead(shortened, { cut: headInput(shortened), head, inputShape: inputShapeOf(graph) });
+  const base = withDropout(headed, job.model.dropout ?? {});
+  return {
+    job: { ...job, model: { ...job.model, cut, head } },
+    graph: graph.adapters ? withAdapters(base, graph.adapters) : base,
+  };
+}

@@ -1,0 +1,53 @@
+// Identifies a job's computation. The digest covers the resolved job and the model and data digests. It excludes fields
+// that cannot affect the weights: the name, the number and placement of trainers, and source and output paths.
+
+import { limitInDigests } from '@thaw/common/data/bad-sample-limit.ts';
+import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
+import type { ResolvedJob } from './resolved-job.ts';
+
+export function jobDigest(job: ResolvedJob, digests: { readonly model: Digest; readonly data: string }): Digest {
+  return digestOfJson({ ...digestedFields(job), digests });
+}
+
+/** The decisive fields with the values that the digest covers. */
+export function digestedFields(job: ResolvedJob): Readonly<Record<string, unknown>> {
+  return decisiveFields({ ...job, data: { ...job.data, maxBadSamples: limitInDigests(job.data) } });
+}
+
+/** A job's new adapters, for digests. Adapters loaded from a file are already covered by the model digest. */
+export function adapterRules(adapters: ResolvedJob['model']['adapters']): object {
+  return adapters && 'rank' in adapters ? { adapters } : {};
+}
+
+/** The job fields that affect the trained model. */
+export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknown>> {
+  const { apiVersion, task, model, data, train, stages, trainers, output, retention } = job;
+  const { source: _model, weights: _weights, adapters, ...modelRules } = model;
+  const {
+    source: _data,
+    format: _format,
+    columns: _columns,
+    encoding: _encoding,
+    ignore: _ignore,
+    badSampleFloor: _floor,
+    split,
+    ...dataRules
+  } = data;
+  return {
+    apiVersion,
+    task,
+    model: { ...modelRules, ...adapterRules(adapters) },
+    data: { ...dataRules, split: split.kind === 'explicit' ? { kind: split.kind } : split },
+    train,
+    stages,
+    threads: trainers.threads,
+    engine: trainers.engine,
+    // TF32, like the device, belongs to the engine class.
+    ...(trainers.products === 'bfloat16' && { products: trainers.products }),
+    weights: output.weights,
+    metric: output.metric,
+    // Included only if enabled, so that the digests of jobs without it stay stable.
+    ...(output.calibrate !== 'none' && { calibrate: output.calibrate }),
+    ...(retention && { retention: { maxDrop: retention.maxDrop, onExceed: retention.onExceed } }),
+  };
+}

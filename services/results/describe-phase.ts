@@ -1,0 +1,87 @@
+// Describes a run's current phase and the trainers' activity within it.
+
+import { durationText } from '@thaw/common/text/number-text.ts';
+import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
+import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { bottleneckText } from './outlook.ts';
+
+/** Whether a job is waiting for trainers or is suspended, and so has no progress to show. */
+export function isWaiting(state: string): boolean {
+  return state === 'Gathering' || state === 'Suspended';
+}
+
+/** How many trainers are expected: those that the job wants, and those that have joined it from elsewhere. */
+export function trainersExpected({ trainersWanted, guests }: JobStatus__Output): number {
+  return trainersWanted + guests;
+}
+
+/** Whether the stage, epoch and step describe what the job is doing. A coordinator of 0.3.0 sends no outlook. */
+export function isInEpoch({ outlook }: Pick<JobProgress__Output, 'outlook'>): boolean {
+  return !outlook || (outlook.action === 'trained' && outlook.operation !== 'Starting');
+}
+
+/** Names the job's bottleneck, if a trainer's resource is one. */
+export function describeBottleneck({ outlook }: Pick<JobProgress__Output, 'outlook'>): string | null {
+  const isWorking = outlook && ['Extracting', 'Training', 'Testing'].includes(outlook.operation);
+  return isWorking && outlook.bottleneck !== 'startup' ? bottleneckText(outlook.bottleneck) : null;
+}
+
+/** The whole job's progress in percent. It reaches 100 only when the job has succeeded. */
+export function percentDone({ ratio }: Pick<JobProgress__Output, 'ratio'>): number {
+  return Math.floor(100 * ratio);
+}
+
+export interface PhaseStatus extends Pick<JobStatus__Output, 'state' | 'reason'> {
+  readonly progress: PhaseProgress | null;
+}
+
+type PhaseProgress = Pick<JobProgress__Output, 'phase' | 'phaseDone' | 'phaseTotal' | 'phaseRemainingSeconds'>;
+
+/** Describes the phase in one line, with progress counts if trainers report them. */
+export function describePhase({ state, reason, progress }: PhaseStatus): string {
+  if (reason === bucketWaitReason) return 'waiting for the bucket';
+  switch (state) {
+    case 'Preparing':
+      return 'preparing';
+    case 'Gathering':
+      return `gathering trainers: ${reason}`;
+    case 'Suspended':
+      return `suspended: ${reason}`;
+    case 'Training':
+      return progress ? describeActivity(progress, 'training') : 'training';
+    case 'Evaluating':
+      return progress ? describeActivity(progress, reason, `${reason}: `) : reason;
+    case 'Storing':
+      return `storing: ${reason}`;
+    case 'Exporting':
+      return `exporting: ${reason}`;
+    default:
+      return state.toLowerCase();
+  }
+}
+
+/** The reason in the status of a job whose bucket keeps failing. The status message has the error. */
+export const bucketWaitReason = 'WaitingForBucket';
+
+/** Seconds below which the rest of a phase is not forecast. */
+const secondsShownMin = 10;
+
+/** Describes the slowest trainer's activity. `work` names the phase's main activity, and `prefix` precedes any other. */
+function describeActivity(
+  { phase, phaseDone, phaseTotal, phaseRemainingSeconds: left }: PhaseProgress,
+  work: string,
+  prefix = '',
+): string {
+  const time = left >= secondsShownMin ? `, ${durationText(left)} left` : '';
+  const counts = phaseTotal > 0 ? ` ${Math.min(phaseDone, phaseTotal)}/${phaseTotal}${time}` : '';
+  switch (phase) {
+    case 'features':
+      return `${prefix}computing features${counts}`;
+    case 'evaluate':
+      return `${work}${counts}`;
+    case 'loading':
+      return `${prefix}loading`;
+    default:
+      return work;
+  }
+}

@@ -1,0 +1,45 @@
+// Multi-label classification: a sample has any number of labels, including none. Each label has an independent sigmoid
+// output and its own decision threshold.
+
+import type { Tags } from '@thaw/common/labels/label.ts';
+import { type ClassLoss, chanceLoss, classLosses, logitsOfClasses, lossesOfClasses } from '../classification/losses.ts';
+import type { Objective } from '../objective.ts';
+import { multiLabelAccumulator, multiLabelMetrics, multiLabelProblem, prevalenceBaseline } from './evaluation.ts';
+import { multiLabelPredictions } from './predictions.ts';
+import { multiLabelDetails } from './test-details.ts';
+import { tuneThresholds } from './thresholds.ts';
+
+export const multiLabel: Objective<Tags> = {
+  labels: 'tags',
+  losses: { binaryCrossEntropy: classLosses.binaryCrossEntropy },
+  metrics: {
+    averagePrecision: {
+      title: 'average precision',
+      about: 'mean over the labels',
+      better: 'more',
+      shown: 'percent',
+    },
+    microF1: { title: 'micro-F1', about: 'pooled over all labels', better: 'more', shown: 'number' },
+    macroF1: { title: 'macro-F1', about: 'mean over the classes', better: 'more', shown: 'number' },
+  },
+  output: ({ names }) => [{ kind: 'dense', units: names.length, activation: 'sigmoid', useBias: true }],
+  linearProbe: {},
+  learning: {
+    outputActivation: () => 'sigmoid',
+    addTarget(row, { tags }, { share }) {
+      for (const tag of tags) row[tag] = (row[tag] as number) + share;
+    },
+    losses: (ops, batch, loss) => lossesOfClasses(ops, batch, loss as ClassLoss),
+    logitsOf: logitsOfClasses,
+  },
+  evaluation: {
+    accumulator: multiLabelAccumulator,
+    problem: multiLabelProblem,
+    thresholds: tuneThresholds,
+    metrics: multiLabelMetrics,
+    trivialBaseline: prevalenceBaseline,
+    chanceLoss,
+    details: multiLabelDetails,
+  },
+  predictions: multiLabelPredictions,
+};
