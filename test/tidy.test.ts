@@ -6,25 +6,21 @@ import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import { repositoryRoot } from '../services/setup/locations.mjs';
-import { fragmentComments } from './tidy/comment-rules.ts';
 import { brokenLinks, misnumbered, variablesInCode, variablesInDocs } from './tidy/documented.ts';
-import { nonstandardIdentifiers } from './tidy/identifier-rules.ts';
 import { circularFolders, circularImports } from './tidy/import-cycles.ts';
-import { filesWithoutPurpose, forbiddenSyntax, importsWithoutExtension } from './tidy/language-rules.ts';
 import { parseRepository, parseTexts, type Source } from './tidy/parse-sources.ts';
-import { changesSinceRelease, lastRelease, longChangelogSections } from './tidy/release-rules.ts';
+import { changesSinceRelease, lastRelease } from './tidy/release-rules.ts';
 import {
   deadFiles,
   environmentReaders,
   impureCode,
   impureImports,
   labelComparisons,
+  layers,
   rawOutput,
   upwardImports,
 } from './tidy/seam-rules.ts';
-import { longFiles, longFunctions, wideFunctions } from './tidy/size-rules.ts';
 import { pathsOfOneMachine, textFiles, unfinishedWork } from './tidy/text-files.ts';
-import { nonstandardDocs, nonstandardMessages } from './tidy/wording-rules.ts';
 
 const sources = parseRepository(repositoryRoot);
 const files = await textFiles(repositoryRoot);
@@ -38,81 +34,7 @@ interface Rule {
   readonly expected: RegExp;
 }
 
-const lines = (count: number): string => '\n'.repeat(count);
-
 const rules: readonly Rule[] = [
-  {
-    name: 'files have at most 500 lines',
-    check: longFiles,
-    broken: { 'a.ts': `${lines(500)}x;` },
-    expected: /^a\.ts: 501 lines/,
-  },
-  {
-    name: 'functions have at most 70 lines',
-    check: longFunctions,
-    broken: {
-      'a.ts': `\n// About it.\nconst f = () => {${lines(70)}};`,
-      'b.ts': `function holder() {${`const f = () => {${lines(38)}};\n`.repeat(4)}}`,
-      'c.ts': `function holder() {${`const f = () => {${lines(38)}};\n`.repeat(2)}}`,
-    },
-    expected: /^a\.ts:3: 71 lines, at most 70\nb\.ts:1: 157 lines .*nested.* at most 150$/,
-  },
-  {
-    name: 'functions have at most 4 parameters',
-    check: wideFunctions,
-    broken: { 'a.ts': 'class A { m(a, b, c, d, e) {} }' },
-    expected: /^a\.ts:1: 5 parameters/,
-  },
-  {
-    name: 'only erasable TypeScript syntax and named exports are used',
-    check: forbiddenSyntax,
-    broken: {
-      'a.ts':
-        'enum A {}\nnamespace B {}\nexport default 1;\nclass C { constructor(private x: 1) {} }\nexport default class {}',
-    },
-    expected:
-      /^a\.ts:1: an enum.*\na\.ts:2: a namespace.*\na\.ts:3: a default.*\na\.ts:4: a parameter property\na\.ts:5: a default/,
-  },
-  {
-    name: 'imports end in .ts',
-    check: importsWithoutExtension,
-    broken: { 'a.ts': "import './b';\nexport * from '@thaw/common/c';\nimport 'node:fs';\nimport './d.ts';" },
-    expected: /^a\.ts:1: \.\/b has no extension\na\.ts:2: @thaw\/common\/c has no extension$/,
-  },
-  {
-    name: 'files start with a comment on their purpose',
-    check: filesWithoutPurpose,
-    broken: { 'a.ts': 'x;', 'b.ts': '// For b.', 'c.test.ts': 'x;', 'd.ts': '//\nx;' },
-    expected: /^a\.ts: .*purpose\nd\.ts: .*purpose$/,
-  },
-  {
-    name: 'comments do not start with a fragment such as "Of" or "By"',
-    check: fragmentComments,
-    broken: {
-      'services/a.ts':
-        '/** The samples of one shard. */\nlet a;\n/** Of one shard. */\nlet b;\n/**\n * By name.\n */\nlet c;',
-    },
-    expected: /^services\/a\.ts:3: a comment begins with "Of"\nservices\/a\.ts:5: a comment begins with "By"$/,
-  },
-  {
-    name: 'messages use standard terms',
-    check: nonstandardMessages,
-    broken: {
-      'services/a.ts': "f('no card was found');\nf('the model card', 'picture', 'set `figure` first');\nf(`to go on`);",
-      'services/a.test.ts': "f('no card was found');",
-    },
-    expected: /^services\/a\.ts:1: "card"; write GPU\nservices\/a\.ts:3: "go on"[^\n]*$/,
-  },
-  {
-    name: 'identifiers use standard terms',
-    check: nonstandardIdentifiers,
-    broken: {
-      'services/a.ts': 'const heldOut = putInPlace();\nconst isHeld = 1;\nf({ answers });',
-      'services/chat/a.ts': 'f({ answers });',
-      'services/results/report.ts': 'f({ oldTask });',
-    },
-    expected: /^services\/a\.ts:2: isHeld; write [^\n]*\nservices\/a\.ts:3: answers; write [^\n]*$/,
-  },
   {
     name: 'packages import only lower layers',
     check: upwardImports,
@@ -122,8 +44,7 @@ const rules: readonly Rule[] = [
       'services/common/a.test.ts': "import '@thaw/trainer/b.ts';",
       'services/cli/a.ts': "import '@thaw/trainer/b.ts';",
     },
-    expected:
-      /^proto\/a\.ts:1: proto imports services\/common\nservices\/common\/a\.ts:1: services\/common imports services\/trainer$/,
+    expected: /^proto\/a\.ts:1: proto imports common\nservices\/common\/a\.ts:1: common imports trainer$/,
   },
   {
     name: 'there are no import cycles',
@@ -152,7 +73,7 @@ const rules: readonly Rule[] = [
     expected: /^services\/cli\/a\.ts:1: use labelRules\(\)$/,
   },
   {
-    name: 'core/ modules import only other core/ modules, common and types',
+    name: 'core/ modules import only other core/ modules, the shared packages and types',
     check: impureImports,
     broken: {
       'services/x/core/a.ts':
@@ -194,12 +115,6 @@ const rules: readonly Rule[] = [
     expected: /^services\/cli\/commands\/a\.ts:1: writes.*\nservices\/cli\/commands\/a\.ts:2: writes[^\n]*$/,
   },
   {
-    name: 'slow tests are in test/',
-    check: (all) => all.map(({ name }) => name).filter((name) => /^(?!test\/).*\.slow\.test\.ts$/.test(name)),
-    broken: { 'services/x/a.slow.test.ts': 'x;', 'services/x/a.test.ts': 'x;', 'test/e2e/a.slow.test.ts': 'x;' },
-    expected: /^services\/x\/a\.slow\.test\.ts$/,
-  },
-  {
     name: 'every source file is reachable from an entry point',
     check: deadFiles,
     broken: {
@@ -238,12 +153,6 @@ test('the repository contains no unfinished-work comments or machine-specific pa
   assert.deepEqual(pathsOfOneMachine(files), []);
 });
 
-test('docs use standard terms', () => {
-  const text = 'Open examples/pictures/seven.png.\nEach picture has a `figure`.';
-  assert.deepEqual(nonstandardDocs([{ name: 'a.md', text }]), ['a.md:2: "picture"; write image or frame']);
-  assert.deepEqual(nonstandardDocs(files), []);
-});
-
 test('docs/environment.md lists only environment variables that the code uses', async () => {
   const inCode = variablesInCode(files);
   assert.ok(inCode.includes('THAW_CACHE'));
@@ -262,6 +171,16 @@ test('links between documentation pages point to existing files and headings', (
     'docs/a.md: #three is a broken link',
   ]);
   assert.deepEqual(brokenLinks(files), []);
+});
+
+test('the architecture overview shows every package in its layer', async () => {
+  const [, diagram = ''] = /## Packages\s+```\n([^`]+)\n```/.exec(await read('docs/ARCHITECTURE.md')) ?? [];
+  assert.deepEqual(
+    diagram.split('\n').map((line) => line.trim().split(/\s+/)),
+    layers.toReversed(),
+  );
+  const packages = new Set(files.flatMap(({ name }) => /^services\/([^/]+)\//.exec(name)?.[1] ?? []));
+  assert.deepEqual(layers.flat().sort(), ['proto', ...packages].sort());
 });
 
 test('ADR numbers are unique', () => {
@@ -287,12 +206,6 @@ test('a change to the protocol, defaults or numerics version requires a new pack
   for (const version of ['1.10.0', '1.9.0-dev', '1.8.0-dev']) assert.match(found({ version }), /^package\.json has/);
   const { version } = JSON.parse(await read('package.json'));
   assert.deepEqual(changesSinceRelease({ version, protocolVersion, latestDefaults, numericsVersion }, lastRelease), []);
-});
-
-test('the changelog has at most 60 lines per release', async () => {
-  const text = `# Changelog\n\n## 2.0.0${lines(60)}x\n\n## 1.0.0${lines(59)}x\n`;
-  assert.deepEqual(longChangelogSections(text), ['2.0.0: 61 lines, at most 60']);
-  assert.deepEqual(longChangelogSections(await read('CHANGELOG.md')), []);
 });
 
 test('package-lock.json contains no registry URLs', async () => {

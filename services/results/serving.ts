@@ -1,7 +1,6 @@
 // Decides whether a run's model replaces the served model, and explains the decision. Pure.
 
 import type { RepeatPlan } from '@thaw/job/job-plan.ts';
-import { compareStandings } from '@thaw/sweep/compare-trials.ts';
 import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { mainMetric, metricText, metricTitle } from './metric-text.ts';
@@ -20,9 +19,10 @@ export function decideServing({ serve, metric, served }: RepeatPlan, test: Metri
     return { isServed: isForced, reason: `${run} cannot be compared, because ${unlike}; ${next}`, before: { run } };
   }
   const main = mainMetric(test, metric)?.name ?? 'loss';
-  const standing = (of: Metrics) => ({ epochs: 0, value: of[main] ?? Number.NaN, loss: of.loss });
-  const isBetter = compareStandings(standing(test), standing(servedTest), isLowerBetter(main)) < 0;
+  const increase = (test[main] ?? Number.NaN) - (servedTest[main] ?? Number.NaN);
+  const gain = isLowerBetter(main) ? -increase : increase;
   // The loss breaks ties.
+  const isBetter = (gain || servedTest.loss - test.loss) > 0;
   const shown = test[main] === servedTest[main] && main !== 'loss' ? [main, 'loss'] : [main];
   const comparisons = shown.map((name) => {
     const [newText, servedText] = [test, servedTest].map((of) => metricText(name, of[name] ?? Number.NaN));

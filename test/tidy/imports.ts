@@ -44,25 +44,9 @@ export function referencedFiles(source: Source): string[] {
   return names.flatMap((specifier) => resolved(source.name, specifier) ?? []);
 }
 
-const packageFolders: Readonly<Record<string, string>> = {
-  '@thaw/proto': 'proto',
-  '@thaw/common': 'services/common',
-  '@thaw/fetching': 'services/fetching',
-  '@thaw/models': 'services/models',
-  '@thaw/datasets': 'services/datasets',
-  '@thaw/plan': 'services/plan',
-  '@thaw/inference': 'services/inference',
-  '@thaw/pages': 'services/pages',
-  '@thaw/coordinator': 'services/coordinator',
-  '@thaw/trainer': 'services/trainer',
-  '@thaw/operator': 'services/operator',
-  thaw: 'services/cli',
-};
-
 /** Null for packages from npm and for Node's own modules. */
 export function resolved(from: string, specifier: string): string | null {
   if (specifier.startsWith('.')) return path.posix.join(path.posix.dirname(from), specifier);
-  const [, name = '', rest = ''] = /^((?:@[^/]+\/)?[^/]+)\/(.+)$/.exec(specifier) ?? [];
-  const folder = packageFolders[name];
-  return folder === undefined ? null : `${folder}/${rest}`;
+  if (!specifier.startsWith('@thaw/')) return null;
+  return specifier.replace('@thaw/', specifier.startsWith('@thaw/proto/') ? '' : 'services/');
 }

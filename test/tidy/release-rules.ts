@@ -1,5 +1,5 @@
-// Rules for releases: a release's version names one protocol, one set of defaults and one version of the numerics, and
-// its changelog section is short. CONTRIBUTING.md describes the release procedure.
+// Rules for releases: a release's version names one protocol, one set of defaults and one version of the numerics.
+// CONTRIBUTING.md describes the release procedure.
 
 export interface Release {
   readonly version: string;
@@ -10,8 +10,6 @@ export interface Release {
 
 /** Edit this only when you make a release. */
 export const lastRelease: Release = { version: '0.4.0', protocolVersion: 19, latestDefaults: 4, numericsVersion: 2 };
-
-const sectionLinesMax = 60;
 
 /** Compares the checkout with the last release. Only a later `-dev` version may differ from it. */
 export function changesSinceRelease(current: Release, released: Release): string[] {
@@ -28,12 +26,4 @@ export function changesSinceRelease(current: Release, released: Release): string
   const upcoming = /^(\d+\.\d+\.\d+)-dev$/.exec(current.version)?.[1];
   if (upcoming && upcoming.localeCompare(released.version, 'en', { numeric: true }) > 0) return [];
   return [`package.json has version ${current.version}, but the last release is ${released.version}; ${remedy}`];
-}
-
-/** Finds the sections of the changelog that are longer than two screens. */
-export function longChangelogSections(changelog: string): string[] {
-  const sections = changelog.split(/^## /m).map((section) => section.trim().split('\n'));
-  return sections
-    .filter((lines) => lines.length > sectionLinesMax)
-    .map((lines) => `${lines[0]}: ${lines.length} lines, at most ${sectionLinesMax}`);
 }

@@ -14,13 +14,15 @@ import { lineOfNode, type Source, visit } from './parse-sources.ts';
 const isCore = ({ name }: Source): boolean => /^services\/.*\/core\//.test(name) && !isTest(name);
 const isTest = (name: string): boolean => name.endsWith('.test.ts');
 
-/** A core imports cores, common, and types of anything. */
+const sharedPackage = /^services\/(common|schedule|graph|tasks|job|results|sweep|cluster)\//;
+
+/** A core imports cores, the shared packages, and types of anything. */
 export function impureImports(sources: readonly Source[]): string[] {
   return sources.filter(isCore).flatMap((source) =>
     importsOf(source).flatMap(({ specifier, node, isType }) => {
       const file = resolved(source.name, specifier) ?? specifier;
-      const isCommon = file.startsWith('services/common/') && !file.startsWith('services/common/wire/');
-      const isPure = isType || file.includes('/core/') || isCommon || pureFrames.has(file);
+      const isShared = sharedPackage.test(file) && !file.startsWith('services/common/wire/');
+      const isPure = isType || file.includes('/core/') || isShared || pureFrames.has(file);
       return isPure ? [] : [`${lineOfNode(source, node)}: a core imports ${specifier}`];
     }),
   );
@@ -38,42 +40,47 @@ const pureFrames = new Set([
 const outside = new Set(['Date', 'process', 'console', 'performance', 'setTimeout', 'setInterval', 'setImmediate']);
 const outsideToo = new Set(['queueMicrotask', 'fetch', 'structuredClone', 'Atomics']);
 
-/** The other packages that each package may import. Tests and test helpers may import anything. */
-const packagesBelow: Readonly<Record<string, readonly string[]>> = {
-  proto: [],
-  'services/setup': [],
-  'services/common': ['package.json', 'proto', 'services/setup'],
-  'services/fetching': ['services/setup', 'services/common'],
-  'services/models': ['services/common', 'services/fetching'],
-  'services/datasets': ['services/common', 'services/fetching'],
-  'services/plan': ['services/common', 'services/fetching', 'services/models', 'services/datasets'],
-  'services/pages': ['services/common'],
-  'services/coordinator': [
-    ...['proto', 'services/setup', 'services/common', 'services/fetching', 'services/models', 'services/datasets'],
-    ...['services/plan', 'services/pages'],
-  ],
-  'services/trainer': ['proto', 'services/setup', 'services/common'],
-  'services/inference': [
-    ...['proto', 'services/setup', 'services/common', 'services/fetching', 'services/models', 'services/datasets'],
-    ...['services/plan', 'services/pages', 'services/coordinator', 'services/trainer'],
-  ],
-  'services/operator': ['proto', 'services/setup', 'services/common'],
-  'services/api': ['services/common', 'services/coordinator'],
+/** The packages from bottom to top. Each may import the layers below it. Tests and their helpers may import anything. */
+export const layers: readonly (readonly string[])[] = [
+  ['proto', 'setup'],
+  ['common'],
+  ['schedule'],
+  ['graph'],
+  ['tasks'],
+  ['job'],
+  ['results'],
+  ['sweep', 'terminal'],
+  ['cluster'],
+  ['fetching', 'pages', 'trainer', 'operator'],
+  ['models', 'datasets'],
+  ['plan'],
+  ['coordinator'],
+  ['inference', 'api'],
+  ['cli'],
+];
+
+/** The only packages that may import these, so that the coordinator never loads an engine or a Kubernetes client. */
+const importers: Readonly<Record<string, readonly string[]>> = {
+  trainer: ['inference', 'cli'],
+  operator: ['cli'],
+  terminal: ['inference', 'cli'],
 };
 
-const packageOf = (file: string): string => /^(services\/[^/]+|[^/]+)/.exec(file)?.[0] ?? '';
+const packageOf = (file: string): string => /^(?:services\/)?([^/]+)/.exec(file)?.[1] ?? '';
+const layerOf = (name: string): number => layers.findIndex((layer) => layer.includes(name));
 
 /** Enforces the layering, which prevents cycles between packages. */
 export function upwardImports(sources: readonly Source[]): string[] {
   return sources.flatMap((source) => {
-    const below = packagesBelow[packageOf(source.name)];
-    if (!below || isTest(source.name) || source.name.includes('/testing/')) return [];
+    const from = packageOf(source.name);
+    if (layerOf(from) < 0 || isTest(source.name) || source.name.includes('/testing/')) return [];
     return importsOf(source).flatMap(({ specifier, node }) => {
-      const file = resolved(source.name, specifier);
-      if (file === null || file.startsWith('node_modules')) return [];
-      const target = packageOf(file);
-      const isFine = target === packageOf(source.name) || below.includes(target);
-      return isFine ? [] : [`${lineOfNode(source, node)}: ${packageOf(source.name)} imports ${target}`];
+      const to = packageOf(resolved(source.name, specifier) ?? from);
+      if (to === from || to === 'package.json' || to === 'node_modules') return [];
+      const isBelow = layerOf(to) >= 0 && layerOf(to) < layerOf(from);
+      return isBelow && importers[to]?.includes(from) !== false
+        ? []
+        : [`${lineOfNode(source, node)}: ${from} imports ${to}`];
     });
   });
 }
@@ -135,7 +142,7 @@ export function environmentReaders(sources: readonly Source[]): string[] {
 /** User-supplied file and class names must be sanitized before they reach a terminal, which write-text.ts does. */
 export function rawOutput(sources: readonly Source[]): string[] {
   const bound = sources.filter(
-    ({ name }) => /^services\/(cli|inference|common\/command)\//.test(name) && !name.startsWith('services/cli/view/'),
+    ({ name }) => /^services\/(cli|inference|terminal\/command)\//.test(name) && !name.startsWith('services/cli/view/'),
   );
   return bound
     .filter(({ name }) => !isTest(name))
