@@ -5,7 +5,7 @@ import path from 'node:path';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
-import { timeContext } from '@thaw/inference/prediction/time-context.ts';
+import { timeContext } from '@thaw/inference/prediction/localizer.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
 import type { PredictedSegment } from '@thaw/tasks/objectives/action-detection/action-segment.ts';

@@ -7,13 +7,15 @@ import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { piecesAsStored } from '@thaw/common/tensors/safetensors.ts';
-import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
 import { weightsCacheKey } from '@thaw/common/tensors/weight-digests.ts';
+import { adapterKernels } from '@thaw/graph/adapters/adapters.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
 import { gpuBytesNeeded } from '@thaw/plan/gpu-batches.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from './adapters/blob-store.ts';
-import { weightBlobs } from './weight-blobs.ts';
 
 export interface StoreOptions {
   readonly blobs: BlobStore;
@@ -22,6 +24,9 @@ export interface StoreOptions {
   /** Whether to store known blobs lazily, because local trainers already have them in their cache. */
   readonly offers?: boolean;
 }
+
+/** A blob is closed once it has this many values. */
+const blobFloats = 2 ** 27;
 
 export async function storeArtifacts(prepared: PreparedJob, storing: StoreOptions): Promise<JobPlan> {
   const { blobs } = storing;
@@ -64,4 +69,37 @@ async function ensureFolder(folder: string): Promise<string> {
     throw storageFailed(thrown, folder, 'creating the folder of trainers.cache.shared');
   });
   return folder;
+}
+
+/**
+ * Groups the weights into blobs. Weights that trainers use in place, without a copy, come first in layer order. The
+ * same model yields the same blobs in every job.
+ */
+export function weightBlobs(graph: Graph, weights: Weights): Weights[] {
+  const adapterWeights = new Set(graph.adapters?.flatMap(adapterKernels));
+  // Randomly initialized weights are stored separately from the pretrained ones, which other jobs share.
+  const isRandomlyInitialized = (name: string): boolean => name.startsWith('head/') || adapterWeights.has(name);
+  const inGraph = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
+  const fed = fedWeights(graph);
+  const select = (is: (name: string) => boolean): Weights => new Map([...weights].filter(([name]) => is(name)));
+  const oldClassifier = select((name) => !inGraph.has(name));
+  return [
+    ...splitIntoBlobs(
+      [...fed].filter((name) => !isRandomlyInitialized(name)).map((name) => [name, weights.get(name) as Tensor]),
+    ),
+    select((name) => !isRandomlyInitialized(name) && inGraph.has(name) && !fed.has(name)),
+    select(isRandomlyInitialized),
+    ...(oldClassifier.size > 0 ? [oldClassifier] : []),
+  ];
+}
+
+function splitIntoBlobs(tensors: readonly (readonly [string, Tensor])[]): Weights[] {
+  const parts: Map<string, Tensor>[] = [];
+  let floats = blobFloats;
+  for (const [name, tensor] of tensors) {
+    if (floats >= blobFloats) parts.push(new Map());
+    floats = (floats >= blobFloats ? 0 : floats) + elementsOf(tensor.shape);
+    parts.at(-1)?.set(name, tensor);
+  }
+  return parts;
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { weightBlobs } from './store-artifacts.ts';
 import { aPreparedJob } from './testing/a-prepared-job.ts';
-import { weightBlobs } from './weight-blobs.ts';
 
 const { graph, weights } = aPreparedJob({ stages: [] });
 const [source, drawn] = [['backbone/scale/gamma'], ['head/output/kernel', 'head/output/bias']];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { folderWith, temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { limitInstanceRole, mayQueryMetadata } from './instance-role.ts';
+import { limitInstanceRole, mayQueryMetadata } from './s3-keys.ts';
 
 test('the EC2 metadata service is queried only on an EC2 machine or if an environment variable enables it', async (context) => {
   const firmware = await temporaryFolder(context);

@@ -9,10 +9,9 @@ import { afterEach, beforeEach, it, type TestContext } from 'node:test';
 import { instantRetries } from '@thaw/common/testing/instant-retries.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { serveHttp } from '../../test/support/loopback-server.ts';
-import { limitInstanceRole, mayQueryMetadata } from './instance-role.ts';
 import { readRemote } from './read-remote.ts';
 import { bucketRoot } from './remote-root.ts';
-import { type FoundKeys, keyFinder } from './s3-keys.ts';
+import { type FoundKeys, keyFinder, limitInstanceRole, mayQueryMetadata } from './s3-keys.ts';
 import { s3Bucket } from './s3-server.ts';
 
 const before = { ...process.env };

@@ -5,17 +5,18 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { FieldPath } from '@thaw/common/schema/problem.ts';
 import {
   type Document,
+  isAlias,
   isMap,
   isNode,
   isScalar,
   LineCounter,
   type Node,
   parseAllDocuments,
+  type Scalar,
   visit,
   type YAMLMap,
 } from 'yaml';
-import { keyText, nodeProblem } from './yaml-nodes.ts';
-import { yamlProblem } from './yaml-problem.ts';
+import { type YamlProblem, yamlProblem } from './yaml-problem.ts';
 
 export interface YamlFile {
   readonly value: unknown;
@@ -26,6 +27,8 @@ export interface YamlFile {
 const fileCharactersMax = 1024 * 1024;
 /** Limits alias expansion, so that a small file cannot expand to a huge value. */
 const aliasedNodesMax = 100;
+
+const aliasesMax = 1000;
 
 /** Reads the file's text. `expected`: what the file should hold, for errors. Throws JobInvalid. */
 export function readYamlFile(text: string, fileName: string, expected: string): YamlFile {
@@ -155,4 +158,48 @@ function normalizeLine(line: string): string {
     before = characters[at] as string;
   }
   return characters.join('');
+}
+
+/**
+ * Returns the first undefined alias or duplicate key, in linear time. The YAML library's own checks are quadratic, so
+ * even a small file could stall the parser.
+ */
+function nodeProblem(document: Document.Parsed): YamlProblem | null {
+  const anchors = new Set<string>();
+  let aliases = 0;
+  let problem: YamlProblem | null = null;
+  visit(document, (_key, node) => {
+    if (isAlias(node)) {
+      aliases += 1;
+      const offset = node.range?.[0] ?? 0;
+      if (aliases > aliasesMax) {
+        problem = { offset, message: `found more than ${aliasesMax} aliases; expected values that are written out` };
+      } else if (!anchors.has(node.source)) {
+        problem = { offset, message: `found *${node.source}; expected an anchor &${node.source} before it` };
+      }
+    } else if (isNode(node)) {
+      if (node.anchor !== undefined) anchors.add(node.anchor);
+      if (isMap(node)) problem = repeatedKey(node.items);
+    }
+    return problem === null ? undefined : visit.BREAK;
+  });
+  return problem;
+}
+
+function repeatedKey(pairs: readonly { readonly key: unknown }[]): YamlProblem | null {
+  const seen = new Set<string>();
+  for (const { key } of pairs) {
+    if (!isScalar(key)) continue;
+    const text = keyText(key);
+    if (seen.has(text)) {
+      return { offset: key.range?.[0] ?? 0, message: 'found a duplicate key; keys must be unique' };
+    }
+    seen.add(text);
+  }
+  return null;
+}
+
+/** A key as it is written: 1 and 01 are two keys, which may be two classes. */
+function keyText({ value, source }: Scalar): string {
+  return typeof value === 'string' ? value : (source ?? String(value));
 }

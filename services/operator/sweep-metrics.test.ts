@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { Registry } from 'prom-client';
-import { sweepMetrics } from './sweep-metrics.ts';
+import { sweepMetrics } from './metrics.ts';
 import { aJob } from './testing/some-facts.ts';
 
 it("sweep metrics report the trial counts and each trial's latest score", async () => {

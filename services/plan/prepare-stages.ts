@@ -5,6 +5,7 @@ import { shardSize } from '@thaw/common/data/shards.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import { stageStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
+import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
 import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
 import { partitionFor } from '@thaw/graph/stages/partition.ts';
 import { rankedCount, requireRankable, withBlocksBySize, withEveryBlock } from '@thaw/graph/stages/ranked.ts';
@@ -16,10 +17,9 @@ import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { epochSettingsDigest, stageSettingsDigest } from '@thaw/job/settings-digests.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/schedule/steps.ts';
-import { withActivationCheckpoints } from './activation-checkpoints.ts';
 import { checkStatistics } from './check-statistics.ts';
 import { locateStageField, withJobLocation } from './error-locations.ts';
-import type { SizedJob } from './gpu-memory.ts';
+import { gpuMemoryBytes, type SizedJob } from './gpu-memory.ts';
 import { requireGpuTensors } from './gpu-tensors.ts';
 import { requireCutmixGrid } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
@@ -31,6 +31,11 @@ interface StageInputs extends Pick<SizedJob, 'weights'> {
   readonly graph: Graph;
   readonly manifest: DataManifest;
 }
+
+/** The rest of 24 GB allows for the estimate's error, fragmentation and the CUDA context. */
+const estimatedBytesMax = 18e9;
+/** All parts but the last run twice, so the fewest that fit are the fastest. */
+const partCounts = [1, 2, 3, 4, 6, 8];
 
 /**
  * Prepares the stages, and completes the job with their settings that depend on the whole model. Throws JobInvalid with the
@@ -126,4 +131,31 @@ function stagePlan(job: ResolvedJob, stage: ResolvedStage, { index, manifest }: 
     ...(onWorse && { onWorse }),
     ...(ranked !== null && { ranked }),
   };
+}
+
+/**
+ * Gives activation checkpoints to the stages of a video job that would not fit on a GPU with 24 GB (ADR 41). They can
+ * change the rounding, so they depend on the job and never on the GPU or the trainers.
+ */
+function withActivationCheckpoints(sized: SizedJob, stages: readonly PreparedStage[]): ResolvedJob {
+  const { job, graph } = sized;
+  // A single trainer holds the most gradients.
+  const alone = { ...sized, job: { ...job, trainers: { ...job.trainers, min: 1 } } };
+  // A batch normalization is folded into the layer before it, whose output then does not exist.
+  const folded = new Set(graph.layers.flatMap(({ kind, inputs }) => (kind === 'BatchNormalization' ? inputs : [])));
+  const cutPoints = new Set(cutPointsOf(graph).filter((path) => path.startsWith('backbone/') && !folded.has(path)));
+  const fitted = stages.map((planned) => {
+    const { stage, partition, layers, statistics } = planned;
+    const trained = partition.suffix.slice(partition.suffix.findIndex((path) => layers.includes(path)));
+    const cuts = trained.filter((path) => cutPoints.has(path));
+    // Batch statistics would be measured twice.
+    const counts = partCounts.filter((parts) => parts === 1 || (parts <= cuts.length && statistics.moved.length === 0));
+    const candidates = counts.map((parts) => {
+      const ends = Array.from({ length: parts - 1 }, (_, i) => Math.floor(((i + 1) * cuts.length) / parts));
+      return parts === 1 ? stage : { ...stage, checkpoints: ends.map((end) => cuts[end - 1] as string) };
+    });
+    const fits = (one: typeof stage): boolean => gpuMemoryBytes(alone, { ...planned, stage: one }) <= estimatedBytesMax;
+    return candidates.find(fits) ?? candidates.at(-1) ?? stage;
+  });
+  return { ...job, stages: fitted };
 }

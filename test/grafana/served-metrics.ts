@@ -1,10 +1,10 @@
 // The metrics that Thaw's processes serve.
 
-import { coordinatorMetrics } from '@thaw/coordinator/metrics/coordinator-metrics.ts';
+import { coordinatorMetrics } from '@thaw/coordinator/metrics/metrics-endpoint.ts';
 import { progressMetrics } from '@thaw/coordinator/metrics/progress-metrics.ts';
 import { blobMetrics, callMetrics, sampleMetrics } from '@thaw/coordinator/metrics/traffic-metrics.ts';
 import type { Coordinator } from '@thaw/coordinator/runtime/coordinator.ts';
-import { servingMetrics } from '@thaw/inference/serving/serving-metrics.ts';
+import { servingMetrics } from '@thaw/inference/serving/model-server.ts';
 import { type MetricSources, operatorMetrics } from '@thaw/operator/metrics.ts';
 import type { ProgressBoard } from '@thaw/trainer/comms/progress-board.ts';
 import type { ResourceLedger } from '@thaw/trainer/comms/resource-ledger.ts';

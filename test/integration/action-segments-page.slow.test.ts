@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { writeSegments } from '@thaw/inference/prediction/write-segments.ts';
+import { writeSegments } from '@thaw/inference/prediction/prediction-view.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
 import { writeVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';

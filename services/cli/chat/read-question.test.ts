@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { questionReader } from './read-question.ts';
+import { questionReader } from './run-chat.ts';
 
 const [controlC, controlD, left, up] = ['\x03', '\x04', '\x1b[D', '\x1b[A'];
 const pasted = (text: string): string => `\x1b[200~${text}\x1b[201~`;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ChatSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
-import { lossMaskMarkup } from './loss-mask-markup.ts';
+import { lossMaskMarkup } from './preview-page.ts';
 
 /** Renders a sequence of digit tokens, with dashes for padding. `learned` is the loss mask. */
 function shown(digits: string, learned: string, chat: ChatSettings = { end: 9, otherEnds: [8] }) {

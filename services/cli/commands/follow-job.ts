@@ -5,12 +5,13 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Metadata } from '@grpc/grpc-js';
-import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
+import { type ErrorCode, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import type { ReportExitRequest } from '@thaw/proto/gen/thaw/v1/ReportExitRequest.ts';
+import { newEvents } from '@thaw/results/job-event.ts';
 import { isTerminalPhase, type JobEnd } from '@thaw/results/phase.ts';
 import type { Stopping } from '@thaw/terminal/command/signals.ts';
 import { watchJob } from '../job-control/watch-job.ts';
@@ -20,7 +21,6 @@ import type { LocalRun, LostProcess } from '../processes/local-run.ts';
 import { superviseProcess } from '../processes/supervise-process.ts';
 import { superviseTrainers, type TrainersOptions } from '../processes/trainers.ts';
 import type { RunView } from '../view/run-view.ts';
-import { trackRefusals } from './refusals.ts';
 
 export interface FollowOutcome {
   /** How the job ended, or null if the coordinator did not report it. */
@@ -46,6 +46,18 @@ const verdictMilliseconds: Partial<Record<ErrorCode, number>> = { TrainerLost: 3
 const stopMilliseconds = 20_000;
 /** Deadline for reporting a process exit. If the report fails, the coordinator detects the loss itself. */
 const reportMilliseconds = 30_000;
+
+interface Refused {
+  readonly code: ErrorCode;
+  readonly message: string;
+}
+
+interface Refusals {
+  /** Processes new event lines. */
+  note(lines: readonly string[]): void;
+  /** Resolves when the named trainer is rejected, or immediately if it already was. */
+  of(trainer: string): Promise<Refused>;
+}
 
 export async function followJob(local: LocalRun, options: FollowOptions): Promise<FollowOutcome> {
   const { eventsFile, view, stopping } = options;
@@ -157,4 +169,31 @@ const realTime: Pick<TrainersOptions, 'monotonic' | 'after'> = {
 async function readCompleteLines(file: string): Promise<string[]> {
   const text = await readFile(file, 'utf8').catch(() => '');
   return text.split('\n').slice(0, -1);
+}
+
+/**
+ * Tracks the trainers that the coordinator rejected, from the job's events. The rejection explains why such a trainer
+ * exited better than its exit status does.
+ */
+export function trackRefusals(): Refusals {
+  const refused = new Map<string, Refused>();
+  const waiting: (() => void)[] = [];
+  return {
+    note(lines) {
+      for (const { event } of newEvents(lines, 0)) {
+        if (event.kind !== 'trainerRefused') continue;
+        refused.set(event.trainer, { code: errorCodeOf(event.code), message: event.message });
+      }
+      for (const resolve of waiting.splice(0)) resolve();
+    },
+    async of(trainer) {
+      for (;;) {
+        const found = refused.get(trainer);
+        if (found) return found;
+        await new Promise<void>((resolve) => {
+          waiting.push(resolve);
+        });
+      }
+    },
+  };
 }

@@ -4,7 +4,7 @@ import { parseJobFile } from '@thaw/job/parse.ts';
 import { h100, scriptGpus } from '../../../test/support/fixtures/scripted-gpus.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { localTrainers } from './local-trainers.ts';
+import { localTrainers } from './run.ts';
 
 const jobWith = (trainers: object) => parseJobFile(aTinyJob({ spec: { trainers } }), 'job.yaml');
 

@@ -7,7 +7,7 @@ import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { newestRunFolder, nextRunFolder } from './next-run.ts';
+import { newestRunFolder, nextRunFolder } from './run.ts';
 
 const now = Date.UTC(2030, 0, 31, 2);
 

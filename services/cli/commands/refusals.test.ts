@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { trackRefusals } from './refusals.ts';
+import { trackRefusals } from './follow-job.ts';
 
 it('the CLI learns why a trainer was rejected even if the coordinator reports the reason late', async () => {
   const line = (kind: string, trainer: string, sequence = 1) =>

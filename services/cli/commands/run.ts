@@ -2,12 +2,20 @@
 // displays the coordinator's progress, always shuts down gracefully, and reports the outcome. All training decisions
 // are the coordinator's.
 
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
+import { isRunAlive, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { runsOf } from '@thaw/coordinator/repeat/conclude-run.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
+import { runName } from '@thaw/job/run-names.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { addFieldOptions, fieldOverrides, listenAddress, positiveInteger } from '@thaw/terminal/command/options.ts';
 import { outputFolder, shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
 import { watchSignals } from '@thaw/terminal/command/signals.ts';
+import { assignGpus, availableGpu } from '@thaw/terminal/command/trainer-gpus.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
@@ -21,12 +29,16 @@ import { createRunView } from '../view/open-run-view.ts';
 import { type RunEnding, type RunView, viewMode } from '../view/run-view.ts';
 import { taskOption } from './init.ts';
 import { hasExplicitReplicas, jobFileFor, parsedJob } from './job-to-run.ts';
-import { localTrainers } from './local-trainers.ts';
 import { withExportChecks } from './model-check.ts';
-import { newestRunFolder, nextRunFolder } from './next-run.ts';
 import { refused } from './run-ending.ts';
 import { exitStatus, type RunOptions } from './run-options.ts';
 import { train } from './train-run.ts';
+
+interface LocalTrainers {
+  /** Replaces the job's number of trainers; absent if that number applies. */
+  readonly trainers?: number;
+  readonly warning?: string;
+}
 
 export function runCommand(world: World): Command {
   const command = new Command('run')
@@ -197,4 +209,48 @@ async function runDetached(world: World, file: string | undefined, options: RunO
   ];
   writeText(world.stdout, `${lines.join('\n')}\n`);
   return 0;
+}
+
+/**
+ * Fits a job's trainers to this machine's GPUs, and points out a GPU that the job would leave idle. Throws
+ * EngineUnavailable if the job needs a GPU and there is none, or if --trainers exceeds the number of GPUs.
+ */
+export function localTrainers(
+  { job, where }: ParsedJob,
+  options: Pick<RunOptions, 'trainers' | 'gpus' | 'resume'>,
+  env: NodeJS.ProcessEnv,
+): LocalTrainers {
+  const { gpus, replicas, engine } = job.spec.trainers;
+  if (gpus === 0) {
+    const couldSwitch =
+      options.gpus === undefined && options.resume === undefined && ['auto', 'tensorflow'].includes(engine);
+    const idle = couldSwitch ? availableGpu(env) : null;
+    return idle ? { warning: `training on the CPU; add --gpus 1 to use the ${idle.name}` } : {};
+  }
+  const { length } = assignGpus(options.trainers ?? 1, env, where(['spec', 'trainers', 'gpus']));
+  if (options.trainers !== undefined || replicas <= length) return {};
+  const warning = `starting ${plural(length, 'trainer')} instead of ${replicas}, one per GPU; the result is the same`;
+  return { trainers: length, warning };
+}
+
+/**
+ * Returns an unused, timestamped output folder for the next run of a recurring job, next to `link`, the job's
+ * configured output folder. Throws OutputConflict while another run of the job is active.
+ */
+export async function nextRunFolder(world: World, link: string, now: number): Promise<string> {
+  const runs = (await runsOf(link)).map((run) => path.join(path.dirname(link), run));
+  for (const out of [link, ...runs]) {
+    const mark = await readJobMarker(resultFiles(out).jobMark);
+    if (!mark || !isRunAlive(mark)) continue;
+    const remedy = `wait for it, or stop it with \`${world.command} cancel ${typedPath(world, out)}\``;
+    throw new ThawError('OutputConflict', `${shownPath(world, out)} is still running (process ${mark.pid}); ${remedy}`);
+  }
+  let at = now;
+  while (existsSync(runName(link, at))) at += 1000;
+  return runName(link, at);
+}
+
+export async function newestRunFolder(link: string): Promise<string> {
+  const newest = (await runsOf(link)).sort().at(-1);
+  return newest === undefined ? link : path.join(path.dirname(link), newest);
 }

@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { packageClosure } from './package-closure.ts';
+import { packageClosure } from './image-parts.ts';
 
 async function install(root: string, folder: string, file: object): Promise<void> {
   await mkdir(path.join(root, folder), { recursive: true });

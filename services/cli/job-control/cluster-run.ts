@@ -1,8 +1,10 @@
 // Controls a job or sweep on a cluster by patching its custom resource, which the operator reconciles. The resource's
 // status is less detailed than the coordinator's, but outlives the pods.
 
-import { conditionOf, isRepeating } from '@thaw/cluster/fine-tune-job.ts';
-import { annotations } from '@thaw/cluster/names.ts';
+import { setTimeout as delay } from 'node:timers/promises';
+import { conditionOf, type FineTuneJob, isRepeating } from '@thaw/cluster/fine-tune-job.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
+import { annotations, labels } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { trainersLimit } from '@thaw/job/schema/job.ts';
@@ -12,7 +14,9 @@ import {
   type ClusterObject,
   isSweep,
   type ObjectRef,
+  readObject,
   refuseMissing,
+  resource,
   terminalCondition,
 } from '../cluster/cluster-job.ts';
 import { jobFacts, pageOfJob, sweepFacts } from '../cluster/job-facts.ts';
@@ -20,8 +24,11 @@ import { printPodLogs } from '../cluster/logs-on-cluster.ts';
 import { lastRunOf } from '../cluster/repeated-runs.ts';
 import { untilObject } from '../cluster/watch-object.ts';
 import { oneLineStatus, statusLines } from '../view/status-lines.ts';
-import { untilEnded } from './cancel-on-cluster.ts';
 import { type ResumePoint, type RunHandle, type RunStatus, sweepHasNoTrainers } from './run-handle.ts';
+
+const pollMilliseconds = 1000;
+/** How long to wait for the operator to end a suspended sweep. */
+const suspendedMilliseconds = 5000;
 
 /** `found` is the resource, or null if the job does not exist. */
 export function clusterRun(world: World, named: ObjectRef, found: ClusterObject | null): RunHandle {
@@ -131,4 +138,41 @@ export function clusterRun(world: World, named: ObjectRef, found: ClusterObject 
 
 function resumePointOf(object: ClusterObject): ResumePoint {
   return isSweep(object) ? {} : { step: object.status?.progress?.step ?? 0 };
+}
+
+/**
+ * Returns the final state of `cancelled`, the patched job or sweep. Throws NotSupported if the operator only suspends
+ * the sweep, or NotRunning if the object is deleted. The operator marks a sweep as ended before it stops the trials,
+ * and older operators only suspend the sweep.
+ */
+export function untilEnded(named: ObjectRef, cancelled: ClusterObject): Promise<ClusterObject> {
+  return isSweep(cancelled)
+    ? untilSweepEnded(named)
+    : untilObject(named, cancelled, (job) => terminalCondition(job) !== null);
+}
+
+async function untilSweepEnded(named: ObjectRef): Promise<FineTuneSweep> {
+  let suspendedAt = Number.POSITIVE_INFINITY;
+  for (;;) {
+    const sweep = await readObject<FineTuneSweep>(named);
+    if (!sweep) throw new ThawError('NotRunning', `the FineTuneSweep ${named.name} was deleted`);
+    if (terminalCondition(sweep) !== null) {
+      if (await areTrialsOver(named)) return sweep;
+    } else if (conditionOf(sweep, 'Suspended')?.status === 'True') {
+      suspendedAt = Math.min(suspendedAt, performance.now());
+      if (performance.now() - suspendedAt > suspendedMilliseconds) throw onlySuspended(named);
+    }
+    await delay(pollMilliseconds);
+  }
+}
+
+async function areTrialsOver({ name, kubectl }: ObjectRef): Promise<boolean> {
+  const text = await kubectl.run(['get', resource, `--selector=${labels.sweep}=${name}`, '--output=json']);
+  const { items } = JSON.parse(text) as { readonly items: readonly FineTuneJob[] };
+  return items.every((job) => terminalCondition(job) !== null);
+}
+
+function onlySuspended({ name }: ObjectRef): ThawError {
+  const found = `${name} was suspended but not cancelled, probably because the operator is older than this CLI`;
+  return new ThawError('NotSupported', `${found}; upgrade the operator, which will then end the sweep`);
 }

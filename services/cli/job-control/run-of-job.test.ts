@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { runOfJob } from './run-of-job.ts';
+import { runOfJob } from './running-job.ts';
 
 interface Told {
   readonly what: string;

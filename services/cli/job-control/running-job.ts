@@ -1,6 +1,6 @@
 // Resolves a job file or output folder to its run, connects to the run's coordinator, and explains why if that fails.
 
-import { stat } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type CallOptions, status as grpcStatus, type requestCallback, type ServiceError } from '@grpc/grpc-js';
@@ -17,7 +17,6 @@ import { readJobText } from '@thaw/terminal/command/options.ts';
 import { outputFolder, resumeHint, shownPath } from '@thaw/terminal/command/paths.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { operatorAccess } from '../processes/operator-access.ts';
-import { runOfJob } from './run-of-job.ts';
 
 export const jobArgument = ['<job>', 'job file or output folder; with --kube, the job name'] as const;
 
@@ -38,6 +37,13 @@ export interface RunningJob {
 /** RPC deadline. The coordinator responds within milliseconds unless its machine is overloaded. */
 const deadlineMilliseconds = 5000;
 const pollMilliseconds = 100;
+
+interface RunOfJob {
+  readonly out: string;
+  readonly isUnderWay: boolean;
+  /** Start of the run, as Unix time in milliseconds. */
+  readonly begunAt: number;
+}
 
 /** Finds a run. `job` is the argument as typed. Throws SourceNotFound, JobInvalid, or NotRunning if no run exists. */
 export async function findRun(world: World, job: string): Promise<FoundRun> {
@@ -175,4 +181,33 @@ function inactiveReason(world: World, { out }: FoundRun, { mark, isUnderWay: isA
   if (mark.state === 'Succeeded') return `it has succeeded, see ${shownPath(world, resultFiles(out).page)}`;
   const how = mark.pid === null ? `ended as ${mark.state}` : 'was killed';
   return `it ${how}; ${resumeHint(world, out)}`;
+}
+
+/**
+ * Returns the output folder of the job's active run, or else of its newest run. `configuredFolder` is the job's
+ * configured folder: it is preferred among active runs, and returned if there is no run. A job may have several runs in
+ * sibling folders, such as out/films and out/films-2.
+ */
+export async function runOfJob(configuredFolder: string, name: string): Promise<string> {
+  const parent = path.dirname(configuredFolder);
+  const folders = await readdir(parent).catch(() => []);
+  const found = await Promise.all(
+    folders
+      .map((folder) => path.join(parent, folder))
+      .map((out) => readRunOf(out, out === configuredFolder ? null : name)),
+  );
+  const runs = found.filter((run) => run !== null).toSorted((a, b) => b.begunAt - a.begunAt);
+  const active = runs.filter((run) => run.isUnderWay);
+  const chosen = active.find(({ out }) => out === configuredFolder) ?? active[0] ?? runs[0];
+  return chosen?.out ?? configuredFolder;
+}
+
+/** Returns the run in a folder, or null if it is missing or unreadable. A null `name` matches any job. */
+async function readRunOf(out: string, name: string | null): Promise<RunOfJob | null> {
+  const { jobMark, givenJob } = resultFiles(out);
+  const mark = await readJobMarker(jobMark).catch(() => null);
+  if (!mark || (name !== null && mark.name !== name)) return null;
+  // A sweep has no stored job, so use its marker, which is written when it starts and again when it ends.
+  const { birthtimeMs: begunAt } = await stat(givenJob).catch(() => stat(jobMark));
+  return { out, isUnderWay: isRunAlive(mark), begunAt };
 }

@@ -24,7 +24,7 @@ import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { fakeKubectl, type KubectlResponses } from '../testing/fake-kubectl.ts';
 import { withoutPauses } from '../testing/scripted-processes.ts';
-import { untilEnded } from './cancel-on-cluster.ts';
+import { untilEnded } from './cluster-run.ts';
 import { localSweep } from './local-sweep.ts';
 import { findRun } from './running-job.ts';
 

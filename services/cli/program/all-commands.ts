@@ -1,6 +1,8 @@
 // Registers the commands of `thaw`, grouped by purpose for `thaw --help`.
 
+import path from 'node:path';
 import { version } from '@thaw/common/system/version.ts';
+import { requireLocalPath, requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, Help, type Option } from 'commander';
@@ -33,7 +35,6 @@ import { statusCommand } from '../commands/status.ts';
 import { uploadCommand } from '../commands/upload.ts';
 import { validateCommand } from '../commands/validate.ts';
 import { workspaceCommand } from '../commands/workspace.ts';
-import { checkPaths } from './check-paths.ts';
 
 const groups: Readonly<Record<string, readonly ((world: World, program: Command) => Command)[]>> = {
   'Training:': [runCommand, initCommand, validateCommand, dataCommand, planCommand, lrFindCommand],
@@ -60,6 +61,9 @@ const groups: Readonly<Record<string, readonly ((world: World, program: Command)
   'Clusters:': [k8sCommand, uploadCommand, resultsCommand, certsCommand],
   'Setup and troubleshooting:': [doctorCommand, debugCommand, cacheCommand, schemaCommand, completionCommand],
 };
+
+/** The options that name a single file to write. */
+const outputFiles = new Set(['--list', '--preview', '--output', '--page']);
 
 export function allCommands(world: World): Command {
   const program = new Command('thaw')
@@ -96,4 +100,22 @@ function configured(world: World, command: Command, parent = world.command): Com
   for (const inner of command.commands) configured(world, inner, name);
   command.configureOutput({ writeErr: (text) => writeText(world.stderr, text) });
   return command.exitOverride().showHelpAfterError(`(see ${name} --help)`).configureHelp({ optionDescription });
+}
+
+/**
+ * Checks every command's path arguments before it runs. They are recognized by their placeholders, so a new option is
+ * covered without further code. An option that also takes an s3:// address has the placeholder <file|url>. Throws
+ * NotSupported or StorageFailed.
+ */
+async function checkPaths({ cwd }: World, command: Command): Promise<void> {
+  for (const option of command.options.filter(({ flags }) => /<(file|folder|path)>/.test(flags))) {
+    const [value, name] = [command.getOptionValue(option.attributeName()) as unknown, `--${option.name()}`];
+    if (typeof value !== 'string') continue;
+    requireLocalPath(value, name);
+    if (outputFiles.has(name)) await requireWritableFile(path.resolve(cwd, value), `writing ${name}`);
+  }
+  for (const [index, argument] of command.registeredArguments.entries()) {
+    if (['out', 'folder'].includes(argument.name()))
+      requireLocalPath(command.args[index] ?? '', argument.name().toUpperCase());
+  }
 }

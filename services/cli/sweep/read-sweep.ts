@@ -2,18 +2,22 @@
 
 import path from 'node:path';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { allFolds, foldField } from '@thaw/job/fold.ts';
 import { epochsOf } from '@thaw/job/job-plan.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds } from '@thaw/plan/trainer-needs.ts';
 import type { SweepShape } from '@thaw/sweep/cost.ts';
-import { namedJob, type ParsedSweep } from '@thaw/sweep/parse-sweep.ts';
+import { isSweep, namedJob, type ParsedSweep } from '@thaw/sweep/parse-sweep.ts';
+import { sweepKind } from '@thaw/sweep/schema.ts';
 import { sweepShape } from '@thaw/sweep/sweep-shape.ts';
 import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
 import { readJobText } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
+import { stringify } from 'yaml';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
-import { readFolds } from './read-folds.ts';
 import type { ReadSweep } from './sweep-folder.ts';
 import { trialTimes } from './trial-times.ts';
 
@@ -70,4 +74,32 @@ function stageFactsOf({ plan, graph, modelDigest }: PreparedJob): string[] {
   const { facts, dataDigest, stages } = plan;
   const jobKey = digestOfJson({ facts, dataDigest, graph, modelDigest });
   return stages.map((_, stage) => digestOfJson([jobKey, ...stages.slice(0, stage + 1).map((one) => one.facts)]));
+}
+
+/** Reads a job file as a sweep over its folds. Throws JobInvalid if the job cannot be split into that many. */
+async function readFolds(
+  { cwd }: World,
+  file: string,
+  { folds, set }: { readonly folds: number; readonly set: readonly string[] },
+): Promise<ReadSweep> {
+  const absolute = path.resolve(cwd, file);
+  const text = await readJobText(absolute);
+  if (isSweep(text)) {
+    const expected = 'expected a job, such as the best.yaml that a sweep writes';
+    throw new ThawError('JobInvalid', `--folds: found the ${sweepKind} ${file}; ${expected}`);
+  }
+  const values = allFolds(folds);
+  const { job } = parseJobFile(text, file, [...set, `${foldField}=${values.at(-1)}`]);
+  const sweep = {
+    kind: sweepKind,
+    metadata: { name: `${job.metadata.name}-folds` },
+    spec: { job: file, parameters: { [foldField]: { values } }, testAll: true, failuresMax: 0 },
+  };
+  return {
+    text: stringify(sweep),
+    fileName: file,
+    baseDir: path.dirname(absolute),
+    named: { text, fileName: file },
+    set,
+  };
 }

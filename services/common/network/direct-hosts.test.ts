@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { directHosts } from './direct-hosts.ts';
+import { directHosts } from './external-fetch.ts';
 
 for (const [noProxy, direct, others] of [
   ['10.0.0.0/8', ['10.1.2.3', '10.255.0.1:9000'], ['11.0.0.1', 'minio.example', '[::1]']],

@@ -2,13 +2,13 @@
 // in SSL_CERT_FILE and similar variables. (Node's own `fetch` supports proxies only from 22.21, with
 // NODE_USE_ENV_PROXY.) Errors never include request data.
 
-import { createSecureContext } from 'node:tls';
+import { readFile } from 'node:fs/promises';
+import { BlockList, isIP } from 'node:net';
+import { createSecureContext, rootCertificates } from 'node:tls';
 import { ThawError } from '../errors/thaw-error.ts';
-import { directHosts } from './direct-hosts.ts';
 import { withRemedy } from './fetch-failure.ts';
 import { headerFault } from './header-text.ts';
 import { type NetworkEnvironment, networkEnvironment } from './network-environment.ts';
-import { trustedCertificates } from './trusted-certificates.ts';
 
 /** A route to a server, which undici calls a dispatcher. */
 type Route = Pick<RequestInit, 'dispatcher'>;
@@ -21,6 +21,16 @@ interface Routes {
 
 let environment = networkEnvironment({});
 let opening: Promise<Routes> | null = null;
+
+interface TrustedCertificates {
+  /** CA certificates as PEM; null means Node's defaults. */
+  readonly authorities: readonly string[] | null;
+  /**
+   * Variables whose file is unusable, each with the reason. They are skipped, because they may be left over from
+   * another tool.
+   */
+  readonly unread: readonly string[];
+}
 
 /** Sets the network environment when a program or thread starts. Without this call, no proxy is used. */
 export function configureNetwork(found: NetworkEnvironment): void {
@@ -96,5 +106,59 @@ function proxyFault(address: string): string | null {
     return null;
   } catch {
     return 'invalid percent-encoding in the user name or password (write % as %25)';
+  }
+}
+
+/**
+ * Returns a predicate for URLs that match the IP addresses and CIDR ranges in NO_PROXY, such as `10.0.0.0/8`. undici
+ * matches host names, domains and ports, but not ranges. As in curl, host names are not resolved for this.
+ */
+export function directHosts(noProxy: string): (url: URL) => boolean {
+  const addresses = new BlockList();
+  for (const entry of noProxy.split(/[,\s]+/)) {
+    const [, address = '', bits] = /^\[?([^\]/]+)\]?(?:\/(\d{1,3}))?$/.exec(entry) ?? [];
+    const family = familyOf(address);
+    const bitsMax = family === 'ipv6' ? 128 : 32;
+    if (family !== null && Number(bits ?? 0) <= bitsMax) {
+      addresses.addSubnet(address, bits === undefined ? bitsMax : Number(bits), family);
+    }
+  }
+  return ({ hostname }) => {
+    const host = hostname.replace(/^\[|\]$/g, '');
+    const family = familyOf(host);
+    return family !== null && addresses.check(host, family);
+  };
+}
+
+function familyOf(address: string): 'ipv4' | 'ipv6' | null {
+  const version = isIP(address);
+  return version === 0 ? null : version === 6 ? 'ipv6' : 'ipv4';
+}
+
+/**
+ * The CA certificates trusted for external servers: Node's own, plus the files named in the environment, such as the CA
+ * of a TLS-intercepting corporate proxy.
+ */
+export async function trustedCertificates({
+  certificateFiles,
+}: Pick<NetworkEnvironment, 'certificateFiles'>): Promise<TrustedCertificates> {
+  if (certificateFiles.every(([variable]) => variable === 'NODE_EXTRA_CA_CERTS')) {
+    return { authorities: null, unread: [] };
+  }
+  const [found, unread]: [Set<string>, string[]] = [new Set(), []];
+  for (const [variable, file] of certificateFiles) {
+    const read = await readCertificates(file);
+    if ('text' in read) found.add(read.text);
+    else unread.push(`${variable} names ${file}, which ${read.fault}`);
+  }
+  return { authorities: found.size === 0 ? null : [...rootCertificates, ...found], unread };
+}
+
+async function readCertificates(file: string): Promise<{ readonly text: string } | { readonly fault: string }> {
+  try {
+    const text = await readFile(file, 'utf8');
+    return /-----BEGIN (TRUSTED )?CERTIFICATE-----/.test(text) ? { text } : { fault: 'contains no certificate' };
+  } catch (thrown) {
+    return { fault: `cannot be read (${(thrown as NodeJS.ErrnoException).code})` };
   }
 }

@@ -3,8 +3,8 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { rootCertificates } from 'node:tls';
 import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
+import { trustedCertificates } from './external-fetch.ts';
 import { networkEnvironment } from './network-environment.ts';
-import { trustedCertificates } from './trusted-certificates.ts';
 
 const files = { plain: '-----BEGIN CERTIFICATE-----', trusted: '-----BEGIN TRUSTED CERTIFICATE-----', other: 'a note' };
 const trustedBy = (env: NodeJS.ProcessEnv) => trustedCertificates(networkEnvironment(env));

@@ -2,6 +2,7 @@
 // page loads reuse a render for one second.
 
 import type { Clock } from '@thaw/common/system/clock.ts';
+import type { Point } from '@thaw/pages/chart/thin-points.ts';
 import { runHistory } from '@thaw/pages/run-history.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
@@ -11,7 +12,6 @@ import type { LiveData } from './live-data.ts';
 import { type LivePage, livePage } from './live-page.ts';
 import { createRunLog, type RunLog } from './run-log.ts';
 import { drawEpochs } from './section/curves.ts';
-import { createStepLosses } from './step-losses.ts';
 import { createStragglerDetector } from './stragglers.ts';
 
 /** The parts of a coordinator that its page shows. */
@@ -43,6 +43,14 @@ export interface JobPage {
 }
 
 const recentMilliseconds = 1000;
+
+export const pointsMax = 400;
+
+interface StepLosses {
+  /** Records the loss of a step. Nothing changes if the step was noted before or the loss is unknown. */
+  note(step: number, loss: number): void;
+  points(): readonly Point[];
+}
 
 export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: JobPageOptions): JobPage {
   const events = openEventFile(eventsFile);
@@ -111,4 +119,34 @@ function drawnEpochs(log: RunLog): (state: JobState) => Epochs {
     drawn = { lastEpoch: epochs.at(-1) ?? null, epochCharts: drawEpochs(state, epochs) };
     return drawn;
   };
+}
+
+/**
+ * Training loss per step, downsampled to at most pointsMax points. At the limit, adjacent pairs are averaged and the
+ * number of steps per point doubles.
+ */
+export function createStepLosses(): StepLosses {
+  let points: Point[] = [];
+  let waiting: Point[] = [];
+  let perPoint = 1;
+  let lastStep = 0;
+  return {
+    note(step, loss) {
+      if (step <= lastStep || !Number.isFinite(loss) || loss <= 0) return;
+      lastStep = step;
+      waiting.push({ x: step, y: loss });
+      if (waiting.length < perPoint) return;
+      points.push(meanOf(waiting));
+      waiting = [];
+      if (points.length < pointsMax) return;
+      points = Array.from({ length: pointsMax / 2 }, (_, i) => meanOf(points.slice(2 * i, 2 * i + 2)));
+      perPoint *= 2;
+    },
+    points: () => points,
+  };
+}
+
+/** The mean loss of the points, at the step of the last one. */
+function meanOf(points: readonly Point[]): Point {
+  return { x: points.at(-1)?.x ?? 0, y: points.reduce((sum, { y }) => sum + y, 0) / points.length };
 }

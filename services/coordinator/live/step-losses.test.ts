@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createStepLosses, pointsMax } from './step-losses.ts';
+import { createStepLosses, pointsMax } from './job-page.ts';
 
 test('the step loss curve is downsampled by averaging neighbors when it reaches its point limit', () => {
   const losses = createStepLosses();

@@ -4,7 +4,9 @@
 import { createRegistry, type MetricsServer, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
 import type { Registry } from 'prom-client';
 import type { Coordinator } from '../runtime/coordinator.ts';
-import { coordinatorMetrics } from './coordinator-metrics.ts';
+import { jobMetrics } from './job-metrics.ts';
+import { learningMetrics } from './learning-metrics.ts';
+import { memberMetrics } from './member-metrics.ts';
 import { type ProgressReading, progressMetrics, readingOf } from './progress-metrics.ts';
 
 export interface MetricsEndpoint extends MetricsServer {
@@ -56,4 +58,11 @@ function indexingReading({ isRemote, isWaitingForBucket, listed }: Indexing): Pr
     bottleneck: isRemote || isWaitingForBucket ? 'bucket' : 'disk',
     ...(listed !== null && { ratio: 0, action: 'listed', samplesDone: listed }),
   };
+}
+
+/** Registers all Prometheus metrics that are read from a coordinator's state. */
+export function coordinatorMetrics(registry: Registry, coordinator: Coordinator): void {
+  jobMetrics(registry, coordinator);
+  learningMetrics(registry, coordinator);
+  memberMetrics(registry, coordinator);
 }

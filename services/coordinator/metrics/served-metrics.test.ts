@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { activitySecondsOf } from '@thaw/results/activities.ts';
 import { Registry } from 'prom-client';
 import { aHello, aPlan, aStage, JobDriver } from '../testing/builders.ts';
-import { coordinatorMetrics } from './coordinator-metrics.ts';
+import { coordinatorMetrics } from './metrics-endpoint.ts';
 import { blobMetrics, callMetrics, sampleMetrics } from './traffic-metrics.ts';
 
 const prefix = 'thaw_coordinator_';

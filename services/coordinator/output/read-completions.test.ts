@@ -6,7 +6,7 @@ import { openChatTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeModel, writeTinyChat } from '../../../test/support/fixtures/tiny-texts.ts';
 import type { JobState } from '../core/state/state.ts';
-import { readCompletions } from './read-completions.ts';
+import { readCompletions } from './export-result.ts';
 
 it("chat prompts and replies are decoded to text without the chat template's markup", async (context) => {
   const folder = await temporaryFolder(context);

@@ -4,12 +4,12 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
-import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
+import { listText } from '@thaw/common/text/list-text.ts';
+import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import type { SampleListing } from '../sample-list.ts';
 import { InputLedger } from './accounting/input-ledger.ts';
 import { withInvalidRows } from './accounting/invalid-rows.ts';
-import { type ColumnRole, tableRoles, unusedColumnWarnings } from './accounting/named-columns.ts';
 import { accountForFiles, withoutIgnoredFiles } from './accounting/unused-files.ts';
 import { boris } from './actions/boris.ts';
 import { labelStudio } from './actions/label-studio.ts';
@@ -34,11 +34,12 @@ import { answers } from './question-answering/list-answers.ts';
 import { findDatasetCard } from './records/dataset-card.ts';
 import { parquetFileNames } from './records/parquet-file.ts';
 import { recordFileNames } from './records/read-records.ts';
-
 import type { FoundData, SampleFormat, SampleReadOptions } from './sample-format.ts';
 import { sampleTable, tableFolder } from './tables/table-formats.ts';
 import { tarShards } from './tars/tar-shards.ts';
 import { plainTexts } from './texts/plain-texts.ts';
+
+type ColumnRole = keyof ColumnNames;
 
 /** If several formats match a path, the first one wins: each list starts with the most informative format. */
 export const formats = {
@@ -151,4 +152,50 @@ async function accountForColumnNames(format: SampleFormat, dataPath: DataPath, o
     { title: format.title, roles, location, field, tables: supportsTables(options.labels) ? tables : [] },
     options,
   );
+}
+
+/** Returns the fields of `data.columns` that a table of samples uses for a task. */
+function tableRoles({ of, labels }: SampleReadOptions): ColumnRole[] {
+  const hasLabels = !labelRules(labels).isUnlabeled;
+  const roles: readonly (readonly [boolean | undefined, ...ColumnRole[]])[] = [
+    [true, 'path', 'split'],
+    [hasLabels, 'label', 'labels', 'separator'],
+    [of.canBeInline, 'text'],
+    [of.canBeInline && hasLabels, 'textPair'],
+    [of.hasTimeRanges, 'start', 'end'],
+  ];
+  return roles.flatMap(([applies, ...names]) => (applies ? names : []));
+}
+
+interface ChosenFormat {
+  readonly title: string;
+  /** The fields of `data.columns` that the format uses. */
+  readonly roles: readonly ColumnRole[];
+  /** The dataset's path or URL, and the job field that specifies it. */
+  readonly location: string;
+  readonly field: string;
+  /** Relative paths of tables in the dataset that the format does not read. */
+  readonly tables?: readonly string[];
+}
+
+const tablesNamedMax = 3;
+
+/**
+ * Warns about the fields of `data.columns` that a format does not use. Throws DataInvalid if the format has no columns
+ * but the dataset has tables, because the job then expects other labels than it would get.
+ */
+function unusedColumnWarnings(
+  { title, roles, location, field, tables = [] }: ChosenFormat,
+  { columns = {}, mayLackNamed, dataRules }: Pick<SampleReadOptions, 'columns' | 'mayLackNamed' | 'dataRules'>,
+): string[] {
+  const unused = Object.entries(columns).flatMap(([role, name]) =>
+    name === undefined || roles.some((one) => one === role) ? [] : [role],
+  );
+  if (unused.length === 0 || mayLackNamed) return [];
+  const names = unused.map((role) => `data.columns.${role}`).join(', ');
+  if (roles.length > 0 || tables.length === 0 || field !== 'spec.data.source' || dataRules !== undefined)
+    return [`not used: ${names}, because this task reads ${location} as ${title}`];
+  const found = `${location} is read as ${title}, which has no columns`;
+  const remedy = `no column of ${listText(tables, tablesNamedMax)} names its files; set data.source to the table, or remove data.columns`;
+  throw new ThawError('DataInvalid', `spec.data.columns: ${found}; ${remedy}`);
 }

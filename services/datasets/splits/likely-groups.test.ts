@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { videoOfClip } from '@thaw/tasks/modalities/clips/video-of-clip.ts';
+import { videoOfClip } from '@thaw/tasks/modalities/clips/clips.ts';
 import { type ListedSample, SampleList } from '../sample-list.ts';
 import { likelyGroups, regrouped } from './likely-groups.ts';
 

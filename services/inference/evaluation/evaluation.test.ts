@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import { sparseOf } from '@thaw/tasks/evaluation/sparse-counts.ts';
-import { confusionOf } from '@thaw/tasks/objectives/classification/confused-pairs.ts';
+import { confusionOf } from '@thaw/tasks/objectives/classification/test-details.ts';
 import { displayWidth } from '@thaw/terminal/display-width.ts';
 import { fc } from '../../../test/support/fast-check.ts';
 import { confusionText } from './confusion-text.ts';

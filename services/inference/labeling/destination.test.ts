@@ -3,7 +3,7 @@ import { mkdir, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { mockMachine } from '@thaw/cli/processes/testing/mock-machine.ts';
-import { folderWriter } from '@thaw/datasets/formats/folders/write-folders.ts';
+import { folderWriter } from '@thaw/datasets/formats/folders/class-folder.ts';
 import { csvWriter } from '@thaw/datasets/formats/tables/write-table.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { destinationPath, requireNew } from './destination.ts';

@@ -3,19 +3,20 @@
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import type { FileRange } from '@thaw/common/data/sample-file.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { identityAffine } from '@thaw/common/labels/affine.ts';
 import type { LabelRules } from '@thaw/common/labels/label-kinds.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
 import { modelOutput } from '@thaw/graph/model-output.ts';
+import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
 import { instanceIdMap } from '@thaw/tasks/objectives/instance-segmentation/instance-id-map.ts';
 import type { PredictionContext } from '@thaw/tasks/objectives/objective.ts';
 import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
-import type { NamedFile } from '../inputs/named-file.ts';
-import { fileOrRange, localAccess, sampleBytes } from '../inputs/named-file.ts';
+import { fileOrRange, localAccess, type NamedFile, sampleBytes } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { SampleLocation } from '../process/messages.ts';
-import { timeContext } from './time-context.ts';
 
 export interface LocalizationOptions {
   /** Folder for annotated images, or for the page of action segments. */
@@ -33,6 +34,17 @@ export interface Localizer {
   reserveName?(file: NamedFile): void;
   /** Writes the requested images and masks. */
   write(file: NamedFile, outputs: Float32Array, seen: PredictionContext): Promise<void>;
+}
+
+interface VideoOutputs {
+  readonly file: string | FileRange;
+  readonly outputs: Float32Array;
+  /** Confidence threshold. */
+  readonly scoreMin?: number | undefined;
+}
+
+interface LongModel extends Pick<TrainedModel, 'task' | 'graph'> {
+  readonly windowing: Windowing;
 }
 
 /**
@@ -133,5 +145,25 @@ function uniqueNames(): (name: string) => string {
     while (used.has(free)) free = `${stem}-${++number}`;
     used.set(free, 1).set(stem, number);
     return `${free}.png`;
+  };
+}
+
+/** Builds the context that maps a long video's outputs to times: the number of time steps and their duration. */
+export async function timeContext(
+  { task, graph, windowing }: LongModel,
+  { file, outputs, scoreMin }: VideoOutputs,
+): Promise<PredictionContext> {
+  const model = modelOutput(graph);
+  const timeSteps = outputs.length / model.outputs;
+  const timeStepsPerWindow = (model.grid?.width ?? 1) / windowing.count;
+  // A video's width is the number of seconds that its windows cover.
+  const inputExtent = { width: (timeSteps / timeStepsPerWindow) * windowing.seconds, height: 1 };
+  const seconds = (await modalityOf(task).secondsOf?.(file)) ?? inputExtent.width;
+  return {
+    ...model,
+    grid: { width: timeSteps, height: 1 },
+    size: { width: seconds, height: 1 },
+    placement: { ...inputExtent, map: identityAffine },
+    scoreMin,
   };
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { paint } from '@thaw/terminal/styled-line.ts';
-import { detailedPredictionLines } from './prediction-lines.ts';
+import { detailedPredictionLines } from './prediction-view.ts';
 
 const shown = [['Ada', '91.0 %']] as const;
 const quote = { question: 'Who wrote it?', before: 'it was ', found: 'Ada', after: ' who' };

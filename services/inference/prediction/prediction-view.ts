@@ -1,25 +1,27 @@
 // Shows the predictions of `thaw predict`: JSON lines as they come, and the table and the warnings at the end.
 
 import path from 'node:path';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
+import { segmentsPage } from '@thaw/pages/actions/segments-page.ts';
 import type { CutText } from '@thaw/tasks/modalities/modality.ts';
 import type { PredictedSegment } from '@thaw/tasks/objectives/action-detection/action-segment.ts';
-import { objectiveOf } from '@thaw/tasks/tasks.ts';
+import type { FormattedPrediction } from '@thaw/tasks/objectives/objective.ts';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { shownPath } from '@thaw/terminal/command/paths.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
+import { type Line, span } from '@thaw/terminal/styled-line.ts';
 import { defaultColumns } from '@thaw/terminal/text-columns.ts';
 import { supportsColor } from '@thaw/terminal/view-mode.ts';
 import { writeLines, writeText } from '@thaw/terminal/write-text.ts';
-import type { NamedFile } from '../inputs/named-file.ts';
+import { fileOrRange, type NamedFile } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { LocalizationOptions } from './localizer.ts';
-import type { FilePrediction } from './prediction.ts';
-import { lowConfidenceHint, predictionTable } from './prediction.ts';
-import { detailedPredictionLines } from './prediction-lines.ts';
+import { bestScoreText, type FilePrediction, lowConfidenceHint, nothing, predictionTable } from './prediction.ts';
 import type { NamedPrediction } from './predictions-csv.ts';
-import type { VideoPrediction } from './segments-csv.ts';
-import { writeSegments } from './write-segments.ts';
+import { pathFrom, segmentsCsv, type VideoPrediction } from './segments-csv.ts';
 
 export interface ViewOptions extends LocalizationOptions {
   readonly top: number;
@@ -31,6 +33,8 @@ export interface SavedPrediction extends Omit<NamedPrediction, 'video'> {
   readonly cut?: CutText | undefined;
   readonly segments?: readonly PredictedSegment[] | undefined;
 }
+
+const activity = 'writing the action segments';
 
 export class PredictionView {
   readonly #world: World;
@@ -86,4 +90,53 @@ export class PredictionView {
 /** Returns the table width. Names are not shortened in a pipe or file. */
 function columnsOf({ isTTY, columns = defaultColumns }: World['stdout']): number {
   return isTTY ? columns : Number.POSITIVE_INFINITY;
+}
+
+/**
+ * Formats multi-line predictions for the terminal: a question's answer in its context, or the action segments of a
+ * video. Returns null if the predictions fit in a table. With `color`, the answer span is colored instead of bracketed.
+ */
+export function detailedPredictionLines(predictions: readonly FilePrediction[], color: boolean): Line[] | null {
+  if (predictions.some(({ moments }) => moments)) return predictions.flatMap(segmentLines);
+  const quoted = predictions.flatMap(({ shown, quote }) => (quote ? [{ shown, quote }] : []));
+  if (quoted.length === 0) return null;
+  return quoted.flatMap(({ shown: [first], quote }) => {
+    const [prediction = '', score = ''] = first ?? [];
+    return [
+      [span(quote.question, 'bold')],
+      [span(`  ${prediction}  `, 'good'), span(score, 'dim')],
+      ...quoteLines(quote, color),
+    ];
+  });
+}
+
+function quoteLines({ before, found, after }: NonNullable<FormattedPrediction['quote']>, color: boolean): Line[] {
+  if (found === '') return [];
+  return [[span(`  ${before}`), span(color ? found : `[${found}]`, 'good'), span(after)]];
+}
+
+/** Lists the action segments of a video in time order. */
+function segmentLines(video: FilePrediction): Line[] {
+  const { name, shown } = video;
+  const found = shown.length > 0 ? shown : [[nothing, bestScoreText(video)] as const];
+  return [[span(name, 'bold')], ...found.map(([prediction, score]) => [span(`  ${prediction}  `), span(score, 'dim')])];
+}
+
+/** Writes action segments as a video player page and a CSV file, and returns the page's path. Throws StorageFailed. */
+export async function writeSegments(
+  folder: string,
+  videos: readonly VideoPrediction[],
+  { name, task }: Pick<TrainedModel, 'name' | 'task'>,
+): Promise<string> {
+  const { secondsOf } = modalityOf(task);
+  const shown = await Promise.all(
+    videos.map(async (video) => {
+      const seconds = isMountedPath(video.file) ? null : ((await secondsOf?.(fileOrRange(video))) ?? null);
+      return { video: { name: video.name, path: pathFrom(folder, video), seconds }, moments: video.moments };
+    }),
+  );
+  const page = path.join(folder, 'moments.html');
+  await writeFileAtomic(path.join(folder, 'moments.csv'), segmentsCsv(videos, folder), activity);
+  await writeFileAtomic(page, segmentsPage(name, shown), activity);
+  return page;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { classPredictions } from '@thaw/tasks/objectives/classification/predictions.ts';
+import { classPredictions } from '@thaw/tasks/objectives/classification/classification.ts';
 import { displayWidth } from '@thaw/terminal/display-width.ts';
 import { fc } from '../../../test/support/fast-check.ts';
 import { lowConfidenceHint, predictionTable } from './prediction.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { timeContext } from './time-context.ts';
+import { timeContext } from './localizer.ts';
 
 test("action detection converts the model's output time steps to seconds", async (context) => {
   const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 2 });

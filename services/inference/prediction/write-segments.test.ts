@@ -6,10 +6,10 @@ import { test } from 'node:test';
 import { loadSegments } from '@thaw/datasets/formats/actions/testing/load-segments.ts';
 import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeSegments } from './prediction-view.ts';
 import type { NamedPrediction } from './predictions-csv.ts';
 import { predictionsCsv } from './predictions-csv.ts';
 import { segmentsCsv } from './segments-csv.ts';
-import { writeSegments } from './write-segments.ts';
 
 const jump = { class: 'high jump', score: 0.912345, start: 0.256, end: 1.5 };
 const blink = { class: '=<b>', score: 0.5, start: 1.001, end: 1.002 };

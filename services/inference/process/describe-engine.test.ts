@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import { describeEngine } from './describe-engine.ts';
+import { describeEngine } from './request-handler.ts';
 
 test('the JavaScript backend describes its device as a single-threaded CPU', async () => {
   const { engineClass, withoutGpu } = await describeEngine('cpu');

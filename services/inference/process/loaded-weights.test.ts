@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { smallGraph } from '@thaw/trainer/testing/small-model.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { loadedWeights } from './loaded-weights.ts';
+import { loadedWeights } from './request-handler.ts';
 
 const graph = smallGraph();
 const tensorOf = (value: number): Tensor => ({ shape: [1], data: Float32Array.of(value) });

@@ -16,9 +16,8 @@ import { randomWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/tes
 import { syntheticWeights } from '../../../test/support/fixtures/synthetic-model.ts';
 import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
-import { loadedWeights } from './loaded-weights.ts';
 import type { Notice, Request } from './messages.ts';
-import { requestHandler, withInferenceRemedy } from './request-handler.ts';
+import { loadedWeights, requestHandler, withInferenceRemedy } from './request-handler.ts';
 import { asSent } from './sent-weights.ts';
 
 const channel = new EventEmitter();

@@ -1,13 +1,28 @@
 // Handles the requests that the inference process receives from its parent. The process holds one model.
 
+import * as tf from '@tensorflow/tfjs-core';
+import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
+import { tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { OpenFile } from '@thaw/common/tensors/large-tensor.ts';
+import { requireUnchanged } from '@thaw/common/tensors/safetensors-file.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { isCudaBuild, passesLibraryCheck } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
 import { receiveLease } from './borrowed-files.ts';
-import { describeEngine } from './describe-engine.ts';
 import { type EmbeddingRunner, openEmbedder } from './embedding-runner.ts';
 import { frozenFeatures } from './frozen-features.ts';
-import { loadedWeights } from './loaded-weights.ts';
+import { mappedWeights } from './mapped-weights.ts';
 import { measureTimes } from './measure-times.ts';
-import type { FromInference, Notice, Reply, Request, ToInference } from './messages.ts';
+import type {
+  DescribedEngine,
+  FromInference,
+  InferenceModel,
+  Notice,
+  Reply,
+  Request,
+  ToInference,
+} from './messages.ts';
 import { type ModelRunner, openModel } from './model-runner.ts';
 import { runRangeTest } from './range-test.ts';
 import { asReceived } from './sent-weights.ts';
@@ -16,6 +31,20 @@ export interface Parent {
   send(message: FromInference): void;
   /** Exits the process because its weight files changed after loading. A server then reports the model as lost. */
   lost(reason: string): never;
+}
+
+type Weighted<Given> = Given & { readonly weights: Weights };
+
+interface LoadedWeights {
+  add(name: string, tensor: Tensor): void;
+  /** Attaches the weights received since the last call. */
+  withWeights<Given>(given: Given): Weighted<Given>;
+  /** Like withWeights(), but memory-maps the weights of an inference-only model. Only TensorFlow supports that. */
+  withMapped<Model extends Pick<InferenceModel, 'graph' | 'engine' | 'gpus' | 'isExact'>>(
+    given: Model,
+  ): Weighted<Model>;
+  /** Throws ModelInvalid if a mapped file was modified. */
+  requireUnchanged(): void;
 }
 
 /** Returns the handler for the parent's messages. */
@@ -112,4 +141,59 @@ export function withInferenceRemedy(error: ThawError): ThawError {
   if (code !== 'EngineUnavailable' || !('reason' in data)) return error;
   const reason = data.reason ? ` (${data.reason})` : '';
   return new ThawError(code, `TensorFlow sees no GPU${reason}; see \`thaw doctor\`, or ${onCpu}`);
+}
+
+/**
+ * Describes the engine. Throws SetupMissing, or EngineUnavailable if it computes a wrong result on the CPU. It loads
+ * the library, so it runs in a separate process.
+ */
+export async function describeEngine(kind: EngineKind): Promise<DescribedEngine> {
+  const described = { ...(await openOnAnyDevice(kind)), ...(kind === 'tensorflow' && cudaFindings()) };
+  const product = tf.tidy(() => tf.matMul(tf.tensor2d([[1, 2]]), tf.tensor2d([[3], [4]])).dataSync());
+  if (product[0] === 11) return described;
+  const wrong = `computed ${product[0]} for the dot product of [1, 2] and [3, 4]; expected 11`;
+  if (described.engineClass.device === 'GPU') return { ...described, wrongGpuResult: wrong };
+  throw new ThawError('EngineUnavailable', `engine "${kind}" ${wrong}`);
+}
+
+function cudaFindings(): Pick<DescribedEngine, 'findsCudaLibraries'> {
+  const library = tensorflowLibrary();
+  return library !== null && isCudaBuild(library) ? { findsCudaLibraries: passesLibraryCheck(library) } : {};
+}
+
+/** Opens the engine with a GPU if it sees one, else without. */
+async function openOnAnyDevice(kind: EngineKind): Promise<DescribedEngine> {
+  const options = { kind, threads: 1 };
+  try {
+    const { engineClass } = await createEngine({ ...options, gpus: 1 });
+    return { engineClass, withoutGpu: null };
+  } catch (thrown) {
+    invariant(thrown instanceof Error, 'engines throw only Error objects');
+    if (!(thrown instanceof ThawError && thrown.code === 'EngineUnavailable')) throw thrown;
+    const { engineClass } = await createEngine({ ...options, gpus: 0 });
+    return { engineClass, withoutGpu: thrown.data.reason ? String(thrown.data.reason) : null };
+  }
+}
+
+/** Buffers the weights that arrive before their request, and tracks the memory-mapped files of the open model. */
+export function loadedWeights(map = mappedWeights): LoadedWeights {
+  let weights = new Map<string, Tensor>();
+  let mappedFiles: readonly OpenFile[] = [];
+  const withWeights = <Given>(given: Given): Weighted<Given> => {
+    const weighted = { ...given, weights };
+    weights = new Map();
+    return weighted;
+  };
+  return {
+    add: (name, tensor) => void weights.set(name, tensor),
+    withWeights,
+    withMapped(given) {
+      const model = withWeights(given);
+      if (model.engine !== 'tensorflow') return model;
+      const mapped = map(model);
+      mappedFiles = mapped.files;
+      return { ...model, weights: mapped.weights };
+    },
+    requireUnchanged: () => mappedFiles.forEach(requireUnchanged),
+  };
 }

@@ -7,7 +7,7 @@ import { Registry } from 'prom-client';
 import { timmGraph } from '../../../test/support/synthetic-timm.ts';
 import { threadsOf } from '../model/model-processes.ts';
 import { createBodies, errorResponse, tooBusy } from './http-responses.ts';
-import { servingMetrics } from './serving-metrics.ts';
+import { servingMetrics } from './model-server.ts';
 
 /** A request with so many bytes, which may say less or nothing of its length. */
 function request(bytes: number, announced: number | null = bytes): never {

@@ -8,11 +8,12 @@ import { listenOn } from '@thaw/common/environment/http-listen.ts';
 import { withIpv4Fallback } from '@thaw/common/environment/ipv4-fallback.ts';
 import { foreignHost } from '@thaw/common/environment/local-host.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { callbackGauges } from '@thaw/common/metrics/callback-metrics.ts';
 import { createRegistry } from '@thaw/common/metrics/metrics-server.ts';
+import { Counter, Histogram, type Registry } from 'prom-client';
 import { chatError, chatErrorResponse, isOpenAiPath } from './chat/chat-errors.ts';
 import { handlePreflight, isPreflight, setCorsHeaders } from './cors.ts';
 import { errorResponse, type HttpResponse, headers, sendJson } from './http-responses.ts';
-import { servingMetrics } from './serving-metrics.ts';
 import { type ServedModel, type ServedPage, servingPage } from './serving-page.ts';
 
 /** An API endpoint. */
@@ -58,6 +59,11 @@ export interface ModelServer {
 
 /** Time that a replaced model gets to finish its requests. */
 const drainMilliseconds = 300_000;
+
+interface ServingMetrics {
+  /** Records a response with its HTTP status. */
+  recordResponse(status: number, samples: number, seconds: number): void;
+}
 
 /** Throws SettingInvalid if the address cannot be bound. */
 export async function startModelServer(options: ModelServerOptions): Promise<ModelServer> {
@@ -143,4 +149,28 @@ function sendHealth(response: ServerResponse, reason: string | null): void {
 
 function sendPage(response: ServerResponse, { html, policy }: ServedPage): void {
   send(response.setHeader('content-security-policy', policy), 'text/html; charset=utf-8', html);
+}
+
+/** Prometheus metrics of `thaw serve`. */
+export function servingMetrics(registry: Registry, waiting: () => number): ServingMetrics {
+  const registers = [registry];
+  callbackGauges(registry)('thaw_serve_waiting_samples', 'Number of samples queued or in progress.', waiting);
+  const requests = new Histogram({
+    name: 'thaw_serve_request_seconds',
+    help: 'Request latency from the first byte to the response, by HTTP status.',
+    labelNames: ['status'],
+    buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
+    registers,
+  });
+  const processed = new Counter({
+    name: 'thaw_serve_samples_total',
+    help: 'Total number of samples processed.',
+    registers,
+  });
+  return {
+    recordResponse(status, samples, seconds) {
+      requests.observe({ status: String(status) }, seconds);
+      processed.inc(samples);
+    },
+  };
 }

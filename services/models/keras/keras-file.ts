@@ -8,13 +8,12 @@ import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseModelJson } from '../sources/model-file.ts';
 import { type ThawMetadata, thawMetadata } from '../sources/thaw-metadata.ts';
-import { keras3Layers } from './keras-3-weights.ts';
+import { type GroupNames, keras3Layers } from './keras-3-weights.ts';
 import { openKerasArchive } from './keras-archive.ts';
 import { type Bytes, type OpenFile, openBytes } from './keras-bytes.ts';
-import { groupNames } from './keras-group-names.ts';
 import type { Group } from './keras-hdf5.ts';
 import { legacyLayers } from './keras-legacy-weights.ts';
-import type { StoredLayer } from './stored-layer.ts';
+import { autoName, type StoredLayer } from './stored-layer.ts';
 
 export interface KerasWeights {
   /** The model config; null in a weights-only file. */
@@ -34,6 +33,13 @@ export interface KerasModel extends KerasWeights {
 }
 
 const archiveStart = 'PK';
+
+/** A layer or nested model in a Keras model config. */
+interface Listed {
+  readonly class_name: string;
+  readonly name?: unknown;
+  readonly config: { readonly name?: unknown; readonly layers?: unknown };
+}
 
 /** Whether a source has a Keras file extension. */
 export function isKerasFile(source: string): boolean {
@@ -122,4 +128,30 @@ function digestOf(topology: unknown, layers: readonly StoredLayer[]): Digest {
     }
   }
   return `sha256:${hash.digest('hex')}`;
+}
+
+/**
+ * Maps the numbered groups of a Keras 3 file to the layers in the model config. Keras visits the layers in config order
+ * and numbers each class within its model. Names of layers by the path of their group. Malformed layers are left out;
+ * reading the topology reports them.
+ */
+export function groupNames(topology: unknown): GroupNames {
+  const names = new Map<string, string>();
+  if (isListed(topology)) nameGroups(topology, 'layers', names);
+  return names;
+}
+
+function nameGroups({ config }: Listed, groupPath: string, names: Map<string, string>): void {
+  const counters = new Map<string, number>();
+  for (const layer of Array.isArray(config.layers) ? (config.layers as unknown[]) : []) {
+    if (!isListed(layer)) continue;
+    const group = `${groupPath}/${autoName(counters, layer.class_name)}`;
+    names.set(group, String(layer.name ?? layer.config.name));
+    nameGroups(layer, `${group}/layers`, names);
+  }
+}
+
+function isListed(value: unknown): value is Listed {
+  const { class_name: kind, config } = (value ?? {}) as Partial<Listed>;
+  return typeof kind === 'string' && typeof config === 'object' && config !== null;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { groupNames } from './keras-group-names.ts';
+import { groupNames } from './keras-file.ts';
 import { lastName, snakeCase, splitCounter } from './stored-layer.ts';
 
 test('the HDF5 groups of layers are named and numbered as in Keras', () => {

@@ -5,7 +5,6 @@ import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { readModelFile, readModelJson } from '../sources/model-file.ts';
-import { refuseByName } from '../sources/refused-files.ts';
 import { type ThawMetadata, thawMetadata } from '../sources/thaw-metadata.ts';
 import type { RawLayersModel } from './raw-layers-model.ts';
 import type { StoredWeight } from './weights-manifest.ts';
@@ -131,3 +130,21 @@ async function readShard(directory: string, name: string): Promise<Uint8Array> {
   }
   return readModelFile(file, `the model's weight file ${file}`);
 }
+
+/** Throws NotSupported, with an alternative, if the extension is that of a common format that Thaw cannot open. */
+export function refuseByName(location: string): void {
+  const refusal = refusals.find(([ending]) => ending.test(location))?.[1];
+  if (refusal !== undefined) throw new ThawError('NotSupported', `spec.model.source: file:${location}: ${refusal}`);
+}
+
+const refusals: readonly (readonly [ending: RegExp, message: string])[] = [
+  [
+    /\.(pt|pth|bin|ckpt|pkl)$/i,
+    'found a PyTorch pickle, which can run code when loaded; convert it to safetensors in Python: ' +
+      'safetensors.torch.save_file(torch.load(FILE, weights_only=True), "model.safetensors")',
+  ],
+  [
+    /\.safetensors$/i,
+    'found weights without an architecture; set model.source to builtin:NAME and model.weights.source to this file',
+  ],
+];

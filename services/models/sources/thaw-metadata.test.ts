@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
-import { refuseByName } from './refused-files.ts';
+import { refuseByName } from '../keras/layers-model-file.ts';
 import { thawMetadata } from './thaw-metadata.ts';
 
 test('invalid Thaw metadata and PyTorch pickle files are rejected with an explanation', () => {

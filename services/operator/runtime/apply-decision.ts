@@ -1,6 +1,7 @@
 // Applies the decision for one job, with the writes in dependency order. A failed write is retried in the next
 // reconciliation.
 
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import { type PodRole, roleName } from '@thaw/cluster/names.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
@@ -9,18 +10,17 @@ import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import type { Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { Facts } from '../core/facts.ts';
-import { noFaultyNodes } from '../core/faulty-nodes.ts';
+import { noFaultyNodes, type Relocation } from '../core/faulty-nodes.ts';
 import type { Decision } from '../core/reconcile.ts';
 import { overridesTemplate } from '../objects/coordinator.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
-import { faultyNodesMetadata } from '../objects/node-exclusion.ts';
+import { excludingTemplate, faultyNodesMetadata } from '../objects/node-exclusion.ts';
 import type { OperatorKey } from '../objects/operator-key.ts';
 import { overlaid } from '../objects/overlay.ts';
 import type { Settings } from '../objects/settings.ts';
 import { resizedTemplate } from '../objects/trainer-size.ts';
 import type { CoordinatorLinks } from './coordinator-links.ts';
 import { makeObjects, makeWorkspace, removeObjects, writeCredentials } from './job-objects.ts';
-import { relocateTrainers } from './relocate-trainers.ts';
 import type { Takeovers } from './takeovers.ts';
 import type { Workloads } from './workloads.ts';
 
@@ -96,4 +96,29 @@ async function templateOf(
     (all, one) => (all && one ? overlaid(all, one) : (all ?? one)),
     null,
   );
+}
+
+/**
+ * Replaces trainer pods under a changed set of avoided nodes, without restarting the others. The pods are deleted last,
+ * so the next reconciliation repeats an interrupted relocation. Throws ApiRefusal.
+ */
+async function relocateTrainers(
+  { metadata }: FineTuneJob,
+  { nodes, pods }: Relocation,
+  { api, deployments }: { readonly api: KubernetesApi; readonly deployments: Mirror<Deployment> },
+): Promise<void> {
+  const [namespace, name] = [metadata.namespace, roleName(metadata, 'trainer')];
+  const deployment = deployments.objects.get(`${namespace}/${name}`);
+  // A template with a node name bypasses the scheduler, and that node would reject every new pod.
+  if (!deployment || deployment.spec.template?.spec.nodeName) return;
+  const patchDeployment = async (patch: object): Promise<void> =>
+    deployments.put(await api.patch<Deployment>(pathOf('Deployment', namespace, name), patch));
+  if (!deployment.spec.paused) return patchDeployment({ spec: { paused: true } });
+  // Until the Deployment's controller has seen the pause, it would replace a changed ReplicaSet.
+  if (deployment.status?.observedGeneration !== deployment.metadata.generation) return;
+  const template = excludingTemplate(deployment, nodes);
+  for (const owner of new Set(pods.flatMap(({ replicaSet }) => replicaSet ?? [])))
+    await api.patch(pathOf('ReplicaSet', namespace, owner), { spec: { template } });
+  await patchDeployment({ metadata: faultyNodesMetadata(nodes) });
+  for (const pod of pods) await api.remove(pathOf('Pod', namespace, pod.name));
 }

@@ -4,16 +4,18 @@
 import { type FineTuneJob, isRepeating } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { labels, managerName, type PodRole } from '@thaw/cluster/names.ts';
+import { nameLabel } from '@thaw/cluster/watched-namespaces.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { jobKind } from '@thaw/job/schema/job.ts';
 import { sweepKind } from '@thaw/sweep/schema.ts';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
-import { keyOf, type Mirror, mirror } from '../adapters/mirror.ts';
+import { keyOf, type Mirror, type MirrorOptions, mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { Facts } from '../core/facts.ts';
 import { partitionByLiveness } from '../core/gone-pods.ts';
+import { isLeftToOther } from '../core/other-operators.ts';
 import { deploymentFacts } from '../core/pod-facts.ts';
 import { reconcile } from '../core/reconcile.ts';
 import { operatorAccess } from '../objects/credentials.ts';
@@ -23,7 +25,6 @@ import type { Settings } from '../objects/settings.ts';
 import type { Workload } from '../objects/workload.ts';
 import { applyDecision } from './apply-decision.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
-import { ownJobs } from './own-jobs.ts';
 import { refusedJobs } from './refused-jobs.ts';
 import { repeatJob } from './repeats.ts';
 import { type Refusal, statusWriter } from './status-writer.ts';
@@ -58,6 +59,21 @@ export interface Operator {
 /** Resync interval of all jobs, for deadlines and cleanup. */
 const resyncMilliseconds = 2000;
 const workers = 4;
+
+type Namespaced = Pick<FineTuneJob, 'metadata'>;
+
+interface OwnJobsOptions extends Pick<MirrorOptions<Deployment>, 'api' | 'log' | 'signal'> {
+  readonly onlyNamespace: string | null;
+  readonly ownNamespace: string;
+}
+
+interface OwnJobs {
+  isOwn(object: Namespaced): boolean;
+  /** Filters `all` to the objects that this operator manages. */
+  own<T extends Namespaced>(all: ReadonlyMap<string, T>): ReadonlyMap<string, T>;
+  /** Resolves once the Deployments of all operators have been listed. */
+  readonly filled: Promise<void>;
+}
 
 export function runOperator(options: OperatorOptions): Operator {
   const { api, settings, onlyNamespace, clock, log, signal } = options;
@@ -200,4 +216,12 @@ function refusalOf(thrown: unknown): Refusal | null {
   if (thrown instanceof ApiRefusal) return thrown;
   const isSettingsError = thrown instanceof ThawError && thrown.code === 'SettingInvalid';
   return isSettingsError ? { reason: thrown.code, message: thrown.message } : null;
+}
+
+/** Watches for other operators to determine which jobs and sweeps this operator manages. */
+function ownJobs({ api, log, signal, onlyNamespace, ownNamespace }: OwnJobsOptions): OwnJobs {
+  const [path, labelSelector] = [pathOf('Deployment', onlyNamespace), `${nameLabel}=${managerName}`];
+  const { objects, filled } = mirror<Deployment>({ api, path, labelSelector, changed: () => undefined, log, signal });
+  const isOwn: OwnJobs['isOwn'] = ({ metadata }) => !isLeftToOther(metadata.namespace, ownNamespace, objects.values());
+  return { isOwn, own: (all) => new Map([...all].filter(([, one]) => isOwn(one))), filled };
 }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { segmentsPage } from './segments-page.ts';
-import { segmentsStyle } from './segments-style.ts';
+import { segmentsPage, segmentsStyle } from './segments-page.ts';
 
 const video = (name: string, path: string | null = name) => ({ name, path, seconds: 5 });
 const jump = (start: number, end: number) => ({ class: 'jump', score: 0.5, start, end });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sendRingBuffer } from './send-ring-buffer.ts';
+import { sendRingBuffer } from './frame-sender.ts';
 
 test('the send ring buffer never overwrites payloads that are still waiting to be sent', () => {
   const [waitingBytes, largestBytes] = [4000, 1000];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { requestWatch } from './request-watch.ts';
+import { requestWatch } from './sample-downloads.ts';
 
 function aWatch() {
   const changes: boolean[] = [];

@@ -21,9 +21,14 @@ import type { Logger } from '@thaw/common/system/logger.ts';
 import { isRunning } from '@thaw/common/system/running-process.ts';
 import type { FetchSample } from '../comms/sample-fetcher.ts';
 import { firstReads } from './detect-changes.ts';
-import { type DownloadedFile, DownloadScheduler, type DownloadStore, type WantedFile } from './download-scheduler.ts';
+import {
+  type DownloadedFile,
+  DownloadScheduler,
+  type DownloadStore,
+  type FileLease,
+  type WantedFile,
+} from './download-scheduler.ts';
 import { type DownloadRequest, lend, type SampleLease } from './lease-channel.ts';
-import { requestWatch } from './request-watch.ts';
 import { type HashedFile, type SampleCache, sampleCache } from './sample-cache.ts';
 
 /** The folder under the cache directory that has a scratch folder for each trainer process. */
@@ -53,6 +58,12 @@ export interface SampleDownloads {
 type SampleDownload = WantedFile & SamplePosition;
 
 const notDownloaded: SampleLease = { path: Promise.resolve(null), release: () => undefined };
+
+interface OpenRequest {
+  /** Leases that are not released, and those of them whose files have not arrived. */
+  readonly unreleased: Set<FileLease>;
+  readonly missing: Set<FileLease>;
+}
 
 /** `onDownloading` learns whether the oldest open request lacks a file. Throws StorageFailed. */
 export async function sampleDownloads(
@@ -201,4 +212,43 @@ function* identitiesIn(manifest: DataManifest, sets: readonly SetName[]): Genera
     const columns = columnsOf(manifest, set);
     for (let row = 0; row < columns.ids.length; row++) yield fileIdentityOf(columns, row) as string;
   }
+}
+
+/**
+ * Tracks whether loading is held up by downloads. Blocks are consumed in the order of their requests, so only the
+ * oldest open request matters: later ones may wait for room in the download budget just because decoding is slow.
+ * Returns a function that registers the leases of one request, and returns the leases to use in their place.
+ */
+export function requestWatch(
+  onChange: (isDownloading: boolean) => void,
+): (leases: readonly FileLease[]) => FileLease[] {
+  const open = new Set<OpenRequest>();
+  let wasDownloading = false;
+  const update = (): void => {
+    const [oldest] = open;
+    const isDownloading = oldest !== undefined && oldest.missing.size > 0;
+    if (isDownloading !== wasDownloading) onChange(isDownloading);
+    wasDownloading = isDownloading;
+  };
+  return (leases) => {
+    const request = { unreleased: new Set(leases), missing: new Set(leases) };
+    if (leases.length > 0) open.add(request);
+    update();
+    return leases.map((lease) => {
+      const arrived = (): void => {
+        request.missing.delete(lease);
+        update();
+      };
+      lease.path.then(arrived, arrived);
+      return {
+        path: lease.path,
+        release() {
+          request.unreleased.delete(lease);
+          if (request.unreleased.size === 0) open.delete(request);
+          arrived();
+          lease.release();
+        },
+      };
+    });
+  };
 }

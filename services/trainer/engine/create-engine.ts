@@ -11,11 +11,21 @@ import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { noStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
 import { standardizationWeights } from '@thaw/graph/standardization.ts';
 import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
+import type { Values } from '../model/affine.ts';
+import { compile, execute } from '../model/execute.ts';
 import { type Residency, residencyOf } from './device/residency.ts';
-import type { Engine, EngineClass, EngineModel, EngineOptions } from './engine.ts';
+import type {
+  Engine,
+  EngineClass,
+  EngineModel,
+  EngineOptions,
+  MomentsProgram,
+  MomentsProgramOptions,
+} from './engine.ts';
 import { createGenerator } from './generator.ts';
 import { loadWasm } from './load-wasm.ts';
-import { createMomentsProgram } from './moments-program.ts';
+import { measureMoments } from './measured-moments.ts';
+import { feedSamples } from './model-input.ts';
 import { createPrefixProgram, haveSameOperations } from './prefix-program.ts';
 import { programCache } from './program-cache.ts';
 import { runtimeVersions } from './runtime-versions.ts';
@@ -29,6 +39,13 @@ const loaders: Readonly<Record<EngineKind, (options: EngineOptions) => Promise<E
   wasm: loadWasm,
   cpu: loadCpu,
 };
+
+interface MomentsOptions extends MomentsProgramOptions {
+  readonly graph: Graph;
+  readonly toInput: ToInput;
+  readonly value: Values;
+  readonly compile: Compile;
+}
 
 /** Opens the engine, once per process. Throws SetupMissing (no library) or EngineUnavailable (such as no GPU). */
 export async function createEngine(options: EngineOptions): Promise<Engine> {
@@ -193,4 +210,44 @@ function namesOf(layers: readonly Layer[], changing: readonly string[] = []): Se
   const names = new Set(layers.flatMap(({ weights }) => weights).map(({ name }) => name));
   for (const name of changing) names.delete(name);
   return names;
+}
+
+/**
+ * A forward pass that measures batch normalization statistics without training. The measured layers normalize with the
+ * current block's statistics, so each sees the input it will get once its predecessors' statistics are replaced. All
+ * other layers are in inference mode.
+ */
+function createMomentsProgram(options: MomentsOptions): MomentsProgram {
+  const { graph, statistics, blockSize, toInput, value } = options;
+  const unfolded = new Set(statistics.entries.map(({ path }) => path));
+  const operations = compile(graph, withAncestors(graph, unfolded), [], unfolded);
+  const measuring = options.compile<Block>((feed, _rowByRow, trace) => {
+    const measured = measureMoments(statistics, feed);
+    const input = feedSamples(toInput, ({ rows }) => rows, feed, trace);
+    const run = { value, mask: null, moments: measured.of, inference: true };
+    execute(operations, new Map([[graph.input, input]]), run);
+    return measured.take();
+  });
+  return {
+    moments(rows, present) {
+      const weights = Float32Array.from({ length: blockSize }, (_, row) => (present[row] ? 1 : 0));
+      return measuring.run({ rows, weights })[0] ?? new Float32Array(0);
+    },
+    dispose: () => measuring.dispose(),
+  };
+}
+
+interface Block {
+  readonly rows: Uint8Array;
+  /** 1 for a row with a sample, else 0. */
+  readonly weights: Float32Array;
+}
+
+/** Paths of the layers to measure and of all layers that they read from. */
+function withAncestors({ layers }: Graph, measured: ReadonlySet<string>): string[] {
+  const requiredPaths = new Set(measured);
+  for (const { path, inputs } of [...layers].reverse()) {
+    if (requiredPaths.has(path)) for (const input of inputs) requiredPaths.add(input);
+  }
+  return layers.filter(({ path }) => requiredPaths.has(path)).map(({ path }) => path);
 }

@@ -5,7 +5,6 @@ import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Moments, MomentsOf } from '@thaw/graph/layers/layer-kind.ts';
 import type { StatisticsLayout } from '@thaw/graph/stages/batch-statistics.ts';
-import { batchMoments } from '../model/batch-moments.ts';
 import type { Feed } from './tensor-function.ts';
 
 /** A batch whose rows count by their weight: rows of weight 0 are padding or unreadable. */
@@ -61,4 +60,19 @@ function presentIn(weights: Float32Array): number {
   const present = presenceOf(weights).reduce((sum, one) => sum + one, 0);
   invariant(present > 0, 'batch statistics need at least one sample');
   return present;
+}
+
+/**
+ * The moments of `x`. `presence` is a [1, batch] mask of ones and zeros, and `present` is its sum (at least 1). The
+ * computation is differentiable.
+ */
+export function batchMoments(x: tf.Tensor, presence: tf.Tensor2D, present: tf.Tensor): Moments {
+  const [batch = 0] = x.shape;
+  const channels = x.shape.at(-1) as number;
+  const flat = tf.reshape(x, [batch, -1, channels]);
+  const rowWeights = tf.div(presence, tf.mul(present, flat.shape[1] as number)) as tf.Tensor2D;
+  const average = (values: tf.Tensor): tf.Tensor =>
+    tf.reshape(tf.matMul(rowWeights, tf.sum(values, 1) as tf.Tensor2D), [channels]);
+  const mean = average(flat);
+  return { mean, variance: average(tf.square(tf.sub(flat, mean))) };
 }

@@ -4,10 +4,11 @@ import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Label } from '@thaw/common/labels/label.ts';
 import type { Call } from '@thaw/graph/layers/layer-kind.ts';
+import { bucketOf, partitionIn } from '@thaw/graph/length-buckets.ts';
 import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { type Values, weightsOf } from '../model/affine.ts';
 import { dropoutMask, dropoutRate } from '../model/dropout-mask.ts';
-import { execute, type RunOptions } from '../model/execute.ts';
+import { compile, execute, type RunOptions } from '../model/execute.ts';
 import { splitBoundary } from './boundary-rows.ts';
 import { checkpointedGradients } from './checkpointed-gradients.ts';
 import { scoredHead } from './chunked-layers.ts';
@@ -29,11 +30,9 @@ import { entriesOf, paddedLayout, paddedLength, rowElements, unpad } from './dev
 import type { DeviceGradient, LossSums, MicroBatch, MicroBatchGradient, StageProgram } from './engine.ts';
 import { withTrainingRemedies } from './gpu-memory-error.ts';
 import { matchedTargets } from './matched-targets.ts';
-import type { MeasuredMoments } from './measured-moments.ts';
-import { measureMoments } from './measured-moments.ts';
+import { type MeasuredMoments, measureMoments } from './measured-moments.ts';
 import type { StagePrefix } from './stage-prefix.ts';
 import type { DeviceTrace, Feed, TensorFunction } from './tensor-function.ts';
-import { runTrimmed, trimmedLength } from './trimmed-suffix.ts';
 
 type StageGradients = Pick<StageProgram, 'gradients' | 'gradientsOnDevice' | 'dispose'>;
 type Outputs<T> = [gradient: T, losses: T, logits: T, moments?: T];
@@ -255,4 +254,28 @@ function lossSums(
     if (learning.isCorrect?.(logits, labels[row] as Label)) correct += 1;
   }
   return { loss, metrics: { correct } };
+}
+
+/**
+ * Returns the length of a micro-batch of texts without its padding; undefined if trimming would not change the suffix.
+ */
+function trimmedLength({ options, partition }: Program, length: number | undefined): number | undefined {
+  const floats = length && partitionIn(bucketOf(options.graph, length), partition).boundaryFloats;
+  return floats && floats < partition.boundaryFloats ? length : undefined;
+}
+
+/** Computes the model's output in its usual shape. An output per token is zero after `length` positions. */
+function runTrimmed(
+  { options: { graph }, partition, statistics, output }: Program,
+  { inputs, length }: { readonly inputs: ReadonlyMap<string, tf.Tensor>; readonly length: number },
+  run: RunOptions,
+): tf.Tensor {
+  const short = bucketOf(graph, length).graph;
+  const shapes = new Map(short.layers.map(({ path, outputShape }) => [path, outputShape]));
+  const trimmed = [...inputs].map(([path, x]) => [path, tf.slice(x, 0, [-1, ...(shapes.get(path) ?? [])])] as const);
+  const suffix = compile(short, partition.suffix, [short.output], new Set(statistics.entries.map(({ path }) => path)));
+  const result = execute(suffix, new Map(trimmed), run).get(short.output) as tf.Tensor;
+  const missing = (output.outputShape[0] as number) - (result.shape[1] as number);
+  if (missing === 0) return result;
+  return tf.concat([result, tf.zeros([result.shape[0] as number, missing, ...result.shape.slice(2)])], 1);
 }

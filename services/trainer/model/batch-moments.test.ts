@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import { createEngine } from '../engine/create-engine.ts';
-import { batchMoments } from './batch-moments.ts';
+import { batchMoments } from '../engine/measured-moments.ts';
 
 test("batch norm computes each channel's mean and biased variance without the masked samples", async () => {
   await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });

@@ -1,7 +1,9 @@
 // Assembles a trainer for the coordinator's job: downloads the job, loads the model, runs the determinism check and
 // reports that it is ready.
 
+import { hostname } from 'node:os';
 import { setImmediate as turn } from 'node:timers/promises';
+import { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { jobSettingsDigest } from '@thaw/job/settings-digests.ts';
@@ -14,10 +16,10 @@ import type { CommsLink } from '../comms/comms-link.ts';
 import { openSamples } from '../data/open-samples.ts';
 import type { UnreadableSample } from '../data/row-source.ts';
 import { type IsSkipped, SkippedSamples, withoutSkipped } from '../data/skipped-samples.ts';
+import type { EngineClass } from '../engine/engine.ts';
 import { jobWorkload } from './job-workload.ts';
 import { checkGpuMemory } from './probe/memory-check.ts';
 import { runProbe } from './probe/probe.ts';
-import { probeCache } from './probe/probe-cache.ts';
 import { checkRuntime } from './probe/runtime-check.ts';
 import { fetchJob, type JobContext } from './stage/job-context.ts';
 import { type LoadedModel, loadJobModel } from './stage/load-job-model.ts';
@@ -146,4 +148,15 @@ function openFeatures(
     counts,
     features: stageFeatures({ ...loaded, context, engineClass, store, counts, board, wait, isSkipped, log }),
   };
+}
+
+/**
+ * Caches the results of the determinism check (the probe), so a machine checks a model once instead of in every run.
+ * The key covers everything that affects the result: the samples and their reader, the weight values, the trainer's
+ * code, and the CPU. `reader` is the sample reader's key. Returns null on a GPU, which is checked every time, because
+ * it can develop faults or get a new driver while keeping its name.
+ */
+export function probeCache(cacheDirectory: string, engineClass: EngineClass, reader: string): DigestCache | null {
+  if (engineClass.gpu !== '') return null;
+  return new DigestCache({ cacheDirectory, name: 'probe-1', scope: { engineClass, reader, host: hostname() } });
 }

@@ -7,13 +7,13 @@ import { changeText, departingNames, stopText } from '../membership/change-text.
 import {
   areAllLeaving,
   chosenMembers,
+  idleMembers,
   isGeneration,
   isTraining,
   surplusMembers,
 } from '../membership/choose-members.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { usableTrainers } from '../membership/group-size.ts';
-import { reconcileIdle } from '../membership/idle.ts';
 import { withoutMember } from '../membership/members.ts';
 import { reissueWork, startTraining } from '../stages/progression.ts';
 import { unstoredBestEpoch } from '../state/best-epoch.ts';
@@ -126,4 +126,20 @@ function reassignWork(state: JobState, work: Exclude<Work, { train: unknown }>, 
 function startIfReady(state: JobState, now: number, reason: string): Decision {
   const waiting = state.reason === reason ? stillGathering(state) : state;
   return hasEnoughTrainers(state) && state.reuseKnown ? startTraining(state, now) : { state: waiting, effects: [] };
+}
+
+/**
+ * Idle trainers are ready and wanted, but would slow the current stage down. They drop their training state, and join
+ * again like new trainers. Issues, replaces or clears `state.idle`, the directive that tells idle trainers to wait.
+ */
+function reconcileIdle(state: JobState, now: number): Decision {
+  const { idle: before, ...others } = state;
+  const { members, reason } = idleMembers(state);
+  const to = members.map(({ incarnation }) => incarnation);
+  if (to.join() === (before?.members.join() ?? '')) return { state, effects: [] };
+  if (to.length === 0) return { state: others, effects: [] };
+  const revision = state.directivesIssued + 1;
+  const directed: JobState = { ...others, directivesIssued: revision, idle: { revision, members: to, reason } };
+  const entry = { kind: 'trainersIdle', trainers: members.map(({ name }) => name), reason } as const;
+  return { state: record(directed, now, entry), effects: [{ kind: 'direct', to }] };
 }

@@ -8,10 +8,9 @@ import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import type { LiveData } from '../live-data.ts';
 import { createRunLog } from '../run-log.ts';
 import { curvesSection } from './curves.ts';
-import { delays } from './delays.ts';
 import { endingMarkup } from './ending.ts';
 import { eventsSection } from './events.ts';
-import { nowMarkup, pageTitle } from './now.ts';
+import { delays, nowMarkup, pageTitle } from './now.ts';
 import { stagesSection } from './stages.ts';
 import { rangesText, trainersSection } from './trainers.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { framed, maskedCrc32c, recordsIn } from './record-frames.ts';
+import { framed, maskedCrc32c, recordsIn } from './event-messages.ts';
 
 test('the TFRecord checksum is the CRC32C of RFC 3720, masked as in TensorFlow', () => {
   const crc = 0xe3069283; // of these nine digits

@@ -12,7 +12,7 @@ import {
 import { folderWith, temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { curvesIn } from '../../testing/curves-in.ts';
 import type { RunUpdate } from '../tracker.ts';
-import { recordsIn } from './record-frames.ts';
+import { recordsIn } from './event-messages.ts';
 import { openTensorboard } from './tensorboard-folder.ts';
 
 const folder = await temporaryFolder({ after });

@@ -3,20 +3,22 @@
 
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
+import { offsetConverter } from '@thaw/common/text/characters.ts';
 import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
+import { identifiersIn, wordsIn } from '@thaw/tasks/modalities/texts/word-segmentation.ts';
 import { SampleList } from '../../sample-list.ts';
 import type { DataPath } from '../data-path.ts';
 import { classNameWarnings } from '../folders/class-names.ts';
 import { entityTasks } from '../label-studio/write-tasks.ts';
+import { type LabelWriter, labelOf, type SuggestedSample } from '../label-writer.ts';
 import { jsonFileNames, objectsOf } from '../records/json-objects.ts';
 import { parquetFileNames } from '../records/parquet-file.ts';
-import type { RecordOptions } from '../records/read-records.ts';
-import { readRecords } from '../records/read-records.ts';
+import { type RecordOptions, readRecords } from '../records/read-records.ts';
 import { textOf } from '../records/read-text.ts';
 import { recordSplits } from '../records/record-roles.ts';
-import type { SplitFile } from '../records/split-files.ts';
-import { accountForOwnSplit, splitFileFormat } from '../records/split-files.ts';
+import { accountForOwnSplit, type SplitFile, splitFileFormat } from '../records/split-files.ts';
 import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import { type AlignedText, EntityAligner } from './align-entities.ts';
@@ -26,7 +28,35 @@ import { expectedObject, hasEntities, parseEntityObject } from './read-entities.
 import { entityTableLayout, hasWordColumns, readEntityTable } from './read-entity-table.ts';
 import { isTagged, readTaggedLines } from './read-tagged-lines.ts';
 import { type TaggedWords, textsOfTags } from './read-tags.ts';
-import { conllWriter, doccanoWriter } from './write-entities.ts';
+
+export const doccanoWriter: LabelWriter = {
+  name: 'doccano',
+  of: 'entities',
+  extension: '.jsonl',
+  write: (samples) => {
+    const lines = samples.map((sample) => {
+      const { text, names } = entitiesIn(sample);
+      return `${JSON.stringify({ text, label: names.map(({ name, start, end }) => [start, end, name]) })}\n`;
+    });
+    return [{ path: 'labels.jsonl', content: lines.join('') }];
+  },
+};
+
+/** Writes texts with predicted entities, as Doccano JSONL or in CoNLL format. */
+export const conllWriter: LabelWriter = {
+  name: 'conll',
+  of: 'entities',
+  extension: '.conll',
+  write(samples, { classes }) {
+    const nameWithSpace = classes.find((name) => /\s/.test(name));
+    if (nameWithSpace !== undefined) {
+      const expected = 'expected a name without whitespace, or use --as doccano';
+      throw new ThawError('NotSupported', `--as conll: the class "${nameWithSpace}" is not a valid tag; ${expected}`);
+    }
+    const texts = samples.map((sample) => `${taggedWords(sample).join('')}\n`);
+    return [{ path: 'labels.conll', content: texts.join('') }];
+  },
+};
 
 /** CSV files come late, because they often contain only notes about the other files. */
 export const entityFileNames = [
@@ -178,4 +208,35 @@ async function listByEarlierRules(lists: readonly SplitFile[], { location }: Dat
     for (const one of texts) samples.add(list, one, one);
   }
   return { samples: samples.done(), warnings: [] };
+}
+
+/** Returns one line per word, with its BIO tag. An identifier is one word, unless an entity starts or ends inside it. */
+function taggedWords(sample: SuggestedSample): string[] {
+  const { text, names } = entitiesIn(sample);
+  const boundaries = names.flatMap(({ start, end }) => [start, end]);
+  const identifiers = identifiersIn(text).filter(({ start, end }) => !boundaries.some((at) => start < at && at < end));
+  const others = wordsIn(text).filter(
+    (word) => !identifiers.some(({ start, end }) => start <= word.start && word.start < end),
+  );
+  const words = [...identifiers, ...others].sort((a, b) => a.start - b.start);
+  return words.map(({ start, end }) => {
+    const entity = names.find((name) => start < name.end && end > name.start);
+    const tag = entity ? `${entity.start >= start ? 'B' : 'I'}-${entity.name}` : 'O';
+    return `${text.slice(start, end)}\t${tag}\n`;
+  });
+}
+
+interface TextWithEntities {
+  readonly text: string;
+  /** Offsets count UTF-16 code units, as in Doccano. */
+  readonly names: readonly { readonly name: string; readonly start: number; readonly end: number }[];
+}
+
+function entitiesIn(sample: SuggestedSample): TextWithEntities {
+  const [text] = sample.texts ?? [''];
+  const indexOf = offsetConverter(text, 'characters');
+  const names = labelOf(sample, 'entities').entities.map(({ class: name, start, end }) => {
+    return { name, start: indexOf(start) ?? text.length, end: indexOf(end) ?? text.length };
+  });
+  return { text, names };
 }

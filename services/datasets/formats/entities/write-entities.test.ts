@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LabelWriter } from '../label-writer.ts';
-import { conllWriter, doccanoWriter } from './write-entities.ts';
+import { conllWriter, doccanoWriter } from './list-entities.ts';
 
 const text = '🙂 Ada Lovelace Rome';
 

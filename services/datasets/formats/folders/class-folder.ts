@@ -5,12 +5,14 @@ import path from 'node:path';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import type { FolderListing } from '../../storage/storage.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
 import { isSampleFile, listingBelow } from '../data-path.ts';
+import { type LabelWriter, labelOf } from '../label-writer.ts';
 import type { SampleFormat } from '../sample-format.ts';
 import { splitFilesText } from '../shared/split-names.ts';
 import { animatedClips } from './animations.ts';
@@ -18,7 +20,14 @@ import { fileKinds, noClassesError } from './file-kinds.ts';
 import { sequenceWarnings, withFrameGroups } from './frame-groups.ts';
 import { numberedFolderWarnings } from './numbered-folders.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
-import { folderWriter } from './write-folders.ts';
+
+/** Writes predictions as one folder per class, so that users can correct a label by moving the file. */
+export const folderWriter: LabelWriter = {
+  name: 'folders',
+  of: 'classes',
+  copyTo: (sample) => `${folderNamed(labelOf(sample, 'classes').name)}/${sample.name}`,
+  write: () => [],
+};
 
 export const classFolder: SampleFormat = {
   title: 'one folder per class',
@@ -142,4 +151,11 @@ function readSplits(
     warnings.push(...found.warnings);
   }
   return { samples, warnings };
+}
+
+/** Throws NotSupported if the class name is not a valid folder name. */
+function folderNamed(name: string): string {
+  if (!/[/\\\0]|^\.{0,2}$/.test(name)) return name;
+  const expected = 'expected a name without / or \\, or use --as csv';
+  throw new ThawError('NotSupported', `--as folders: the class "${name}" is not a valid folder name; ${expected}`);
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { folderWriter } from './write-folders.ts';
+import { folderWriter } from './class-folder.ts';
 
 const locationOf = (name: string) =>
   folderWriter.copyTo?.({ name: 'x/1.png', doubt: 0, label: { kind: 'classes', name, score: 1 } });

@@ -2,12 +2,13 @@
 // relative to the table's folder, or are matched to files by name. Invalid rows are reported with their line number.
 
 import path from 'node:path';
+import type { TextList } from '@thaw/common/data/columns.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
-import type { SampleList, SampleListing, SourceTable } from '../../sample-list.ts';
+import { SampleList, type SampleListing, type SourceTable } from '../../sample-list.ts';
 import { resolveListed, storageOf } from '../../storage/mounts.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { videoDuration } from '../actions/video-durations.ts';
@@ -16,17 +17,24 @@ import { DatasetFiles } from '../joins/dataset-files.ts';
 import { listedFiles } from '../joins/listed-files.ts';
 import { isMinusOneUnlabeled } from '../shared/minus-one.ts';
 import type { TableColumns } from './column-names.ts';
-import type { TableReadOptions } from './list-rows.ts';
-import { listRows } from './list-rows.ts';
+import { listRows, type TableReadOptions } from './list-rows.ts';
 import { completeRows, requireCompleteRows } from './missing.ts';
 import { openTable, trainingLabelsOf } from './open-table.ts';
 import { rejectVideos } from './reject-videos.ts';
 import { withoutRepeatedRows } from './repeated-rows.ts';
-import { describeTextGroups, withUniqueIds } from './shared-ids.ts';
 import { withSources } from './source-columns.ts';
 import { type CsvRows, firstRows, type Row } from './table-rows.ts';
 import { areRangesInFiles, probeUnit, type SecondsOf } from './time-ranges.ts';
 import { accountForTable } from './unused-columns.ts';
+
+interface IdSource {
+  /** The folder that paths are relative to. */
+  readonly root: string;
+  /** For each sample, "LINE.N" if it is the Nth JSON object on its line; empty if it is the first. */
+  readonly locations: TextList;
+  /** Name of the column that the ids come from. */
+  readonly column: string;
+}
 
 /** Reads a table of samples. Throws SourceNotFound or DataInvalid. */
 export async function readSampleTable(file: string, field: string, given: TableReadOptions): Promise<SampleListing> {
@@ -153,5 +161,49 @@ function requireWholeGroups(samples: SampleList): void {
     }
     sets.set(nameKey(group), set);
     index += 1;
+  }
+}
+
+/**
+ * If ids repeat, returns the samples with unique ids and the original ids as groups. Otherwise returns them unchanged.
+ * These samples stay in one split, like samples with the same "group" value.
+ */
+export function withUniqueIds(samples: SampleList, { root, locations, column }: IdSource): SampleList {
+  if (!mayRepeat(samples.ids) || new Set(samples.ids).size === samples.length) return samples;
+  const table = samples.lists[0] as SourceTable;
+  const { file, lines } = table;
+  const named = new SampleList(root);
+  named.lists.push(table);
+  named.searched = samples.searched;
+  named.groupColumn = samples.groupColumn ?? column;
+  named.annotationClasses = samples.annotationClasses;
+  for (const id of samples.missing) named.missing.push(id);
+  for (const row of samples.lacking) named.lacking.push(row);
+  let index = 0;
+  for (const sample of samples) {
+    const { timeRange, offset, likelyGroup = sample.id } = sample;
+    const isInline = sample.file === file || offset !== undefined;
+    const rowId = `${path.basename(file)}:${locations.at(index) || lines.at(index)}`;
+    const baseId = isInline ? rowId : path.relative(root, sample.file);
+    const id = timeRange ? `${baseId} ${timeRange.start}-${timeRange.end ?? ''}` : baseId;
+    named.push({ ...sample, id, likelyGroup });
+    index += 1;
+  }
+  return named;
+}
+
+/**
+ * Records that inline texts are grouped by a column, if any value repeats. Such texts have no file names to group by.
+ */
+export function describeTextGroups(samples: SampleList): void {
+  if (samples.groupColumn === undefined) return;
+  const known = new Set<string>();
+  for (const { likelyGroup } of samples) {
+    if (likelyGroup === undefined) continue;
+    if (known.has(likelyGroup)) {
+      samples.likelyGroupSource = `from the column "${samples.groupColumn}"`;
+      return;
+    }
+    known.add(likelyGroup);
   }
 }

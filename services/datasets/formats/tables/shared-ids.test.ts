@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CountList, TextList } from '@thaw/common/data/columns.ts';
 import { SampleList } from '../../sample-list.ts';
-import { describeTextGroups, withUniqueIds } from './shared-ids.ts';
+import { describeTextGroups, withUniqueIds } from './sample-table.ts';
 
 test('texts with a duplicate id are identified by their line numbers instead', () => {
   const written = [0, 5].map((offset) => ({

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { OnnxModel } from './onnx-model.ts';
-import { readOnnxPreprocessing } from './preprocessing.ts';
+import { readOnnxPreprocessing } from './open-onnx.ts';
 
 const settings = { height: 8, width: 6, resize: 'squash', scale: 1, mean: [1, 2, 3], std: [4, 5, 6] };
 const notes = { preprocessing: JSON.stringify({ ...settings, channelOrder: 'bgr' }) };

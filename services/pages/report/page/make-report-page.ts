@@ -2,16 +2,19 @@
 // near-duplicates.
 
 import { readFile } from 'node:fs/promises';
-import { type DataManifest, type SplitName, timeRangeOf } from '@thaw/common/data/manifest.ts';
+import { columnsOf, type DataManifest, type SplitName, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { type InputTransform, inverse, type SampleSize } from '@thaw/common/labels/affine.ts';
+import { type Annotations, annotationsOfLabel, isSpatial, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import { transformAnnotations } from '@thaw/common/labels/transform-annotations.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { Report } from '@thaw/results/report.ts';
 import type { KeptSample } from '@thaw/tasks/evaluation/totals.ts';
-import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
-import { modalityOf } from '@thaw/tasks/tasks.ts';
+import type { Overlay, TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
+import { decodeRetainedAnnotations } from '@thaw/tasks/objectives/retained-annotations.ts';
+import { labelRulesOf, modalityOf } from '@thaw/tasks/tasks.ts';
 import { loggedEpochs, runHistory } from '../../run-history.ts';
-import { mistakeOverlays } from './mistake-overlays.ts';
 import { reportPage } from './report-page.ts';
 import { makeThumbnails, type ShownFile, type Thumbnail } from './thumbnails.ts';
 
@@ -37,6 +40,11 @@ export interface PageSources {
   readonly eventsFile: string;
   /** When the job ended, in milliseconds since 1970. */
   readonly endedAt: number;
+}
+
+interface Tested {
+  readonly job: Pick<ResolvedJob, 'task' | 'model'>;
+  readonly manifest: DataManifest;
 }
 
 /** Makes the page's text. Throws StorageFailed when the event log exists but cannot be read. */
@@ -99,4 +107,33 @@ async function readLog(file: string): Promise<string> {
     if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return '';
     throw storageFailed(thrown, file, 'reading the event log');
   }
+}
+
+/** Returns the overlays of each retained test sample; empty for tasks without spatial labels. */
+export function mistakeOverlays(samples: readonly KeptSample[], { job, manifest }: Tested): readonly Overlay[][] {
+  const { regions } = columnsOf(manifest, 'test');
+  const { skeleton } = manifest;
+  const transformFor = modalityOf(job.task).coordinateTransformer?.({ settings: job.model.preprocessing, augment: [] });
+  if (!regions || !transformFor || labelRulesOf(job.task).stored === 'classSet') return [];
+  return samples.map(({ sample, about }) => {
+    const truth = unpackAnnotations(regions.at(sample) as Uint8Array);
+    const predicted = decodeRetainedAnnotations(about);
+    const predictionOverlays = predicted
+      ? [{ regions: toOriginalCoordinates(predicted, transformFor(truth, null), truth) }]
+      : [];
+    return [...predictionOverlays, { regions: truth, isTruth: true }].map((one) => ({
+      ...one,
+      ...(skeleton && { skeleton }),
+    }));
+  });
+}
+
+/** Maps annotations from model input coordinates back to the original image. */
+function toOriginalCoordinates(
+  predicted: Annotations,
+  { map }: InputTransform,
+  { width, height }: SampleSize,
+): Annotations {
+  if (!isSpatial(predicted)) return predicted;
+  return annotationsOfLabel(transformAnnotations(predicted, { width, height, map: inverse(map) }));
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type Annotations, packAnnotations } from '@thaw/common/labels/annotations.ts';
 import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
 import { encodeRetainedAnnotations } from '@thaw/tasks/objectives/retained-annotations.ts';
-import { mistakeOverlays } from './mistake-overlays.ts';
+import { mistakeOverlays } from './make-report-page.ts';
 
 /** A box in an image of this size. */
 function aBox(width: number, height: number, ...edges: readonly [number, number, number, number]): Annotations {

@@ -1,7 +1,8 @@
 // Renders OUT/report.html, the self-contained report of a finished run. Pure.
 
+import { readingLines } from '@thaw/common/data/data-reading.ts';
 import { type Markup, markup } from '../../markup.ts';
-import { type Section, sectionMarkup } from '../../parts.ts';
+import { factList, type Section, sectionMarkup } from '../../parts.ts';
 import { sortScript } from '../../sort-script.ts';
 import { standalonePage } from '../../standalone-page.ts';
 import type { PageData } from './page-data.ts';
@@ -9,7 +10,6 @@ import { badSamplesSection } from './section/bad-samples.ts';
 import { calibrationSection } from './section/calibration.ts';
 import { completionsSection } from './section/completions.ts';
 import { curvesSection } from './section/curves.ts';
-import { datasetSection } from './section/dataset.ts';
 import { examplesSection } from './section/examples.ts';
 import { featureCacheSection } from './section/feature-cache.ts';
 import { forgettingSection } from './section/forgetting.ts';
@@ -55,4 +55,9 @@ ${contents(sections)}
 function contents(sections: readonly Section[]): Markup {
   const links = sections.map(({ id, title }) => markup`<li><a href="#${id}">${title}</a></li>`);
   return markup`<nav aria-label="Contents"><ul>${links}</ul></nav>`;
+}
+
+/** Report section on how the dataset was read: the sources of the input, labels and splits, and what was not used. */
+function datasetSection({ report: { reading } }: PageData): Section[] {
+  return reading ? [{ id: 'dataset', title: 'Dataset', body: factList(readingLines(reading)) }] : [];
 }

@@ -9,12 +9,11 @@ import type { Decoded, DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { decodingLogOf, explainFailure, loggedTimestamps, logOptions, skippedSlice } from '../ffmpeg/ffmpeg-cli.ts';
 import type { Content } from '../modality.ts';
 import { withReader } from '../read-content.ts';
-import { chooseFrames } from './frame-choice.ts';
 import { resizeFilters } from './frame-size.ts';
 import type { Packet } from './packet-scan.ts';
 import { type PacketWindow, windowInput } from './packet-window.ts';
-import { sampleTimes } from './sampling.ts';
-import { type ClipRequest, pixelsOut } from './seek.ts';
+import { type FrameSpan, originOf, sampleTimes } from './sampling.ts';
+import { type ClipRequest, gapMax, pixelsOut } from './seek.ts';
 import { endSeconds, type Timeline, timeOf } from './timeline.ts';
 import { unneededCondition } from './unneeded-frames.ts';
 import { requireWhole } from './video-duration.ts';
@@ -189,4 +188,35 @@ function spanFrames(plan: Plan, run: WindowRun, firstPacket: number): Buffer | n
 
 function frameBytesOf({ wanted }: Plan): number {
   return wanted.height * wanted.width * 3;
+}
+
+/**
+ * Chooses a span's frames by their times. It must choose the same frames as the filters of seek.ts. Returns the index
+ * in `times`, which ascend, for each frame of the span. There are fewer if the video ends, at `end` seconds, before the
+ * span does.
+ */
+function chooseFrames(times: readonly number[], span: FrameSpan, end: number): number[] {
+  const inSpan = span.isTrimmed ? times.findIndex((time) => time >= Number(span.first.toFixed(6))) : 0;
+  const isFromEarlier = (times[inSpan] ?? 0) - span.first > gapMax;
+  const earliest = isFromEarlier ? 0 : inSpan;
+  if (times[earliest] === undefined) return [];
+  const available = span.isTrimmed ? slotOf(end, span) : Math.ceil(slotsAt(end, span) - tie);
+  let index = earliest;
+  return Array.from({ length: Math.max(0, Math.min(span.frames, available)) }, (_, slot) => {
+    while (index + 1 < times.length && slotOf(times[index + 1] as number, span) <= slot) index += 1;
+    return index;
+  });
+}
+
+/** ffmpeg rounds exact halves up, and floating-point products may fall just short of them. */
+const tie = 1e-9;
+
+function slotOf(time: number, span: FrameSpan): number {
+  return Math.round(slotsAt(time, span) + tie);
+}
+
+/** Counts sampling intervals from the span's origin, with the truncation to microseconds of ffmpeg's `setpts`. */
+function slotsAt(time: number, span: FrameSpan): number {
+  const microseconds = Math.trunc(Math.round(time * 1e6) - Number(originOf(span).toFixed(6)) / 1e-6);
+  return (microseconds * span.framesPerSecond) / 1e6;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { videoOfClip } from './video-of-clip.ts';
+import { videoOfClip } from './clips.ts';
 
 for (const [file, video] of [
   ['Archery/v_Archery_g08_c01.avi', 'v_Archery_g08'],

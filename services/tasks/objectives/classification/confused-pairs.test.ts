@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { sparseOf } from '../../evaluation/sparse-counts.ts';
-import { confusedPairsMax, confusionOf, matrixClassesMax } from './confused-pairs.ts';
+import { confusedPairsMax, confusionOf, matrixClassesMax } from './test-details.ts';
 
 it("confused class pairs are listed by count, each with the fraction of the true class's samples", () => {
   const matrix = [[7, 1, 2], [3, 7, 0], [0, 0, 5]]; // biome-ignore format: a matrix

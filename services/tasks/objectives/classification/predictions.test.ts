@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { PredictionContext } from '../objective.ts';
-import { classPredictions } from './predictions.ts';
+import { classPredictions } from './classification.ts';
 
 const labels = ['cat', 'dog', 'emu'];
 

@@ -8,7 +8,7 @@ import { denseOf, sparseOfMap } from '../../evaluation/sparse-counts.ts';
 import { metricsOf } from './metrics.ts';
 import { classesProblem } from './problems.ts';
 import { scoreBin, scoreBins } from './score-bins.ts';
-import { scoreTally } from './score-tally.ts';
+import { scoreTally } from './tally.ts';
 
 it('the AUC histogram counts a sample as a positive for its class and a negative for all others', () => {
   const tally = scoreTally(3);

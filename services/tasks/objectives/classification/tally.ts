@@ -3,12 +3,21 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import type { SparseCounts__Output } from '@thaw/proto/gen/thaw/v1/SparseCounts.ts';
+import { sparseOf } from '../../evaluation/sparse-counts.ts';
 import type { Tally } from '../../evaluation/totals.ts';
 import type { Accumulator, EvaluationRequest } from '../objective.ts';
 import { argmax } from './argmax.ts';
 import { confidenceBin } from './confidence-bins.ts';
-import { scoreTally } from './score-tally.ts';
+import { scoreBin, scoreBins } from './score-bins.ts';
 import { atTemperature, lossesAt } from './temperature.ts';
+
+interface ScoreTally {
+  /** Adds one sample's prediction. `probabilities` has one entry per class. */
+  add(probabilities: Float32Array, truth: number): void;
+  readonly positives: SparseCounts__Output;
+  readonly negatives: SparseCounts__Output;
+}
 
 /** Creates a trainer's accumulator: totals per part, and score histograms over all of its parts. */
 export function classAccumulator({ outputs, temperatures, isTest }: EvaluationRequest): Accumulator<number> {
@@ -81,4 +90,30 @@ function rankOf(index: number, probabilities: Float32Array): number {
     if (other > classProbability || (other === classProbability && i < index)) rank += 1;
   }
   return rank;
+}
+
+/**
+ * Accumulates per-class score histograms over the samples that this trainer evaluates. The coordinator computes ROC AUC
+ * from them. They are pure counts, so the sum does not depend on how samples are distributed.
+ */
+export function scoreTally(classes: number): ScoreTally {
+  const positives = new Uint32Array(classes * scoreBins);
+  const negatives = new Uint32Array(classes * scoreBins);
+  const count = (into: Uint32Array, index: number, probability: number): void => {
+    const cell = index * scoreBins + scoreBin(probability);
+    into[cell] = (into[cell] as number) + 1;
+  };
+  return {
+    add(probabilities, truth) {
+      for (let index = 0; index < classes; index++) {
+        count(index === truth ? positives : negatives, index, probabilities[index] as number);
+      }
+    },
+    get positives() {
+      return sparseOf(positives);
+    },
+    get negatives() {
+      return sparseOf(negatives);
+    },
+  };
 }

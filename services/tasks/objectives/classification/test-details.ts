@@ -3,12 +3,24 @@
 
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
-import type { ReportedClass, TestDetails, TrivialBaseline } from '../../evaluation/test-details.ts';
+import { matrixOf, type SparseCounts } from '../../evaluation/sparse-counts.ts';
+import type {
+  ConfusedPair,
+  Confusion,
+  ReportedClass,
+  TestDetails,
+  TrivialBaseline,
+} from '../../evaluation/test-details.ts';
 import { noCounts } from '../../evaluation/totals.ts';
 import type { TestedSamples } from '../objective.ts';
 import { calibrationOf, worstMistakes } from './calibration-and-mistakes.ts';
-import { confusionOf } from './confused-pairs.ts';
 import { perClassMetrics } from './metrics.ts';
+
+/**
+ * Maximum number of classes for the dense matrix. A larger one is mostly zeros, and takes a gigabyte at 10,000 classes.
+ */
+export const matrixClassesMax = 200;
+export const confusedPairsMax = 20_000;
 
 export function classDetails(sums: EvaluationSums, { names, ids, samples }: TestedSamples): TestDetails {
   const { confusion = noCounts } = sums.counts;
@@ -49,4 +61,24 @@ function samplesOf(all: TestedSamples['samples'], label: number): Pick<ReportedC
   if (!all) return {};
   const counts = splitNames.map((set) => [set, all[set][label] ?? 0]);
   return { samples: Object.fromEntries(counts) as Record<SplitName, number> };
+}
+
+/** Makes the matrix and the pairs from counts, whose cells are truth * classes + prediction. */
+export function confusionOf(counts: SparseCounts, classes: readonly string[]): Confusion {
+  const size = classes.length;
+  const totals = new Array<number>(size).fill(0);
+  for (const [i, cell] of counts.cells.entries()) {
+    const truth = Math.floor(cell / size);
+    totals[truth] = (totals[truth] as number) + (counts.counts[i] as number);
+  }
+  const pairs = counts.cells.flatMap((cell, i): ConfusedPair[] => {
+    const [truth, prediction, count] = [Math.floor(cell / size), cell % size, counts.counts[i] as number];
+    if (truth === prediction) return [];
+    const [from, to] = [classes[truth] as string, classes[prediction] as string];
+    return [{ truth: from, prediction: to, count, share: count / (totals[truth] as number) }];
+  });
+  return {
+    confusion: size <= matrixClassesMax ? matrixOf(counts, size) : [],
+    confusedPairs: pairs.sort((a, b) => b.count - a.count).slice(0, confusedPairsMax),
+  };
 }

@@ -1,13 +1,52 @@
 // Multi-label classification: a sample has any number of labels, including none. Each label has an independent sigmoid
 // output and its own decision threshold.
 
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tags } from '@thaw/common/labels/label.ts';
+import { shareText } from '@thaw/common/text/number-text.ts';
 import { type ClassLoss, chanceLoss, classLosses, logitsOfClasses, lossesOfClasses } from '../classification/losses.ts';
-import type { Objective } from '../objective.ts';
+import type { Objective, PredictionFormat } from '../objective.ts';
 import { multiLabelAccumulator, multiLabelMetrics, multiLabelProblem, prevalenceBaseline } from './evaluation.ts';
-import { multiLabelPredictions } from './predictions.ts';
 import { multiLabelDetails } from './test-details.ts';
 import { tuneThresholds } from './thresholds.ts';
+
+/** The default decision threshold. */
+const defaultThreshold = 0.5;
+
+/** Formats a multi-label prediction: the labels that reach their thresholds, in descending probability. */
+const multiLabelPredictions: PredictionFormat = {
+  output:
+    'one probability per label, in the order of `labels.json`; a sample has the labels whose probability is at least ' +
+    'their threshold in `thresholds.json`',
+  headings: [
+    ['label', 'prob.'],
+    ['next', ''],
+  ],
+  showsAll: true,
+  format(sample, outputs, names, context) {
+    const all = names.map((label, i) => {
+      const threshold = context?.thresholds?.[i] ?? defaultThreshold;
+      return { label, probability: outputs[i] as number, threshold };
+    });
+    const nonFinite = all.find(({ probability }) => !Number.isFinite(probability));
+    if (nonFinite) {
+      throw new ThawError(
+        'NonFinite',
+        `${sample}: the probability of "${nonFinite.label}" is ${nonFinite.probability}`,
+      );
+    }
+    const predicted = all
+      .filter(({ probability, threshold }) => probability >= threshold)
+      .sort((a, b) => b.probability - a.probability);
+    return {
+      fields: {
+        labels: predicted.map(({ label }) => label),
+        probabilities: Object.fromEntries(all.map(({ label, probability }) => [label, probability])),
+      },
+      shown: predicted.map(({ label, probability }) => [label, shareText(probability)]),
+    };
+  },
+};
 
 export const multiLabel: Objective<Tags> = {
   labels: 'tags',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { offeredBlob } from './offered-blob.ts';
+import { offeredBlob } from './state-uploader.ts';
 
 const bytes = Buffer.alloc(3_000_001, 'thaw');
 const expected = `sha256:${createHash('sha256').update(bytes).digest('hex')}`;

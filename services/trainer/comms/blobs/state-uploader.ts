@@ -2,14 +2,15 @@
 // trainer, at full link speed. If it cannot reach the trainer (behind NAT), the trainer pushes them, at 64 KiB per
 // round trip.
 
+import { createHash } from 'node:crypto';
 import { type ServiceError, status } from '@grpc/grpc-js';
+import type { Digest } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { retried, storeBlob } from '@thaw/common/wire/client/blob-client.ts';
+import { blobChunkBytes, retried, storeBlob } from '@thaw/common/wire/client/blob-client.ts';
 import type { Chunks } from '@thaw/common/wire/server/send-chunks.ts';
 import type { BlobPeer } from '@thaw/proto/gen/thaw/v1/BlobPeer.ts';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { StoreReply__Output } from '@thaw/proto/gen/thaw/v1/StoreReply.ts';
-import { offeredBlob } from './offered-blob.ts';
 
 export interface StateUploaderOptions {
   readonly coordinator: BlobsClient;
@@ -36,6 +37,12 @@ const declined: ReadonlySet<status> = new Set([
 ]);
 /** After a failed pull, how long to push before trying again. */
 const pushMilliseconds = 600_000;
+
+interface OfferedBlob {
+  readonly chunks: Chunks;
+  /** Ends the offer and returns the digest of all its bytes. */
+  digest(): Digest;
+}
 
 export function stateUploader({
   coordinator,
@@ -89,4 +96,35 @@ function requestPull(
       else reject(error);
     });
   });
+}
+
+/**
+ * An in-memory blob that the coordinator pulls from this trainer. It is hashed incrementally while being sent, because
+ * hashing a large state at once would block the comms thread.
+ */
+export function offeredBlob(bytes: Uint8Array): OfferedBlob {
+  const hash = createHash('sha256');
+  let hashed = 0;
+  const hashTo = (end: number): void => {
+    if (end <= hashed) return;
+    hash.update(bytes.subarray(hashed, end));
+    hashed = end;
+  };
+  return {
+    chunks: {
+      totalBytes: bytes.length,
+      async *data(offset) {
+        for (let at = offset; at < bytes.length; at += blobChunkBytes) {
+          const end = Math.min(at + blobChunkBytes, bytes.length);
+          hashTo(end);
+          yield Buffer.from(bytes.buffer, bytes.byteOffset + at, end - at);
+        }
+      },
+      sent: () => undefined,
+    },
+    digest() {
+      hashTo(bytes.length);
+      return `sha256:${hash.digest('hex')}`;
+    },
+  };
 }

@@ -1,6 +1,9 @@
 // Loads the TensorFlow library as a tfjs backend and returns its engine class. The thread count is fixed before the
 // library starts, because it affects the exact results.
 
+import { execFile } from 'node:child_process';
+import { createRequire } from 'node:module';
+import { promisify } from 'node:util';
 import * as tf from '@tensorflow/tfjs-core';
 import { installedImage } from '@thaw/common/environment/installed-image.ts';
 import { missingGpuAdvice } from '@thaw/common/environment/missing-gpu-advice.ts';
@@ -12,16 +15,29 @@ import type { EngineClass, EngineOptions } from '../engine.ts';
 import { runtimeVersions } from '../runtime-versions.ts';
 import { TensorflowBackend } from './backend.ts';
 import { cpuFeatures } from './cpu-features.ts';
-import { cudaCompilerFolder, isCudaBuild, loadCudaLibraries } from './cuda-libraries.ts';
+import { cudaCompilerFolder, cudaLibraryFiles, isCudaBuild, loadCudaLibraries } from './cuda-libraries.ts';
 import { describeGpu, gpuMemoryReader } from './describe-gpu.ts';
 import { hasGpu } from './graph.ts';
 import { registerKernels } from './kernels.ts';
 import { type Library, loadLibrary, loadWithKoffi, requireSuccess } from './library.ts';
 import { allowsTf32, setEnvironment } from './library-environment.ts';
-import { whyNoGpu } from './missing-gpu.ts';
 import { withBfloat16Matmul } from './mixed-precision.ts';
 
 const backendName = 'tensorflow';
+
+/** A program that opens a session, because TensorFlow looks for devices only then. */
+const loadProgram = `
+const [koffi, ...files] = process.argv.slice(1);
+globalThis.loaded = files.map((file) => require(koffi).load(file));
+const library = loaded.at(-1);
+const call = (name, ...given) => library.func(name, 'void *', given.map(() => 'void *'))(...given);
+call('TF_NewSession', call('TF_NewGraph'), call('TF_NewSessionOptions'), call('TF_NewStatus'));
+`;
+const loadMilliseconds = 60_000;
+/** The prefix of a log line: `W0000 00:00:1797902941.191889   10355 gpu_device.cc:2430] `, or with date and time. */
+const prefix = /^.{0,200}?\w+\.cc:\d+\] /;
+const reasonPattern = /not load dynamic library|Cannot dlopen|cuda drivers|cuInit|Ignoring visible gpu/i;
+const reasonsMax = 3;
 
 /** Registers the backend. Throws SetupMissing, or EngineUnavailable if the machine does not meet the job's needs. */
 export async function loadTensorflow({ threads, gpus, products }: EngineOptions): Promise<EngineClass> {
@@ -127,4 +143,26 @@ async function noGpu(gpus: number): Promise<ThawError> {
     `trainers.gpus is ${gpus}, but TensorFlow sees no GPU${reason ? ` (${reason})` : ''}; ${advice}`,
     { data: { reason: reason ?? undefined } },
   );
+}
+
+/**
+ * Finds out why TensorFlow sees no GPU. It logs the reason only to stderr while loading, at a level that trainers
+ * suppress, so the library is loaded again in a child process whose stderr is captured. Returns TensorFlow's reasons,
+ * or null if it logs none, as in a CPU build. `koffi` is the path of the FFI package.
+ */
+export async function whyNoGpu(
+  environment: NodeJS.ProcessEnv,
+  library = tensorflowLibrary(),
+  koffi = createRequire(import.meta.url).resolve('koffi'),
+): Promise<string | null> {
+  if (library === null) return null;
+  const args = ['-e', loadProgram, koffi, ...cudaLibraryFiles(library), library];
+  // TensorFlow names a missing library only in its verbose log.
+  const env = { ...environment, TF_CPP_MIN_LOG_LEVEL: '0', TF_CPP_VMODULE: 'dso_loader=1' };
+  const load = promisify(execFile)(process.execPath, args, { env, timeout: loadMilliseconds });
+  // The process may end with an error, and has written its reasons by then.
+  const { stderr = '' } = await load.catch((failed: { readonly stderr?: string }) => failed);
+  const reasonLines = stderr.split('\n').filter((line) => reasonPattern.test(line));
+  const sentences = reasonLines.map((line) => line.replace(prefix, '').split('. ')[0]?.replace(/\.$/, ''));
+  return [...new Set(sentences)].slice(0, reasonsMax).join('; ') || null;
 }

@@ -4,8 +4,7 @@ import { it, type TestContext } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
 import { hasGpu } from './graph.ts';
-import { loadTensorflow, tensorflowBackend } from './load-tensorflow.ts';
-import { whyNoGpu } from './missing-gpu.ts';
+import { loadTensorflow, tensorflowBackend, whyNoGpu } from './load-tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();
 

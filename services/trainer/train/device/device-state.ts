@@ -2,14 +2,15 @@
 // the same memory. The TrainState keeps the update counts; its values are stale until download().
 
 import { type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
-import { type DeviceKernel, deviceKernel } from '../../engine/device/device-kernel.ts';
-import { type CpuVectors, rowElements } from '../../engine/device/padded-layout.ts';
+import { type DeviceKernel, deviceKernel, fusedKernel } from '../../engine/device/device-kernel.ts';
+import type { GraphOps } from '../../engine/device/graph-ops.ts';
+import { type CpuVectors, rowElements, rowStarts } from '../../engine/device/padded-layout.ts';
+import type { Node } from '../../engine/tensorflow/graph.ts';
 import { slotNames } from '../state/optimizers.ts';
 import { decodeState, encodeState, type StateSnapshot, type TensorState } from '../state/train-state.ts';
 import type { UpdateRule } from '../state/update-rule.ts';
 import type { StepOptions } from '../step/training-step.ts';
-import { deviceChecksums } from './device-checksum.ts';
-import type { Chunks, DeviceMatrix } from './device-matrix.ts';
+import { type Chunks, chunkAt, type DeviceMatrix } from './device-matrix.ts';
 import { deviceSnapshots } from './device-snapshot.ts';
 
 export interface DeviceState {
@@ -30,6 +31,15 @@ export interface DeviceState {
   download(): void;
   dispose(): void;
 }
+
+interface DeviceChecksums {
+  /** Waits for the device. */
+  of(matrices: readonly Chunks[]): string;
+  dispose(): void;
+}
+
+/** Odd multipliers from the finalizer of SplitMix64. */
+const multipliers = [0xbf58476d1ce4e5b9n, 0x94d049bb133111ebn];
 
 export function deviceState(matrix: DeviceMatrix, { model, state, rule }: StepOptions): DeviceState {
   const names = matrix.layout.entries.map(({ name }) => name);
@@ -98,4 +108,45 @@ function cpuVectors(tensors: readonly TensorState[], { optimizer }: UpdateRule):
     ...slotNames(optimizer).map((slot) => tensors.map(({ slots }) => slots.get(slot))),
     ...(tensors[0]?.average ? [tensors.map(({ average }) => average?.values)] : []),
   ];
+}
+
+/**
+ * Checksums of matrices, computed on the device, with which members compare their states. Each value is mixed with its
+ * position by a bijection, and the results are summed modulo 2^64. A single differing value always changes the sum.
+ */
+function deviceChecksums({ device, layout, starts }: DeviceMatrix): DeviceChecksums {
+  const rowEnds = rowStarts(layout).copyWithin(0, 1).fill(layout.length, -1);
+  const ends = layout.chunks.map(({ firstRow, rows }) =>
+    device.upload({ shape: [rows, 1], values: rowEnds.subarray(firstRow, firstRow + rows) }),
+  );
+  const summing = fusedKernel(device, 'checksum', (ops, ...inputs) => [checksumGraph(ops, inputs)]);
+  return {
+    of: (matrices) =>
+      layout.chunks
+        .map((_, index) => {
+          const [sums] = summing.run(...chunkAt(index, [starts, ends, ...matrices]));
+          const text = device.read(sums, (values) => values.join());
+          sums.dispose();
+          return text;
+        })
+        .join(),
+    dispose: () => disposeAll([summing, ...ends]),
+  };
+}
+
+/** Padding is left out: updates may change it, and a member that has restored the state has zeros there. */
+function checksumGraph(ops: GraphOps, inputs: readonly Node[]): Node {
+  const [starts, ends, ...chunks] = inputs as [Node, Node, ...Node[]];
+  const columns = ops.vector([...new Array(rowElements).keys()], 'uint64');
+  const positions = ops.add(ops.cast(starts, 'uint64'), columns);
+  const isValue = ops.op('Less', [positions, ops.cast(ends, 'uint64')]);
+  const sums = chunks.map((chunk) => {
+    let mixed = ops.add(ops.mul(positions, 2 ** 32), ops.cast(ops.bitcast(chunk, 'uint32'), 'uint64'));
+    for (const multiplier of multipliers) {
+      mixed = ops.mul(mixed, ops.graph.constant({ shape: [], values: BigUint64Array.of(multiplier) }));
+      mixed = ops.xor(mixed, ops.shiftRight(mixed, 31));
+    }
+    return ops.sum(ops.select(isValue, mixed, 0));
+  });
+  return ops.stack(sums);
 }

@@ -1,12 +1,20 @@
 // The extraction pass of a real job: its samples, their chunks, and the stage's feature source that computes them.
 
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { hashOrder } from '@thaw/common/data/hash-order.ts';
 import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { hasPretrainedPrefix, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import { fitsOnValidation } from '@thaw/job/total-test-views.ts';
-import { hasFixedPositions, openBlocksMax, samplePositions } from '../../cache/block-positions.ts';
+import {
+  type BlockLayout,
+  hasFixedPositions,
+  openBlocksMax,
+  packBlocks,
+  samplePositions,
+} from '../../cache/block-positions.ts';
 import type { CacheFiller } from '../../cache/cache-filler.ts';
 import type { FeatureStore } from '../../cache/feature-store.ts';
 import type { SampleRef } from '../../cache/level.ts';
@@ -15,7 +23,6 @@ import type { JobContext } from '../stage/job-context.ts';
 import type { LoadedModel } from '../stage/load-job-model.ts';
 import { cachedRows, type FillWork, viewRefs } from '../step/epoch-data.ts';
 import { inViews } from '../step/evaluation.ts';
-import { chunkLayout } from './chunk-layout.ts';
 import type { ChunkExtractor } from './extract-chunks.ts';
 
 export interface ExtractorWork extends FillWork, Pick<LoadedModel, 'engine' | 'blocksAhead'> {
@@ -30,6 +37,14 @@ interface PassSamples {
   readonly chunks: number;
   readonly refs: readonly SampleRef[];
   readonly features: CacheFiller;
+}
+
+interface ChunkOptions<Sample> extends BlockLayout<Sample> {
+  readonly chunks: number;
+  /** Samples of one file stay in one chunk, so that the file is downloaded once for all its clips and views. */
+  readonly fileOf: (sample: Sample) => string;
+  /** A file with more samples than this is divided among chunks nevertheless. */
+  readonly fileSamplesMax: number;
 }
 
 export async function jobExtractor(
@@ -113,4 +128,28 @@ export function evaluationRefs(context: Pick<JobContext, 'job' | 'manifest'>): S
 
 function splitRefs({ manifest }: Pick<JobContext, 'manifest'>, set: 'validation' | 'test'): SampleRef[] {
   return Array.from({ length: manifest.sets[set].ids.length }, (_, index) => ({ set, index, view: 0 }));
+}
+
+/**
+ * Divides the samples of the extraction pass into chunks of about equal work. All trainers of a job compute the same
+ * layout, so the coordinator needs to know only the number of chunks. Keeps the order of `samples` as far as possible.
+ * A chunk is empty if a long file before it has taken its share.
+ */
+export function chunkLayout<Sample>(samples: readonly Sample[], options: ChunkOptions<Sample>): Sample[][] {
+  const { chunks, fileOf, fileSamplesMax, blockSize } = options;
+  const files = [...groupBy(samples, fileOf).values()];
+  const isByBlock = files.length === samples.length;
+  // Chunks of whole blocks leave few of a GPU's fixed positions unused.
+  const units = isByBlock
+    ? packBlocks(samples, options)
+    : files.flatMap((file) => (file.length > fileSamplesMax ? packBlocks(file, { blockSize }) : [file]));
+  const workOf = (unit: readonly Sample[]): number => (isByBlock ? 1 : unit.length);
+  const totalWork = sumOf(units.map(workOf));
+  const layout = Array.from({ length: chunks }, (): Sample[][] => []);
+  let work = 0;
+  for (const unit of units) {
+    layout[Math.floor((work * chunks) / totalWork)]?.push(unit);
+    work += workOf(unit);
+  }
+  return layout.map((chunk) => chunk.flat());
 }

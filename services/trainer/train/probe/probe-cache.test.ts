@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { type DigestCache, digestCacheFolder } from '@thaw/common/data/digest-cache.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { EngineClass } from '../../engine/engine.ts';
-import { probeCache } from './probe-cache.ts';
+import { probeCache } from '../open-trainer.ts';
 
 const engine: EngineClass = {
   engine: 'tensorflow',

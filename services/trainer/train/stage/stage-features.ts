@@ -24,10 +24,10 @@ import { hasFixedPositions, samplePositions } from '../../cache/block-positions.
 import { choiceText } from '../../cache/discover-rows.ts';
 import { addMemoryHits, type FeatureChoice, type FeatureCounts } from '../../cache/feature-counts.ts';
 import type { FeatureSourceOptions } from '../../cache/feature-options.ts';
-import { type FeatureSource, featureSource } from '../../cache/feature-source.ts';
+import { type FeatureSource, featureSource, type RowFeatureSource } from '../../cache/feature-source.ts';
 import type { FeatureStore } from '../../cache/feature-store.ts';
 import { cachedInput, inputLevelName, type LoadBlock } from '../../cache/input-level.ts';
-import type { Level } from '../../cache/level.ts';
+import type { Level, SampleRef } from '../../cache/level.ts';
 import { inputKey, prefixKey, weightDigests } from '../../cache/prefix-key.ts';
 import { windowsIn } from '../../cache/sample-windows.ts';
 import { featuresOfWindows } from '../../cache/window-features.ts';
@@ -37,9 +37,9 @@ import { lengthsIn } from '../../data/text-lengths.ts';
 import { disposeAll } from '../../engine/device/device.ts';
 import type { EngineClass, EngineModel, StageProgram } from '../../engine/engine.ts';
 import { residentFeatures } from '../device/resident-features.ts';
-import { sampleBatches } from '../device/sample-batches.ts';
 import { probeSamples } from '../probe/probe.ts';
-import type { BatchSource } from './batch-source.ts';
+import { featuresOfSamples } from '../step/mixed-input.ts';
+import { type BatchSource, reusedBuffer } from './batch-source.ts';
 import { bucketSources } from './bucket-sources.ts';
 import { type LevelOf, routesTo } from './feature-routes.ts';
 import type { JobContext } from './job-context.ts';
@@ -95,6 +95,12 @@ export interface StagePrograms {
   readonly program: StageProgram;
   /** Measures the previous task; null without retention. */
   readonly previousTask: StageProgram | null;
+}
+
+interface SampleBatchOptions {
+  readonly program: StageProgram;
+  readonly blockSize: number;
+  readonly rowBytes: number;
 }
 
 export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
@@ -246,4 +252,25 @@ function cutsOf(graph: Graph, stages: readonly ResolvedStage[]): StageCut[] {
 
 function distinct(partitions: readonly Partition[]): Partition[] {
   return partitions.filter((one, i) => partitions.findIndex((other) => sameBoundary(one, other)) === i);
+}
+
+/**
+ * Feeds a device in a stage without a frozen prefix. The rows of `source` are decoded samples, which the device
+ * converts.
+ */
+function sampleBatches(source: RowFeatureSource, options: SampleBatchOptions): BatchSource {
+  const { rowBytes } = options;
+  const batchBuffer = reusedBuffer(Uint8Array);
+  const join = (refs: readonly SampleRef[], samples: Uint8Array) => {
+    source.copyRows(refs, samples);
+    return { features: { samples }, present: refs.map(source.isPresent) };
+  };
+  return {
+    ...source,
+    batch: (refs, rows) => join(refs, batchBuffer(rows * rowBytes)),
+    rows(refs, rows) {
+      const { features, present } = join(refs, new Uint8Array(refs.length * rowBytes));
+      return { features: featuresOfSamples(options, { input: features.samples, present }, rows), present };
+    },
+  };
 }

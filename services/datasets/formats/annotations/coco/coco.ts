@@ -23,7 +23,6 @@ import { numberSchema, parseWithSchema } from '../parse-labels.ts';
 import { accountForAnnotation, cocoFields } from './coco-fields.ts';
 import { skeletonFields, skeletonOfCategory } from './coco-keypoints.ts';
 import { objectOf } from './coco-object.ts';
-import { idIn, parseWithId } from './exact-ids.ts';
 import type { JsonScanner } from './json-scanner.ts';
 
 export interface CocoFile extends SearchPaths {
@@ -250,4 +249,34 @@ function mergeImages(one: ListedImage, other: ListedImage): ListedImage {
     return { ...first, objects: [...first.objects, ...second.objects] };
   };
   return { ...one, read };
+}
+
+/**
+ * Returns an id exactly as written in the file. Hashes and database keys can have 64 bits, but a JavaScript number
+ * holds only 53.
+ */
+function idIn(json: JsonScanner, start: number, end: number): string {
+  const written = json.slice(start, end);
+  return /^-?\d+$/.test(written) ? written : String(json.parse(start, end, 'an id'));
+}
+
+interface ParseOptions {
+  /** The field that has the id. */
+  readonly key: string;
+  /** Name of the object in errors. */
+  readonly what: string;
+  /** Whether to follow the legacy data rules (version 3 or earlier). */
+  readonly isAsBefore: boolean;
+}
+
+/** Parses an object that has an id. */
+function parseWithId(json: JsonScanner, start: number, end: number, { key, what, isAsBefore }: ParseOptions): unknown {
+  const value = json.parse(start, end, what) as object | null;
+  const id = typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;
+  if (isAsBefore || typeof id !== 'number' || Number.isSafeInteger(id)) return value;
+  let exact: unknown = id;
+  json.eachField(start, (name, nameEnd, from, to) => {
+    if (json.slice(name, nameEnd) === `"${key}"`) exact = idIn(json, from, to);
+  });
+  return { ...value, [key]: exact };
 }

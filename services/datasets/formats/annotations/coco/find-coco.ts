@@ -1,7 +1,9 @@
 // Finds the COCO annotation files in a folder, and the folders that may contain their images.
 
 import path from 'node:path';
+import { hundredths } from '@thaw/tasks/objectives/object-detection/predictions.ts';
 import { boxTasks } from '../../label-studio/write-tasks.ts';
+import { type LabelWriter, labelOf } from '../../label-writer.ts';
 import { skipFiles } from '../../shared/skip-files.ts';
 import { annotationFormat } from '../annotation-format.ts';
 import { isBoxTable } from '../box-tables/box-records.ts';
@@ -10,7 +12,32 @@ import { pairFiles, splitOfPath } from '../pair-files.ts';
 import { haveSplits, predefinedSplitWarnings } from '../splits/predefined-splits.ts';
 import { type CocoFile, readCoco } from './coco.ts';
 import { openJson } from './json-scanner.ts';
-import { cocoWriter } from './write-coco.ts';
+
+/**
+ * Writes bounding boxes as COCO JSON, at the path that CVAT, FiftyOne and other tools expect. Confidences go into
+ * `score`, as in COCO's results format.
+ */
+const cocoWriter: LabelWriter = {
+  name: 'coco',
+  of: 'boxes',
+  copyTo: ({ name }) => `images/${name}`,
+  write(samples, { classes }) {
+    const images = samples.map(({ name, size }, i) => ({ id: i + 1, file_name: name, ...size }));
+    const annotations = samples.flatMap((sample, i) =>
+      labelOf(sample, 'boxes').boxes.map(({ name, score, edges: [left, top, right, bottom] }) => {
+        const [width, height] = [right - left, bottom - top];
+        return {
+          ...{ image_id: i + 1, category_id: classes.indexOf(name) + 1, score },
+          ...{ bbox: [left, top, width, height].map(hundredths), area: hundredths(width * height), iscrowd: 0 },
+        };
+      }),
+    );
+    const categories = classes.map((name, i) => ({ id: i + 1, name, supercategory: '' }));
+    const numbered = annotations.map((one, i) => ({ id: i + 1, ...one, segmentation: [] }));
+    const content = `${JSON.stringify({ images, categories, annotations: numbered })}\n`;
+    return [{ path: 'annotations/instances_default.json', content }];
+  },
+};
 
 /** Common names of object annotation files. COCO also has caption files and keypoint files. */
 const knownName = /(^|\/)(instances_[^/]*|_annotations\.coco|result)\.json$/;

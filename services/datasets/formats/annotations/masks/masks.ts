@@ -1,8 +1,12 @@
 // The dataset format of segmentation masks: image files with a class index or class color in every pixel.
 
 import path from 'node:path';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
+import { background } from '@thaw/common/labels/label.ts';
+import { type LabelWriter, labelOf, type SuggestedSample, stemOf } from '../../label-writer.ts';
 import { annotationFormat } from '../annotation-format.ts';
+import { normalizeClassName } from '../classes/reserved-classes.ts';
 import { namesInCvat } from '../cvat.ts';
 import type { AnnotationSource } from '../listed-image.ts';
 import { listMaskFiles } from './mask-files.ts';
@@ -11,7 +15,26 @@ import { appearances } from './pairing/file-series.ts';
 import { findMasks, matchSeries } from './pairing/find-masks.ts';
 import { isCalledMask } from './pairing/path-words.ts';
 import { publishedDataset } from './published-datasets.ts';
-import { maskWriter } from './write-masks.ts';
+import { vocColor, voidColor } from './voc-colors.ts';
+
+/** Writes segmentation masks as color PNGs with a labelmap.txt, which is CVAT's "Segmentation mask" format. */
+export const maskWriter: LabelWriter = {
+  name: 'masks',
+  of: 'masks',
+  copyTo: ({ name }) => `JPEGImages/${name}`,
+  *write(samples, { classes }) {
+    // The background is always black, whatever its class index in the model.
+    const objects = classes.filter((name) => normalizeClassName(name) !== background);
+    const colors = classes.map((name) => vocColor(objects.indexOf(name) + 1));
+    const lines = [background, ...objects].map((name, i) => `${checkedName(name)}:${rgbOf(vocColor(i)).join(',')}::\n`);
+    yield { path: 'labelmap.txt', content: lines.join('') };
+    const stems = samples.map(({ name }) => `${stemOf(name)}\n`);
+    yield { path: 'ImageSets/Segmentation/default.txt', content: stems.join('') };
+    for (const sample of samples) {
+      yield { path: `SegmentationClass/${stemOf(sample.name)}.png`, content: pngOf(sample, colors) };
+    }
+  },
+};
 
 const title = 'PNG masks';
 
@@ -74,4 +97,27 @@ function rejectPerObjectMasks({ images, files, root, field }: AnnotationSource):
     const expected = 'expected the "Brush labels to COCO" export of Label Studio';
     throw new ThawError('DataInvalid', `${field}: ${root}: found ${what}; ${expected}`);
   }
+}
+
+/** Throws NotSupported for a class name that labelmap.txt cannot represent. */
+function checkedName(name: string): string {
+  if (!/[:\n]|^#/.test(name)) return name;
+  const expected = 'expected names that contain no colon and do not start with #';
+  throw new ThawError('NotSupported', `--as masks: found the class "${name}"; ${expected}`);
+}
+
+async function pngOf(sample: SuggestedSample, colors: readonly number[]): Promise<Uint8Array> {
+  const regions = unpackAnnotations(labelOf(sample, 'masks').packed);
+  invariant(regions.kind === 'mask', 'a semantic segmentation label is a mask');
+  const { width, height, classes } = regions.mask;
+  const pixels = new Uint8Array(3 * classes.length);
+  for (const [index, label] of classes.entries()) pixels.set(rgbOf(colors[label] ?? voidColor), 3 * index);
+  const { default: sharp } = await import('sharp');
+  return sharp(pixels, { raw: { width, height, channels: 3 } })
+    .png()
+    .toBuffer();
+}
+
+function rgbOf(color: number): readonly [red: number, green: number, blue: number] {
+  return [color >> 16, (color >> 8) & 255, color & 255];
 }

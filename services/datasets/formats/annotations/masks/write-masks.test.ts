@@ -8,7 +8,7 @@ import { fc } from '../../../../../test/support/fast-check.ts';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import type { SuggestedSample } from '../../label-writer.ts';
 import { loadImages, maskLines, photograph } from '../testing/load-images.ts';
-import { maskWriter } from './write-masks.ts';
+import { maskWriter } from './masks.ts';
 
 const size = { width: 6, height: 4 };
 const image = await photograph(size);
