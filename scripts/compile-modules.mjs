@@ -77,9 +77,18 @@ function buildOptions(modules, outdir, bug) {
       return { contents, loader: file.endsWith('.ts') ? 'ts' : 'js' };
     });
   return {
-    ...{ absWorkingDir: repositoryRoot, entryPoints: [...modules, ...threads], outdir, entryNames: '[name]' },
-    ...{ bundle: true, format: 'esm', platform: 'node', target: 'node20' },
-    ...{ outExtension: { '.js': '.mjs' }, sourcemap: true, sourcesContent: false, logLevel: 'error' },
+    absWorkingDir: repositoryRoot,
+    entryPoints: [...modules, ...threads],
+    outdir,
+    entryNames: '[name]',
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    target: 'node20',
+    outExtension: { '.js': '.mjs' },
+    sourcemap: true,
+    sourcesContent: false,
+    logLevel: 'error',
     plugins: [
       { name: 'packages stay', setup: leavePackagesOut },
       { name: 'set-up stays', setup: leaveSetUpOut },

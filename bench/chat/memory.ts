@@ -51,8 +51,13 @@ export async function benchMemory({ cases }: BenchmarkOptions, print: Print): Pr
 async function adapters(folder: string): Promise<MemoryResult[]> {
   await writeTinyChat(folder);
   const sizes = {
-    ...{ num_hidden_layers: 24, hidden_size: 896, intermediate_size: 4864, vocab_size: 151_936 },
-    ...{ num_attention_heads: 14, num_key_value_heads: 2, max_position_embeddings: 512 },
+    num_hidden_layers: 24,
+    hidden_size: 896,
+    intermediate_size: 4864,
+    vocab_size: 151_936,
+    num_attention_heads: 14,
+    num_key_value_heads: 2,
+    max_position_embeddings: 512,
   };
   await enlargeModel(path.join(folder, 'llama'), sizes, 'BF16');
   const model = { source: 'file:llama', input: { preset: undefined, tokens: 128 }, head: undefined, adapters: {} };

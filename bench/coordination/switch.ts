@@ -147,7 +147,10 @@ function resultOf(stateMegabytes: number, change: number, runs: readonly Switch[
   const switchSeconds = runs.flatMap(({ seconds }) => seconds);
   const usual = (side: 0 | 1): number => spreadOf(runs.map((run) => run.usual[side])).median;
   return {
-    ...{ stateMegabytes, from: sizes[change] as number, to: sizes[change + 1] as number, switchSeconds },
+    stateMegabytes,
+    from: sizes[change] as number,
+    to: sizes[change + 1] as number,
+    switchSeconds,
     medianSeconds: spreadOf(switchSeconds).median,
     usualSeconds: [usual(0), usual(1)],
     sameProcesses: runs.every(({ sameProcesses }) => sameProcesses),

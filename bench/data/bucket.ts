@@ -173,10 +173,18 @@ async function torchPass(folder: string, print: Print): Promise<TorchPass> {
   await writeFile(start, writeSafetensors(weights));
   const { size: side, frames, framesPerSecond } = resnet.input;
   const peer = await runPeer<TorchPass>(python, 'video/clip_epochs.py', folder, {
-    ...{ list, weights: start, classes: manifest.classes, preprocessing: job.model.preprocessing },
-    ...{ side, frames, framesPerSecond, epochs: 1, batch: 32 },
+    list,
+    weights: start,
+    classes: manifest.classes,
+    preprocessing: job.model.preprocessing,
+    side,
+    frames,
+    framesPerSecond,
+    epochs: 1,
+    batch: 32,
     // Use one thread, like a trainer. More threads would count their spinning as CPU time.
-    ...{ workers: 1, threads: 1 },
+    workers: 1,
+    threads: 1,
   });
   const [seconds, processor] = [peer.seconds, peer.processorSeconds].map(([first]) => first?.toFixed(1));
   const memory = `largest process ${megabytes(peer.peakBytes)} MB`;

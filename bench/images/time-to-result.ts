@@ -83,8 +83,16 @@ async function measure(
   const { classes } = await writeImages(folder, images);
   await writeBenchJob(folder, { network, size, stages, shards, microBatch });
   const options = {
-    ...{ network, size, stages, processes, workers, port: await freePorts() },
-    ...{ images: folder, weights: weightsFile(folder), classes: classes.length, batch: shards * microBatch },
+    network,
+    size,
+    stages,
+    processes,
+    workers,
+    port: await freePorts(),
+    images: folder,
+    weights: weightsFile(folder),
+    classes: classes.length,
+    batch: shards * microBatch,
   };
   const start = performance.now();
   const peer = await runPeer<{ accuracy: number; version: string }>(
@@ -96,9 +104,15 @@ async function measure(
   const peerSeconds = (performance.now() - start) / 1000;
   const thaw = await timedRun(folder);
   return {
-    ...{ network, size, images, peer: `PyTorch ${peer.version}` },
-    ...{ thawSeconds: thaw.seconds, peerSeconds, ratio: thaw.seconds / peerSeconds },
-    ...{ thawAccuracy: thaw.accuracy, peerAccuracy: peer.accuracy },
+    network,
+    size,
+    images,
+    peer: `PyTorch ${peer.version}`,
+    thawSeconds: thaw.seconds,
+    peerSeconds,
+    ratio: thaw.seconds / peerSeconds,
+    thawAccuracy: thaw.accuracy,
+    peerAccuracy: peer.accuracy,
   };
 }
 

@@ -87,7 +87,9 @@ async function trained(folder: string, network: string): Promise<string> {
   if (source === undefined)
     throw new Error(`unknown model ${network}; expected one of: ${Object.keys(sources).join(', ')}`);
   const job = {
-    ...{ task: 'imageClassification', model: source, data: 'images' },
+    task: 'imageClassification',
+    model: source,
+    data: 'images',
     train: { schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] } },
     output: { formats: ['safetensors', 'onnx'] },
   };
@@ -111,7 +113,8 @@ async function startThawServe(folder: string, out: string): Promise<Server> {
   const thaw = await startThaw(['serve', out, '--json', '--listen', '127.0.0.1:0'], { cwd: folder });
   const { url } = JSON.parse(await until(thaw, () => thaw.stdout().trim() || undefined)) as { readonly url: string };
   return {
-    ...{ name: 'thaw', origin: url.replace(/\/$/, '') },
+    name: 'thaw',
+    origin: url.replace(/\/$/, ''),
     pids: () => treeOf(thaw.pid),
     async stop() {
       thaw.kill('SIGTERM');
@@ -132,8 +135,10 @@ async function startPeer(python: Python, { name, folder, out, ways }: Peer): Pro
   const port = await freePorts();
   const read = async (file: string): Promise<unknown> => JSON.parse(await readFile(file, 'utf8'));
   const options = {
-    ...{ port, model: path.join(files.modelFolder, 'model.onnx') },
-    ...{ labels: await read(files.labels), preprocessing: await read(files.preprocessing) },
+    port,
+    model: path.join(files.modelFolder, 'model.onnx'),
+    labels: await read(files.labels),
+    preprocessing: await read(files.preprocessing),
     ...ways,
   };
   const file = path.join(folder, `${path.basename(out)}-${port}.json`);
@@ -146,7 +151,8 @@ async function startPeer(python: Python, { name, folder, out, ways }: Peer): Pro
     await delay(200);
   }
   return {
-    ...{ name, origin },
+    name,
+    origin,
     pids: () => treeOf(child.pid as number),
     async stop() {
       child.kill('SIGTERM');

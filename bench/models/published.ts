@@ -152,7 +152,9 @@ async function trained(
     const batch = {
       features: features.subarray(first * floats, (first + microBatch) * floats),
       labels: Float32Array.from({ length: microBatch }, (_, i) => (first + i) % classes),
-      ...{ weights: new Float32Array(microBatch).fill(1), sampleIds: Array(microBatch).fill(''), epoch: 0 },
+      weights: new Float32Array(microBatch).fill(1),
+      sampleIds: Array(microBatch).fill(''),
+      epoch: 0,
     };
     const gradient = new Float32Array(program.layout.length);
     const time = cpuMilliseconds(() => losses.push(program.gradients(batch, gradient).loss / microBatch));

@@ -48,8 +48,12 @@ const settings = job.model.preprocessing;
 const model = engine.loadModel(graph, weights, modality.toInput(settings));
 const classes = Math.max(1, manifest.classes.length);
 const program = model.stageProgram({
-  ...{ trainable: trainable.map(({ name }) => name), seed: job.train.seed, blockSize },
-  ...{ microBatch: stage.microBatch, task: job.task, loss: job.train.loss },
+  trainable: trainable.map(({ name }) => name),
+  seed: job.train.seed,
+  blockSize,
+  microBatch: stage.microBatch,
+  task: job.task,
+  loss: job.train.loss,
 });
 const { layout } = program;
 const state: TrainState = new Map();
@@ -59,12 +63,21 @@ const rule: UpdateRule = {
   optimizer: stage.optimizer,
   rateFactors: layout.entries.map(() => 1),
   roles: layout.entries.map(({ name }) => roles.get(name) as WeightRole),
-  ...{ l2: 0, l2sp: 0, pretrained: new Map(), clipNorm: null, emaDecay: null, stage: { index: 0, name: stage.name } },
+  l2: 0,
+  l2sp: 0,
+  pretrained: new Map(),
+  clipNorm: null,
+  emaDecay: null,
+  stage: { index: 0, name: stage.name },
 };
 
 const incarnationOf = (member: number): string => (member + 1).toString(16).padStart(16, '0');
 const thread = startCollectiveThread({
-  ...{ natsUrl, uid: 'bench', runToken: '00000000000000b1', incarnation: incarnationOf(rank), name: `member-${rank}` },
+  natsUrl,
+  uid: 'bench',
+  runToken: '00000000000000b1',
+  incarnation: incarnationOf(rank),
+  name: `member-${rank}`,
 });
 const { collective } = thread;
 await collective.open({
@@ -74,7 +87,11 @@ await collective.open({
     members: Array.from({ length: members }, (_, i) => ({ incarnation: incarnationOf(i), name: `member-${i}` })),
     shardOwners: Array.from({ length: members }, (_, shard) => shard),
   },
-  ...{ stage: 0, rank, layout, tensorSet: '1'.padStart(64, '0'), shards: members },
+  stage: 0,
+  rank,
+  layout,
+  tensorSet: '1'.padStart(64, '0'),
+  shards: members,
 });
 
 const inputs = blockSize * modality.inputShape(settings).reduce((product, size) => product * size, 1);

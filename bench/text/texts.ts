@@ -127,8 +127,13 @@ async function measureSteps(folder: string, { what, trained, steps, passes, pyth
     Spread,
   ];
   return {
-    ...{ what, peer, torch: ofTorch, thaw: ofThaw, thawLater: ofLater },
-    ...{ ratio: ofThaw.median / ofTorch.median, laterRatio: ofLater.median / ofTorch.median },
+    what,
+    peer,
+    torch: ofTorch,
+    thaw: ofThaw,
+    thawLater: ofLater,
+    ratio: ofThaw.median / ofTorch.median,
+    laterRatio: ofLater.median / ofTorch.median,
   };
 }
 
@@ -152,17 +157,17 @@ async function measureRun(
   const torchSeconds = (performance.now() - began) / 1000;
   const { seconds: thawSeconds, processorSeconds, report } = await timedRun(folder);
   return {
-    ...{
-      what,
-      peer: found.version,
-      epochs,
-      torchSeconds,
-      thawSeconds,
-      ratio: thawSeconds / torchSeconds,
-    },
-    ...{ torchProcessorSeconds: found.processorSeconds, thawProcessorSeconds: processorSeconds },
+    what,
+    peer: found.version,
+    epochs,
+    torchSeconds,
+    thawSeconds,
+    ratio: thawSeconds / torchSeconds,
+    torchProcessorSeconds: found.processorSeconds,
+    thawProcessorSeconds: processorSeconds,
     processorRatio: processorSeconds / found.processorSeconds,
-    ...{ perplexityBefore: found.before, torchPerplexity: found.after },
+    perplexityBefore: found.before,
+    torchPerplexity: found.after,
     thawPerplexity: (report.test as unknown as Readonly<Record<string, number>>).perplexity ?? Number.NaN,
   };
 }

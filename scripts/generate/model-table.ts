@@ -32,9 +32,22 @@ const [frames, tokens] = [16, 8];
 const timmLink = '[timm](https://huggingface.co/timm)';
 /** Config of a tiny transformer, with the key names of every model family. */
 const smallest = {
-  ...{ vocab_size: 8, max_position_embeddings: 16, n_positions: 16, patch_size: 16 },
-  ...{ hidden_size: 8, num_hidden_layers: 1, num_attention_heads: 1, head_dim: 8, intermediate_size: 8 },
-  ...{ n_embd: 8, n_layer: 1, n_head: 1, dim: 8, n_layers: 1, n_heads: 1, hidden_dim: 8 },
+  vocab_size: 8,
+  max_position_embeddings: 16,
+  n_positions: 16,
+  patch_size: 16,
+  hidden_size: 8,
+  num_hidden_layers: 1,
+  num_attention_heads: 1,
+  head_dim: 8,
+  intermediate_size: 8,
+  n_embd: 8,
+  n_layer: 1,
+  n_head: 1,
+  dim: 8,
+  n_layers: 1,
+  n_heads: 1,
+  hidden_dim: 8,
   query_pre_attn_scalar: 8,
 };
 

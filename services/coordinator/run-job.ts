@@ -168,7 +168,9 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
   const certificates = options.secured?.certificates ?? null;
   const patienceMilliseconds = options.brokerMilliseconds ?? brokerTimeoutMilliseconds;
   const broker = await connectBroker({
-    ...{ url: options.natsUrls.coordinator, name: 'thaw-coordinator', certificates },
+    url: options.natsUrls.coordinator,
+    name: 'thaw-coordinator',
+    certificates,
     patienceMilliseconds: options.takeOver || options.replaced ? patienceMilliseconds : 0,
     failed: (error) => options.waiting?.report(brokerWait(error)),
   });
@@ -177,7 +179,10 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
     const { uid, runToken, coordinatorId, launched } = options;
     const monotonic = (): number => systemClock.monotonic();
     const store = await openJobKey(broker, {
-      ...{ uid, monotonic, isAlone: launched, patienceMilliseconds },
+      uid,
+      monotonic,
+      isAlone: launched,
+      patienceMilliseconds,
       isFull: () => isDiskFull(options.out),
     });
     const stored = await store.take(initialState(plan, { uid, runToken, coordinatorId, term: 1 }));
@@ -323,7 +328,9 @@ async function coordinate({
   const duplicateSearch = prepared.plan.pause
     ? null
     : searchInBackground({
-        ...{ ...prepared, task: prepared.job.task, cacheDirectory },
+        ...prepared,
+        task: prepared.job.task,
+        cacheDirectory,
         failed: (reason) => log.warn({ reason }, 'the search for near-duplicates across splits failed'),
       });
   const needs = trainerNeeds(prepared);
@@ -400,19 +407,28 @@ async function serve(coordinator: Coordinator, services: Services): Promise<JobS
     metrics.serving(prepared.job.name, coordinator);
     const page = pageListen
       ? await serveLivePage({
-          ...{ job: coordinator, listen: pageListen, out, clock: systemClock, log },
+          job: coordinator,
+          listen: pageListen,
+          out,
+          clock: systemClock,
+          log,
           isOutElsewhere: replaced !== undefined,
         })
       : null;
     // The page is closed first, so that viewers see the outcome immediately.
     if (page) opened.unshift(page);
     const announcement = {
-      ...{ grpcPort: grpc.port, metricsPort: metrics.port, metricsAddress: metrics.address, uid },
+      grpcPort: grpc.port,
+      metricsPort: metrics.port,
+      metricsAddress: metrics.address,
+      uid,
       pageAddress: page?.address ?? null,
     };
     const address = localDialAddress(listen, grpc.port);
     await writeRunAddress(out, {
-      ...{ address, pid: process.pid, uid },
+      address,
+      pid: process.pid,
+      uid,
       ...(page && { page: page.address }),
       ...(secured && { certificates: secured.folder }),
     });

@@ -144,7 +144,9 @@ export async function checkData(
   return {
     samples,
     ...segmentReport,
-    ...{ missing, unreadable: unreadable.map(withDetails), copies: copies.map(withDetails) },
+    missing,
+    unreadable: unreadable.map(withDetails),
+    copies: copies.map(withDetails),
     ...(doubtful.length > 0 && { doubtful: doubtful.map(withDetails) }),
     isEnough: over.length === 0,
     over,

@@ -15,7 +15,10 @@ test("optional settings, such as calibration, are left out of a job's hash unles
     data: { split, shards: 8, augment: [], views: 1, maxBadSamples: 0.01 },
     train: plain.train,
     stages: plain.stages,
-    ...{ threads: 3, engine: 'tensorflow', weights: 'best', metric: 'accuracy' },
+    threads: 3,
+    engine: 'tensorflow',
+    weights: 'best',
+    metric: 'accuracy',
   };
   assert.deepEqual(digestedFields(plain), expected);
 

@@ -290,8 +290,14 @@ test('a recurring job assigns samples to train, validation and test by a hash th
 
 test("all settings in the train section are preserved when the job's defaults are filled in", () => {
   const same = {
-    ...{ seed: 3, microBatch: 6, gradientClip: { norm: 2 }, gradientPrecision: 'int16', l2: 0.25 },
-    ...{ onNonFinite: 'skipStep', mixup: { alpha: 0.3, at: 'boundary' }, cutmix: { alpha: 0.7, at: 'pixels' } },
+    seed: 3,
+    microBatch: 6,
+    gradientClip: { norm: 2 },
+    gradientPrecision: 'int16',
+    l2: 0.25,
+    onNonFinite: 'skipStep',
+    mixup: { alpha: 0.3, at: 'boundary' },
+    cutmix: { alpha: 0.7, at: 'pixels' },
   };
   const focal = { gamma: 3, alpha: 0.5, labelSmoothing: 0.1 };
   const train = { ...same, loss: { focal }, classWeights: { perClass: { stripes: 3, circle: 1, square: 2 } } };

@@ -143,7 +143,10 @@ export function resolveSplit(split: JobSpec['data']['split'], repeat?: JobSpec['
   if (split.folders) return { kind: 'explicit', ...split.folders };
   const { train = 0.8, validation = 0.1, test = 0.1, group, fold } = split;
   return {
-    ...{ kind: 'hash', train, validation, test },
+    kind: 'hash',
+    train,
+    validation,
+    test,
     ...(group !== undefined && { group }),
     ...(fold !== undefined && { fold: foldOf(fold) }),
     ...(repeat && { isStable: true }),
@@ -198,7 +201,11 @@ export function resolveStages(spec: JobSpec, facts: StageFacts, shardFactor = 1)
   const presetList =
     preset &&
     presetStages(preset, {
-      ...{ epochs, learningRate, blocks: facts.blocks, hasHead, hasAdapters },
+      epochs,
+      learningRate,
+      blocks: facts.blocks,
+      hasHead,
+      hasAdapters,
       learnsClasses: labelRulesOf(task).stored === 'class',
       plateau: objectiveOf(task).plateau,
       textEpochs: defaultChatEpochs(spec, facts),

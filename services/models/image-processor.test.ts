@@ -15,9 +15,17 @@ test("an export gets an image processor config if transformers can reproduce Tha
   const cropped = made({ resize: 'crop', cropFraction: 0.875 });
   assert.deepEqual([cropped?.size, cropped?.crop_size], [{ shortest_edge: 9 }, { height: 8, width: 8 }]);
   assert.deepEqual(made({ resize: 'crop', cropFraction: 0.9, channelOrder: 'rgb' }), {
-    ...{ image_processor_type: 'BitImageProcessor', do_resize: true, size: { shortest_edge: 9 }, resample: 3 },
-    ...{ do_center_crop: true, crop_size: { height: 8, width: 8 }, do_rescale: true, rescale_factor: 0.5 },
-    ...{ do_normalize: true, image_mean: [1, 2, 3], image_std: [4, 5, 6] },
+    image_processor_type: 'BitImageProcessor',
+    do_resize: true,
+    size: { shortest_edge: 9 },
+    resample: 3,
+    do_center_crop: true,
+    crop_size: { height: 8, width: 8 },
+    do_rescale: true,
+    rescale_factor: 0.5,
+    do_normalize: true,
+    image_mean: [1, 2, 3],
+    image_std: [4, 5, 6],
   });
   assert.deepEqual([made({ resize: 'pad' }), made({ resize: 'crop', width: 6 })], [null, null]);
 });

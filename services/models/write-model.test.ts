@@ -22,7 +22,11 @@ test('exporting a language model fills in a missing eos_token in tokenizer_confi
   );
   const network = {
     graph: tinyGraph(),
-    ...{ weights: new Map(), weightsDigest: '', classes: [], preprocessing: {}, temperature: 1 },
+    weights: new Map(),
+    weightsDigest: '',
+    classes: [],
+    preprocessing: {},
+    temperature: 1,
     tokenizer: { tokenizer, config },
   } as const;
   const written = async (task: 'chat' | 'languageModeling'): Promise<unknown> => {
@@ -45,7 +49,11 @@ test('an exported chat model lists its stop tokens in generation_config.json', a
   });
   const network = {
     task: 'chat',
-    ...{ graph: tinyGraph(), weights: new Map(), weightsDigest: '', classes: [], temperature: 1 },
+    graph: tinyGraph(),
+    weights: new Map(),
+    weightsDigest: '',
+    classes: [],
+    temperature: 1,
     preprocessing: { tokens: 8, chat: { end: 256, otherEnds: [10] } },
     tokenizer: { tokenizer: path.join(folder, 'tokenizer.json'), config: path.join(folder, 'config.json') },
   } as const;

@@ -9,7 +9,9 @@ import { sortScript } from './sort-script.ts';
 function aTable(headings: readonly { readonly isNumber: boolean }[], rows: readonly (readonly string[])[]) {
   const clicks: (() => void)[] = [];
   const cells = headings.map(({ isNumber }) => ({
-    ...{ ariaSort: null as string | null, childNodes: [], append: () => undefined },
+    ariaSort: null as string | null,
+    childNodes: [],
+    append: () => undefined,
     classList: { contains: (name: string) => isNumber && name === 'number' },
   }));
   const body = {

@@ -7,7 +7,9 @@ import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.t
 import { clipCosts } from './clip-costs.ts';
 
 const graphOf = (...layers: Partial<Layer>[]): Graph => ({
-  ...{ version: 1, input: '', output: '' },
+  version: 1,
+  input: '',
+  output: '',
   layers: layers.map((layer) => ({
     path: '',
     kind: '',

@@ -79,8 +79,11 @@ function newTrial({ parsed, shape, rules }: SweepPlan, trials: readonly Trial[])
   const observations = ranked(trials, rules).map(({ places }, rank) => ({ places, rank }));
   const suggestion = suggest(parsed.sweep.spec, { number: trials.length, order: shape.order, seen }, observations);
   return validateTrial(parsed, {
-    ...{ number: trials.length + 1, ...suggestion },
-    ...{ state: 'running', standings: [], seconds: 0 },
+    number: trials.length + 1,
+    ...suggestion,
+    state: 'running',
+    standings: [],
+    seconds: 0,
   });
 }
 

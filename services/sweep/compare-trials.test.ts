@@ -9,7 +9,11 @@ type Told = readonly [state: Trial['state'], ...values: number[]];
 
 function trialsOf(told: readonly Told[]): readonly Trial[] {
   return told.map(([state, ...values], i) => ({
-    ...{ number: i + 1, settings: {}, places: {}, state, seconds: 1 },
+    number: i + 1,
+    settings: {},
+    places: {},
+    state,
+    seconds: 1,
     standings: values.map((value, rung) => ({ epochs: rung + 1, value, loss: 1 })),
   }));
 }

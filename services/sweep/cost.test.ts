@@ -5,8 +5,12 @@ import { sweepSchema } from './schema.ts';
 
 const parameters = { 'data.augment': { values: [1, 2] }, 'train.l2': { values: [0, 0.1, 0.2, 0.3, 0.4, 0.5] } };
 const shape: SweepShape = {
-  ...{ sharedStages: 1, sharedEpochs: 8, epochs: 9, metric: 'accuracy' },
-  ...{ order: Object.keys(parameters), early: ['data.augment'] },
+  sharedStages: 1,
+  sharedEpochs: 8,
+  epochs: 9,
+  metric: 'accuracy',
+  order: Object.keys(parameters),
+  early: ['data.augment'],
 };
 const spec = (more: object) =>
   sweepSchema.shape.spec.omit({ job: true }).parse({ parameters, ...more }) as Parameters<typeof sweepCost>[0];

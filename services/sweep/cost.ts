@@ -61,7 +61,10 @@ export function sweepCost(spec: SweepSpec, shape: SweepShape): SweepCost {
   });
   const unsharedEpochs = rounds.reduce((sum, round) => sum + round.trials * round.epochs, 0);
   return {
-    ...{ trials, rungs, rounds, sharedRuns },
+    trials,
+    rungs,
+    rounds,
+    sharedRuns,
     epochs: unsharedEpochs + sharedRuns * shape.sharedEpochs,
     wholeEpochs: trials * (shape.sharedEpochs + shape.epochs),
   };

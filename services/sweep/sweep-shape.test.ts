@@ -54,8 +54,12 @@ describe('a sweep plan', () => {
       'train.seed': seed,
     };
     assert.deepEqual(await shapeOf(trying(parameters, { metric: 'macroF1' })), {
-      ...{ sharedStages: 1, sharedEpochs: 8, epochs: 12, metric: 'macroF1' },
-      ...{ order: ['train.seed', epochs, 'trainers.replicas'], early: ['train.seed'] },
+      sharedStages: 1,
+      sharedEpochs: 8,
+      epochs: 12,
+      metric: 'macroF1',
+      order: ['train.seed', epochs, 'trainers.replicas'],
+      early: ['train.seed'],
     });
   });
 

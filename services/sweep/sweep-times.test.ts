@@ -6,7 +6,8 @@ import { sweepTimes, type TrialTimes } from './sweep-times.ts';
 /** A trial that trains a head, then some blocks, on features of the given samples. */
 function trial(rows: string, blocks: string, passSeconds = 10): TrialTimes {
   return {
-    ...{ startSeconds: 5, testSeconds: 3 },
+    startSeconds: 5,
+    testSeconds: 3,
     stages: [
       { trainSeconds: 8, features: `${rows} whole`, passSeconds: 20, isStoredBefore: false },
       { trainSeconds: 18, features: `${rows} ${blocks}`, passSeconds, isStoredBefore: true },
@@ -24,8 +25,11 @@ it('the sweep time estimate counts work that several trials share only once', ()
   const times = (changed: Parameters<typeof sweepTimes>[0]['changed'], trials = 12) =>
     sweepTimes({ first, changed, sharedStages: 1, trials });
   assert.deepEqual(times([otherRate]), {
-    ...{ startSeconds: 5, testSeconds: 3, passSeconds: 20 },
-    ...{ sharedSeconds: 8, epochSeconds: 2 },
+    startSeconds: 5,
+    testSeconds: 3,
+    passSeconds: 20,
+    sharedSeconds: 8,
+    epochSeconds: 2,
   });
   // The pass for the head keeps the features of all trials' blocks.
   assert.equal(times([otherBlocks, otherRate]).passSeconds, 20);

@@ -125,7 +125,10 @@ for (const isSecured of [false, true]) {
       const cases = [url(a, 'trainer', 'of-trainers-b'), url(a, 'trainer').replace(/\/\/.*@/, '//')];
       for (const wrong of cases) {
         const connecting = connectNats({
-          ...{ url: wrong, name: 'nobody', certificates, reconnectMilliseconds: 0 },
+          url: wrong,
+          name: 'nobody',
+          certificates,
+          reconnectMilliseconds: 0,
           onLost: () => undefined,
           onDrain: () => undefined,
         });
@@ -149,7 +152,10 @@ for (const isSecured of [false, true]) {
       ];
       for (const { from, shown } of cases) {
         const connecting = connectNats({
-          ...{ url: from, name: 'nobody', certificates: shown, reconnectMilliseconds: 0 },
+          url: from,
+          name: 'nobody',
+          certificates: shown,
+          reconnectMilliseconds: 0,
           onLost: () => undefined,
           onDrain: () => undefined,
         });

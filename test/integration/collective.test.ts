@@ -174,7 +174,11 @@ test('a large training state is broadcast intact to all trainers over shared mem
   const parts = Array.from({ length: 4 }, () => new Int32Array(new Uint8Array(randomBytes(8_000_000)).buffer));
   const whole = partLayout({ bytes: 32_000_000, partBytes: 8_000_000 });
   const opening = {
-    ...{ generation, stage: stateTransferStage, sender, layout: whole, shards },
+    generation,
+    stage: stateTransferStage,
+    sender,
+    layout: whole,
+    shards,
     tensorSet: tensorSetOf(whole),
   };
   for (const isMemoryShared of [true, false]) {

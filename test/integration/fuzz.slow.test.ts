@@ -60,8 +60,14 @@ const identity = { runToken: 1n, generation: 2, stage: 1 };
 const incarnations = [10n, 11n, 12n];
 const step = 5;
 const announced = encodeAnnouncement({
-  ...{ acknowledgedSyncPoint: 0, count: 3n, weight: 3n, loss: 1n, machine: 0n },
-  ...{ tensorSet, maxima: new Uint32Array([7, 5]), statistics: new BigInt64Array(0) },
+  acknowledgedSyncPoint: 0,
+  count: 3n,
+  weight: 3n,
+  loss: 1n,
+  machine: 0n,
+  tensorSet,
+  maxima: new Uint32Array([7, 5]),
+  statistics: new BigInt64Array(0),
 });
 const asked = encodeNack([{ phase: phases.part, slice: 0, chunk: 0 }]);
 const payloads: readonly (readonly [Phase, Uint8Array])[] = [

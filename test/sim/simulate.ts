@@ -66,7 +66,12 @@ function newWorld(scenario: Scenario, { print, expected }: Setting): World {
     return known;
   };
   const world = {
-    ...{ scenario, time, chance, journal: new Journal(time, print), disk: new Disk(), trainers: new Map() },
+    scenario,
+    time,
+    chance,
+    journal: new Journal(time, print),
+    disk: new Disk(),
+    trainers: new Map(),
     draw: (purpose, [least, most]) => chance(purpose).between(least, most),
     clockRate: () => 1 + chance('clocks').between(-scenario.drift, scenario.drift) / 100,
   } as Omit<World, 'checks' | 'frames' | 'machines' | 'launcher' | 'coordinator'> as World;
@@ -135,11 +140,27 @@ function outcomeOf({
 }: JobState) {
   const { step, epoch } = cursor;
   return {
-    ...{ phase, failure, test, latestState, step, epoch, result, calibration, previousTask },
+    phase,
+    failure,
+    test,
+    latestState,
+    step,
+    epoch,
+    result,
+    calibration,
+    previousTask,
     head,
     stages: stages.map(
       ({ stage, ended, firstStep, steps, epochsDone, epochs, best, plateau, ranking, rolledBack }) => ({
-        ...{ stage, ended, firstStep, steps, epochsDone, best, plateau, ranking, rolledBack },
+        stage,
+        ended,
+        firstStep,
+        steps,
+        epochsDone,
+        best,
+        plateau,
+        ranking,
+        rolledBack,
         epochs: epochs.map(({ trainSeconds: _, seconds: __, reducedBytes: ___, ...metrics }) => metrics),
       }),
     ),

@@ -116,8 +116,13 @@ export function customResourceYaml(): string {
   const spec = structural(jobJsonSchema(), rules).properties?.spec;
   invariant(spec !== undefined, 'the job schema has a spec');
   const resource = {
-    ...{ kind: jobKind, shortName: 'ftj', description: 'A Thaw fine-tuning job.' },
-    ...{ nameLengthMax, printedColumns, spec, status: statusSchema },
+    kind: jobKind,
+    shortName: 'ftj',
+    description: 'A Thaw fine-tuning job.',
+    nameLengthMax,
+    printedColumns,
+    spec,
+    status: statusSchema,
     scale: {
       specReplicasPath: '.spec.trainers.replicas',
       statusReplicasPath: '.status.trainers.replicas',

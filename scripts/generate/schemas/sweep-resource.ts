@@ -104,9 +104,12 @@ function specSchema(): StructuralSchema {
 /** The text of deploy/k8s/cluster/finetunesweeps.crd.yaml. */
 export function sweepResourceYaml(): string {
   const resource: ResourceKind = {
-    ...{ kind: sweepKind, shortName: 'fts' },
+    kind: sweepKind,
+    shortName: 'fts',
     description: 'A hyperparameter search: trains a Thaw job with different values and keeps the best model.',
-    ...{ nameLengthMax, printedColumns, spec: specSchema() },
+    nameLengthMax,
+    printedColumns,
+    spec: specSchema(),
     status: {
       ...object('The most recently observed status of the sweep.', status),
       'x-kubernetes-preserve-unknown-fields': true,

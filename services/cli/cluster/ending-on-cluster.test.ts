@@ -57,7 +57,10 @@ test('a completed cluster job counts as successful even if its report.json is mi
   const run = { ...complete, metadata: { ...complete.metadata, labels: { [labels.runOf]: 'nightly' } } };
   assert.deepEqual(await endingOf(context, { job: run, last }, { 'events.jsonl': 'heard before\n' }, run), {
     ending: {
-      ...{ kind: 'succeededWithoutReport', name: 'digits', out, weightsDigest: 'sha256:9' },
+      kind: 'succeededWithoutReport',
+      name: 'digits',
+      out,
+      weightsDigest: 'sha256:9',
       why: 'jobs/team/digits/report.json is not in the workspace',
       next: 'thaw results nightly -n team && thaw predict out/nightly FILE…',
     },

@@ -11,8 +11,13 @@ const condition = (type: string, status: string, reason: string, message = '') =
 test("the CLI reads a running job's state, trainer counts and progress from its Kubernetes resource", () => {
   const { progress, ...facts } = jobFacts(aFineTuneJob());
   assert.deepEqual(facts, {
-    ...{ out: 'pvc/thaw/jobs/team/digits', running: true, name: 'digits', namespace: 'team', state: 'Training' },
-    ...{ trainersReady: 1, trainersWanted: 2 },
+    out: 'pvc/thaw/jobs/team/digits',
+    running: true,
+    name: 'digits',
+    namespace: 'team',
+    state: 'Training',
+    trainersReady: 1,
+    trainersWanted: 2,
   });
   assert.deepEqual([progress?.stageName, progress?.epochInStage, progress?.ratio], ['block5', 2, 0.41]);
   assert.deepEqual([progress?.remainingSeconds, progress?.metrics.validationAccuracy], [83, 0.85]);

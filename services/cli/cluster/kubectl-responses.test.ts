@@ -178,7 +178,8 @@ test('the CLI refuses to create a missing PVC that has a custom name', async () 
 test('an operator without THAW_ONLY_NAMESPACE serves all namespaces', () => {
   const deployment = (env?: readonly object[], name = 'thaw-operator') =>
     ({
-      ...{ kind: 'Deployment', metadata: { name, labels: { 'app.kubernetes.io/name': name } } },
+      kind: 'Deployment',
+      metadata: { name, labels: { 'app.kubernetes.io/name': name } },
       spec: { template: { spec: { containers: [{ image: 'x', env }] } } },
     }) as never;
   assert.deepEqual([isOperator(deployment()), isOperator(deployment([], 'other'))], [true, false]);

@@ -46,7 +46,13 @@ export async function serveOnCluster(world: World, jobArgument: string, options:
     throw new ThawError('SourceNotFound', `found no PersistentVolumeClaim ${claim}, so there is no trained model`);
   const { trainerImage, imagePullSecrets, architecture, podUsers: users } = await readSettings(kubectl, options.image);
   const objects = servingObjects({
-    ...{ name, namespace, claim, users, imagePullSecrets, architecture, isFollowed },
+    name,
+    namespace,
+    claim,
+    users,
+    imagePullSecrets,
+    architecture,
+    isFollowed,
     folder: resultFolder(namespace, name),
     image: options.image ?? trainerImage,
     options: options.arguments,

@@ -68,9 +68,12 @@ test('the data check summary lists the first 20 bad samples, and counts the rest
 
 test('the data check CSV lists missing, unusable, unreadable, suspicious and duplicate samples', () => {
   const text = findingsCsv({
-    ...{ ...whole, missing: [found('a')], moments: { listed: 1, unusable: [found('b')] } },
+    ...whole,
+    missing: [found('a')],
+    moments: { listed: 1, unusable: [found('b')] },
     unreadable: [{ id: 'c', set: 'test', reason: 'is torn', label: 'jump', line: 7 }],
-    ...{ doubtful: [found('d')], copies: [found('e')] },
+    doubtful: [found('d')],
+    copies: [found('e')],
   });
   const [a, b, d, e] = [...'abde'].map((id) => `"${id}",,"is bad",,`);
   assert.deepEqual(text.split('\n').slice(1, -1), [a, b, '"c","test","is torn","jump",7', d, e]);

@@ -63,8 +63,16 @@ it('thaw lr-find suggests the learning rate at which the loss falls most steeply
   const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
   await lrFindCommand(world).parseAsync('job.yaml --from 1e-3 --to 2 --steps 20 --json'.split(' '), { from: 'user' });
   assert.deepEqual(JSON.parse(world.stdoutText()), {
-    ...{ name: 'tiny', stage: 'head', optimizer: 'adam', engine: 'cpu', batch: 4 * 8, learningRate: 0.02 },
-    ...{ range, points, ended: 'notFinite', suggestion: 0.08 },
+    name: 'tiny',
+    stage: 'head',
+    optimizer: 'adam',
+    engine: 'cpu',
+    batch: 4 * 8,
+    learningRate: 0.02,
+    range,
+    points,
+    ended: 'notFinite',
+    suggestion: 0.08,
   });
   assert.match(world.stderrText(), /^warning: 2 samples .* are skipped$/m);
 });

@@ -87,7 +87,8 @@ export function planCommand(world: World): Command {
     .action(async (job: string, options: PlanOptions) => {
       if (await isForSweep(world, job, options)) {
         const { text, ...plan } = await planSweep(world, job, {
-          ...{ set: fieldOverrides(options), folds: options.folds },
+          set: fieldOverrides(options),
+          folds: options.folds,
           ...(options.measure && {
             paceOf: async (prepared) => relativeSpeedOf(prepared, await measured(world, prepared)),
           }),

@@ -206,7 +206,10 @@ for (const [what, name, more, jobFile, isRequested, betterCommand] of [
     assert.deepEqual(
       await endingOf(run as unknown as Run, { jobEnd: { phase: 'Succeeded', failure: null }, lost: null }),
       {
-        ...{ kind: 'succeeded', out: `out/${name}`, report, predictCommand: `thaw predict out/${isRequested} FILE…` },
+        kind: 'succeeded',
+        out: `out/${name}`,
+        report,
+        predictCommand: `thaw predict out/${isRequested} FILE…`,
         ...(betterCommand && { betterCommand }),
       },
     );

@@ -47,8 +47,15 @@ it('model comparison recommends the model with the highest cross-validated accur
   } = JSON.parse(world.stdoutText()) as Comparison;
   // One image of each class belongs to the test set.
   assert.deepEqual(found, {
-    ...{ name: 'tiny', task: 'imageClassification', metric: 'accuracy', folds: 3, samples: 27, available: 27 },
-    ...{ groups: null, recommended: 'file:model', command: 'thaw run job.yaml --set model.input.preset=tf' },
+    name: 'tiny',
+    task: 'imageClassification',
+    metric: 'accuracy',
+    folds: 3,
+    samples: 27,
+    available: 27,
+    groups: null,
+    recommended: 'file:model',
+    command: 'thaw run job.yaml --set model.input.preset=tf',
   });
   assert.deepEqual([best?.figures, best?.computed, best?.sampleSeconds, best?.badSamples], [[1, 1, 1], 5, 0.25, 1]);
   assert.equal(best?.parameters, 216 + 32 + 1152 + 64 + 2320, 'three convolutions and two normalisations, and no head');

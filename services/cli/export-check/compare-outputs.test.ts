@@ -21,7 +21,11 @@ function assertDifference(
 const reading = { decode: (tokens: readonly number[]) => tokens.map((id) => ' abcdefgh'[id]?.trim() ?? '').join(''), ends: [0] }; // biome-ignore format: one line
 const question = { text: '<s>ab', tokens: [9, 1, 2] };
 const said = (own: Partial<RuntimeOutput>): RuntimeOutput => ({
-  ...{ text: question.text, question: question.tokens, answer: [], likeliest: [], isEnded: false },
+  text: question.text,
+  question: question.tokens,
+  answer: [],
+  likeliest: [],
+  isEnded: false,
   ...own,
 });
 /** Two tokens, of which the second is less likely by `behind`. */

@@ -31,7 +31,9 @@ export async function withExternalProcess<T>(
 ): Promise<T | null> {
   signal.throwIfAborted();
   const child = startChild({
-    ...{ name, command: '/bin/sh', args: ['-c', guard, 'sh', name, ...args] },
+    name,
+    command: '/bin/sh',
+    args: ['-c', guard, 'sh', name, ...args],
     env: withoutSourceSecrets(env),
   });
   const stop = (): Promise<void> => child.stop(0, 'SIGKILL');

@@ -49,7 +49,7 @@ async function answerTo(write, { prompt, tokensMax }) {
   if (expected.length > 0 && most > 0) {
     await write(prompt, {
       ...template,
-      ...{ add_special_tokens: true, max_new_tokens: most, do_sample: false, repetition_penalty: 1 },
+      add_special_tokens: true, max_new_tokens: most, do_sample: false, repetition_penalty: 1,
       logits_processor: [(_, logits) => (likeliest.push(likeliestOf(logits.data)), logits)],
       streamer: { put: ([tokens]) => streamed.push(tokens.map(Number)), end() {} },
     });

@@ -23,7 +23,9 @@ test("a run's status is Failed or Cancelled, whichever comes last in the event l
   assert.deepEqual([done.state, done.weightsDigest, done.seconds, done.test?.loss], ['Succeeded', 'sha256:9', 12, 0.5]);
   assert.deepEqual(await stopped(context, {}, `${cancelled}${failed}{"kind":"jobCa`), {
     ...facts,
-    ...{ state: 'Failed', code: 'NonFinite', message: 'the loss became NaN' },
+    state: 'Failed',
+    code: 'NonFinite',
+    message: 'the loss became NaN',
   });
   assert.deepEqual(await stopped(context, {}, failed + cancelled), { ...facts, state: 'Cancelled', message: 'enough' });
 });

@@ -48,7 +48,12 @@ async function aLocalSweep(context: TestContext, pid: number | null, state = 'Ru
   await writeJobMarker(out, { uid: '01TEST', name: 'rates', jobDigest: 'sha256:0', pid, state });
   const trial = { places: {}, seconds: 1 };
   await writeSweepRecord(out, {
-    ...{ text: file, fileName: 'rates.yaml', set: [], baseDir: cwd, seconds: 12, winner: null },
+    text: file,
+    fileName: 'rates.yaml',
+    set: [],
+    baseDir: cwd,
+    seconds: 12,
+    winner: null,
     named: { text: aTinyJob(), fileName: 'tiny.yaml' },
     shape: { metric: 'accuracy' } as SweepRecord['shape'],
     trials: [
@@ -67,11 +72,18 @@ function aClusterSweep(
   const [condition] =
     aFineTuneJob({ conditions: [{ type, reason: type === 'Failed' ? 'Cancelled' : type }] }).status?.conditions ?? [];
   return {
-    ...{ apiVersion, kind: 'FineTuneSweep', metadata: { ...metadata, name: 'rates' } },
+    apiVersion,
+    kind: 'FineTuneSweep',
+    metadata: { ...metadata, name: 'rates' },
     spec: { suspend: type === 'Suspended' },
     status: {
-      ...{ conditions: condition ? [condition] : [], observedGeneration: 1, state: 'Training', startTime: 'then' },
-      ...{ tried: '1/3', training: 1, best: { job: 'rates-2', figure: 'accuracy 92.4 %', settings: 'seed 2' } },
+      conditions: condition ? [condition] : [],
+      observedGeneration: 1,
+      state: 'Training',
+      startTime: 'then',
+      tried: '1/3',
+      training: 1,
+      best: { job: 'rates-2', figure: 'accuracy 92.4 %', settings: 'seed 2' },
       trials: [
         { number: 1, state: 'running', settings: 'seed 1', standings: [] },
         { number: 2, state: 'paused', settings: 'seed 2', standings },

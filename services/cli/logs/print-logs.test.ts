@@ -28,7 +28,10 @@ test('JSON log output has one object per line', () => {
   const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
   logPrinter(world, { json: true })(lines as never);
   assert.deepEqual(JSON.parse(world.stdoutText().split('\n')[0] ?? ''), {
-    ...{ time: '2026-01-05T23:59:59.007Z', process: 'trainer-0', level: 'info', message: 'one' },
+    time: '2026-01-05T23:59:59.007Z',
+    process: 'trainer-0',
+    level: 'info',
+    message: 'one',
   });
 });
 

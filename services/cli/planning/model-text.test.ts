@@ -7,13 +7,24 @@ import { modelText } from './model-text.ts';
 const golden = goldenFile(import.meta.url);
 
 const layer = (path: string, parameters: number, more: Partial<LayerSummary> = {}): LayerSummary => ({
-  ...{ path, kind: 'Conv2D', outputShape: [14, 14, 8], parameters, cutPoint: false, kept: true },
+  path,
+  kind: 'Conv2D',
+  outputShape: [14, 14, 8],
+  parameters,
+  cutPoint: false,
+  kept: true,
   ...more,
 });
 
 const summary: ModelSummary = {
-  ...{ source: 'file:model', origin: 'tfjs', inputShape: [28, 28, 3], preprocessing: null, preparation: 'as they are' },
-  ...{ parameters: 1_500_000, parametersToCut: 1_000_000, cut: 'b2' },
+  source: 'file:model',
+  origin: 'tfjs',
+  inputShape: [28, 28, 3],
+  preprocessing: null,
+  preparation: 'as they are',
+  parameters: 1_500_000,
+  parametersToCut: 1_000_000,
+  cut: 'b2',
   blocks: [
     { name: 'one', last: 2, cut: 'b1', outputShape: [14, 14, 8], layers: ['backbone/b1'], parameters: 999_000 },
     { name: 'two', last: 1, cut: 'b2', outputShape: [7], layers: ['backbone/a2', 'backbone/b2'], parameters: 1000 },

@@ -19,7 +19,9 @@ const plan = {
   stages: [stage, { ...stage, name: 'all', storedBefore: true }, { ...stage, name: 'whole', cacheBytes: 0 }],
 };
 const measured = {
-  ...{ readSeconds: 0.5, computingShare: 0, peakBytes: 2e9 },
+  readSeconds: 0.5,
+  computingShare: 0,
+  peakBytes: 2e9,
   stages: [
     { frozenSeconds: 0.1, shardSeconds: 4 },
     { frozenSeconds: 0.1, shardSeconds: 40 },

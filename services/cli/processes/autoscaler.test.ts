@@ -10,7 +10,8 @@ it('the autoscaler sends one request each time the recommended trainer count cha
   });
   const say = (trainersAsked: number, trainers: number | null, stage = 0) =>
     follow({
-      ...{ trainersAsked, progress: { stage } },
+      trainersAsked,
+      progress: { stage },
       advice: trainers === null ? null : { trainers, savedSeconds: 60, limit: 'decoding' },
     });
   say(1, null);

@@ -26,7 +26,9 @@ it('starting a run with --detach returns while the run continues in the backgrou
   assert.ok(isRunning(pid));
   process.kill(pid);
   assert.deepEqual(await start(`console.error('error: no such file'); process.exit(3)`), {
-    ...{ isUnderWay: false, status: 3, output: 'error: no such file\n' },
+    isUnderWay: false,
+    status: 3,
+    output: 'error: no such file\n',
   });
   assert.equal(await readFile(log, 'utf8'), 'run\nerror: no such file\n');
   await rm(log);

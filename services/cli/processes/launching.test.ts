@@ -37,8 +37,18 @@ async function aLauncher(context: TestContext, changes: Partial<LocalRunOptions>
   const said: string[] = [];
   const children: Child[] = [];
   const options: LocalRunOptions = {
-    ...{ jobFile: 'job.yaml', out, overwrite: true, stagesSince: 5, resume: false, trainersOverride: undefined },
-    ...{ set: [], trainers: 1, threads: 1, gpus: 0, engine: 'wasm', cacheDirectory: '/cache' },
+    jobFile: 'job.yaml',
+    out,
+    overwrite: true,
+    stagesSince: 5,
+    resume: false,
+    trainersOverride: undefined,
+    set: [],
+    trainers: 1,
+    threads: 1,
+    gpus: 0,
+    engine: 'wasm',
+    cacheDirectory: '/cache',
     wire: { listen: '127.0.0.1:0', certificates: null, isPlaintextAllowed: false },
     starting: (what) => said.push(what),
     warn: (message) => said.push(`warning: ${message}`),
@@ -128,13 +138,21 @@ test('the coordinator and trainers receive their cache and log paths through env
     ['coordinator', 'trainer-0', 'trainer-1', 'trainer-2', 'nats-server'],
   );
   assertVariables(newest('coordinator'), {
-    ...{ THAW_OUT: out, THAW_CACHE: '/cache', THAW_LOG_FILE: path.join(logs, 'coordinator.jsonl') },
-    ...{ THAW_TRAINER_PLACES: '3', THAW_LISTEN: '127.0.0.1:0', THAW_CERTS: '' },
+    THAW_OUT: out,
+    THAW_CACHE: '/cache',
+    THAW_LOG_FILE: path.join(logs, 'coordinator.jsonl'),
+    THAW_TRAINER_PLACES: '3',
+    THAW_LISTEN: '127.0.0.1:0',
+    THAW_CERTS: '',
   });
   assert.deepEqual(overridesOf(newest('coordinator')), { overwrite: true, fresh: 5, resume: false, finish: true });
   assertVariables(newest('trainer-1'), {
-    ...{ THAW_CACHE: '/cache', THAW_LOG_FILE: path.join(logs, 'trainer-1.jsonl'), THAW_FEATURE_BYTES: '1000' },
-    ...{ THAW_METRICS_LISTEN: '127.0.0.1:9402', THAW_THREADS_AHEAD: '', CUDA_VISIBLE_DEVICES: undefined },
+    THAW_CACHE: '/cache',
+    THAW_LOG_FILE: path.join(logs, 'trainer-1.jsonl'),
+    THAW_FEATURE_BYTES: '1000',
+    THAW_METRICS_LISTEN: '127.0.0.1:9402',
+    THAW_THREADS_AHEAD: '',
+    CUDA_VISIBLE_DEVICES: undefined,
   });
   assert.ok((await readFile(path.join(broker, 'nats.conf'), 'utf8')).includes(userName('01JOB', 'trainer')));
 });
@@ -159,8 +177,10 @@ test('the TLS certificates are passed to the trainers and to a restarted coordin
   assert.deepEqual([run.address, run.access.certificates], ['127.0.0.1:7100', { ca: 'a', cert: 'b', key: 'c' }]);
   await (await run.startCoordinator()).ready;
   assertVariables(newest('coordinator'), {
-    ...{ THAW_CERTS: certificates, THAW_INSECURE_PLAINTEXT: '1' },
-    ...{ THAW_LISTEN: '0.0.0.0:7100', THAW_PAGE_LISTEN: '0.0.0.0:7103' },
+    THAW_CERTS: certificates,
+    THAW_INSECURE_PLAINTEXT: '1',
+    THAW_LISTEN: '0.0.0.0:7100',
+    THAW_PAGE_LISTEN: '0.0.0.0:7103',
   });
   assertVariables(newest('trainer-0'), { THAW_CERTS: certificates });
 });

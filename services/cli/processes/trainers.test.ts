@@ -52,7 +52,12 @@ function keeping(context: TestContext, wanted: number, script: (name: string, be
   });
   const living = (): string[] => children.filter(({ exit }) => exit === null).map(({ name }) => name);
   return {
-    ...{ trainers, children, reported, warnings, lost, living },
+    trainers,
+    children,
+    reported,
+    warnings,
+    lost,
+    living,
     waits: () => [...waiting].map(({ milliseconds }) => milliseconds),
     /** Fires all pending timers. */
     elapse() {

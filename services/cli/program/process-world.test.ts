@@ -12,8 +12,13 @@ test("CLI commands receive the process's standard streams, arguments and environ
   const env = { THAW_COMMAND: './thaw', THAW_CACHE: '/cache', AWS_REGION: 'north', HF_TOKEN: 'hub' };
   const { notifyStarted: underWay, exitWith, stdin, stdout, stderr, ...values } = processWorld(own, env).world;
   assert.deepEqual(values, {
-    ...{ env, cwd: '/here', command: './thaw', cacheDirectory: '/cache', argv: ['--import', 'tsx', 'main.ts', 'run'] },
-    ...{ s3: s3Environment(env), hub: hubEnvironment(env) },
+    env,
+    cwd: '/here',
+    command: './thaw',
+    cacheDirectory: '/cache',
+    argv: ['--import', 'tsx', 'main.ts', 'run'],
+    s3: s3Environment(env),
+    hub: hubEnvironment(env),
   });
   assert.ok(stdin === own.stdin && stdout === own.stdout && stderr === own.stderr);
 });

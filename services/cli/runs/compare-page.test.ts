@@ -4,8 +4,15 @@ import { comparePage } from './compare-page.ts';
 import type { ComparedRun } from './compared-run.ts';
 
 const run = (number: number, value: number | null, settings: object = { 'train.rate': number }): ComparedRun => ({
-  ...{ name: `run ${number}`, state: 'trained', settings: settings as ComparedRun['settings'], value, early: null },
-  ...{ epochs: 2, seconds: 70, curve: value === null ? [] : [{ x: 1, y: value }], report: number === 1 ? 'a/b' : null },
+  name: `run ${number}`,
+  state: 'trained',
+  settings: settings as ComparedRun['settings'],
+  value,
+  early: null,
+  epochs: 2,
+  seconds: 70,
+  curve: value === null ? [] : [{ x: 1, y: value }],
+  report: number === 1 ? 'a/b' : null,
 });
 
 const page = (runs: readonly ComparedRun[], bestJob: string | null = null): string =>

@@ -3,7 +3,15 @@ import { test } from 'node:test';
 import { type ComparedRun, influences } from './compared-run.ts';
 
 const run = (settings: ComparedRun['settings'], value: number | null, early: number | null = null): ComparedRun => ({
-  ...{ name: '', state: '', settings, value, early, epochs: 1, seconds: 1, curve: [], report: null },
+  name: '',
+  state: '',
+  settings,
+  value,
+  early,
+  epochs: 1,
+  seconds: 1,
+  curve: [],
+  report: null,
 });
 
 const shares = (runs: readonly ComparedRun[]) => influences(runs).map(({ field, share }) => [field, share]);

@@ -80,7 +80,9 @@ async function listedSweep(folder: string, record: SweepRecord): Promise<ListedR
   const means = Object.fromEntries(tested.map(({ name, mean }) => [name, mean]));
   const bestSettings = trials.find(({ number }) => number === winner)?.settings ?? {};
   return {
-    ...{ folder, name: parseSweep(record).sweep.metadata.name, state: mark ? stateOf(mark) : 'Stopped' },
+    folder,
+    name: parseSweep(record).sweep.metadata.name,
+    state: mark ? stateOf(mark) : 'Stopped',
     begunAt: (await stat(files.trials)).birthtimeMs,
     test: best?.report ? { ...definedTest(best.report.test), ...means } : null,
     settings: tested.length > 0 ? {} : bestSettings,

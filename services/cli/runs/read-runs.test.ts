@@ -12,15 +12,25 @@ const second = (s: number): string => new Date(Date.UTC(2026, 0, 5, 12, 0, s)).t
 
 function eventsOf(figures: readonly number[], metric = 'accuracy'): string {
   const events = figures.map((value, epoch) => ({
-    ...{ kind: 'epochEvaluated', sequence: epoch + 1, at: second(10 * epoch), epoch, stage: 0 },
+    kind: 'epochEvaluated',
+    sequence: epoch + 1,
+    at: second(10 * epoch),
+    epoch,
+    stage: 0,
     validation: { loss: 1, [metric]: value },
   }));
   return `${events.map((event) => JSON.stringify(event)).join('\n')}\n{"kind":"torn`;
 }
 
 const stored = (folder: string, changes: Partial<StoredRun> = {}): StoredRun => ({
-  ...{ folder, name: path.basename(folder), state: 'Succeeded', begunAt: 0, report: null, fields: {} },
-  ...{ metric: 'accuracy', ...changes },
+  folder,
+  name: path.basename(folder),
+  state: 'Succeeded',
+  begunAt: 0,
+  report: null,
+  fields: {},
+  metric: 'accuracy',
+  ...changes,
 });
 
 async function folderWith(context: TestContext, runs: Readonly<Record<string, string>>): Promise<string> {
@@ -77,7 +87,13 @@ test('each trial in a sweep comparison is labeled with its outcome, such as "bes
   const out = await temporaryFolder(context);
   const standing = (value: number, epochs = 1) => ({ epochs, value, loss: 1 });
   const trial = (number: number, state: string, standings: readonly object[], failure?: string) => ({
-    ...{ number, settings: { rate: number }, places: {}, state, standings, seconds: number, failure },
+    number,
+    settings: { rate: number },
+    places: {},
+    state,
+    standings,
+    seconds: number,
+    failure,
   });
   const trials = [
     trial(1, 'paused', [standing(0.5)]),
@@ -112,7 +128,10 @@ test("a run's nested job settings are flattened to dotted field names for compar
   const folder = await temporaryFolder(context);
   await writeJobMarker(folder, { uid: '01A', name: 'cats', jobDigest: 'sha256:0', pid: null, state: 'Running' });
   const resolved = {
-    ...{ apiVersion: 'v1', task: 'chat', trainers: { threads: 2, engine: 'cpu' }, train: { mixup: null } },
+    apiVersion: 'v1',
+    task: 'chat',
+    trainers: { threads: 2, engine: 'cpu' },
+    train: { mixup: null },
     model: { source: 'file:model', head: [{ units: 4 }, 'relu'] },
     data: { split: { kind: 'explicit' }, augment: [], mean: [0.5, null] },
     stages: [{ select: ['head/**'] }],
@@ -121,18 +140,26 @@ test("a run's nested job settings are flattened to dotted field names for compar
   const { givenJob } = resultFiles(folder);
   await writeFiles('/', { [givenJob]: JSON.stringify({ version: 1, resolved }) });
   assert.deepEqual(await readRun(folder), {
-    ...{
-      folder,
-      name: 'cats',
-      state: 'Stopped',
-      begunAt: (await stat(givenJob)).birthtimeMs,
-      report: null,
-      metric: 'loss',
-    },
+    folder,
+    name: 'cats',
+    state: 'Stopped',
+    begunAt: (await stat(givenJob)).birthtimeMs,
+    report: null,
+    metric: 'loss',
     fields: {
-      ...{ apiVersion: 'v1', task: 'chat', threads: 2, engine: 'cpu', weights: 'best', metric: 'loss' },
-      ...{ 'model.head[0].units': 4, 'model.head[1]': 'relu', 'train.mixup': null, 'stages[0].select': ['head/**'] },
-      ...{ 'data.split.kind': 'explicit', 'data.augment': [], 'data.mean': [0.5, null] },
+      apiVersion: 'v1',
+      task: 'chat',
+      threads: 2,
+      engine: 'cpu',
+      weights: 'best',
+      metric: 'loss',
+      'model.head[0].units': 4,
+      'model.head[1]': 'relu',
+      'train.mixup': null,
+      'stages[0].select': ['head/**'],
+      'data.split.kind': 'explicit',
+      'data.augment': [],
+      'data.mean': [0.5, null],
     },
   });
 });

@@ -44,7 +44,11 @@ export async function readRun(folder: string): Promise<StoredRun> {
     () => null,
   );
   return {
-    ...{ folder, name: mark.name, state: stateOf(mark), begunAt: birthtimeMs, report },
+    folder,
+    name: mark.name,
+    state: stateOf(mark),
+    begunAt: birthtimeMs,
+    report,
     fields: flattened(decisiveFields(resolved)),
     metric: resolved.output.metric,
   };
@@ -82,10 +86,8 @@ export async function comparedRuns(runs: readonly StoredRun[], page: string): Pr
     runs.map(async ({ folder, name, state, report }, index): Promise<ComparedRun> => {
       const { curve, seconds } = historyOf(await eventsIn(folder), metric);
       return {
-        ...{
-          name: runs.some((one) => one.folder !== folder && one.name === name) ? path.basename(folder) : name,
-          state,
-        },
+        name: runs.some((one) => one.folder !== folder && one.name === name) ? path.basename(folder) : name,
+        state,
         settings: settings[index] ?? {},
         value: bestOf(curve, metric),
         early: null,
@@ -120,7 +122,10 @@ export async function comparedTrials({ out, page, record }: SweepLocation): Prom
       const { curve } = historyOf(await eventsIn(folder), metric);
       const last = trial.standings.at(-1);
       return {
-        ...{ name: `trial ${trial.number}`, state: stateText(trial, winner), settings: trial.settings, curve },
+        name: `trial ${trial.number}`,
+        state: stateText(trial, winner),
+        settings: trial.settings,
+        curve,
         value: last?.value ?? null,
         early: trial.standings[0]?.value ?? null,
         test: trial.test,

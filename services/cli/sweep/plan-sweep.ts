@@ -41,7 +41,9 @@ export async function planSweep(
   const cost = sweepCost(spec, shape);
   const seconds = sweepSeconds(spec, shape, cost, spec.atOnce ?? trialConcurrency(shape));
   const plan = {
-    ...{ name: metadata.name, search: searchOf(spec), seconds: seconds && seconds / relativeSpeed },
+    name: metadata.name,
+    search: searchOf(spec),
+    seconds: seconds && seconds / relativeSpeed,
     ...shape,
     ...cost,
   };

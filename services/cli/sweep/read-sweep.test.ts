@@ -27,7 +27,9 @@ test("a sweep resolves model and data paths relative to its job file's folder", 
   assert.deepEqual(others, { fileName: 'jobs/a.yaml', ...ofJob });
   assert.equal(parse(folds).kind, 'FineTuneSweep');
   assert.deepEqual(parse(folds).spec, {
-    ...{ job: 'jobs/a.yaml', testAll: true, failuresMax: 0 },
+    job: 'jobs/a.yaml',
+    testAll: true,
+    failuresMax: 0,
     parameters: { 'data.split.fold': { values: ['1/3', '2/3', '3/3'] } },
   });
 });

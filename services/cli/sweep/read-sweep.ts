@@ -52,15 +52,22 @@ export function prepareSweep(
 ): Promise<SweepShape> {
   const shape = sweepShape(parsed, async ({ given: job }) => {
     const prepared = await prepareJob({
-      ...{ jobText: JSON.stringify(job), fileName: given.fileName, baseDir: given.baseDir },
-      ...{ cacheDirectory: world.cacheDirectory, s3: world.s3, hub: world.hub, fetching: downloadReporter(world) },
+      jobText: JSON.stringify(job),
+      fileName: given.fileName,
+      baseDir: given.baseDir,
+      cacheDirectory: world.cacheDirectory,
+      s3: world.s3,
+      hub: world.hub,
+      fetching: downloadReporter(world),
     });
     onPrepared(prepared);
     const { stages, replicas } = prepared.plan;
     const times = trialTimes(prepared);
     const { processors, memoryBytes } = trainerNeeds(prepared);
     return {
-      ...{ facts: stageFactsOf(prepared), epochs: stages.map(epochsOf), metric: prepared.job.output.metric },
+      facts: stageFactsOf(prepared),
+      epochs: stages.map(epochsOf),
+      metric: prepared.job.output.metric,
       // Concurrent trials would use the same GPUs, because each one starts at device 0.
       ...(prepared.job.trainers.gpus === 0 && { needs: { trainers: replicas, processors, memoryBytes } }),
       ...(times && { times }),

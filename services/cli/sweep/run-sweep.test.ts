@@ -19,8 +19,14 @@ import { fakeTrials, type Outcome, writeTrained } from './testing/fake-trials.ts
 import { aSweepFile, aTrial, rateField, storeSweep } from './testing/stored-sweep.ts';
 
 const usual: RunOptions = {
-  ...{ kube: false, set: [], overwrite: false, fresh: false, detach: false, json: true },
-  ...{ listen: '127.0.0.1:0', insecurePlaintext: false },
+  kube: false,
+  set: [],
+  overwrite: false,
+  fresh: false,
+  detach: false,
+  json: true,
+  listen: '127.0.0.1:0',
+  insecurePlaintext: false,
 };
 const waitsForOthers = { timeout: 60_000 };
 

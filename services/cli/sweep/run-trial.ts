@@ -92,7 +92,9 @@ async function startOrResume({
     isAutoscaled: (stage) => jobTrainers.autoscale !== undefined || (isTrainerCountUnset && isAlone(stage)),
     ofJob: jobTrainers,
     view: {
-      ...{ starting: () => undefined, page: () => undefined, end: () => undefined },
+      starting: () => undefined,
+      page: () => undefined,
+      end: () => undefined,
       update: (update) => view.update(update),
       // Signals also reach the sweep's finished runs.
       stopping: (how) => (isOver ? undefined : view.stopping(how)),

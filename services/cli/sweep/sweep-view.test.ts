@@ -10,13 +10,21 @@ const golden = goldenFile(import.meta.url);
 
 const commands = { predict: 'thaw predict', resume: 'thaw run --resume out', page: 'out/page', bestJob: 'out/best' };
 const beginning = {
-  ...{ name: 'rates', atOnce: 2, trials: [], shape: { metric: 'accuracy' } },
+  name: 'rates',
+  atOnce: 2,
+  trials: [],
+  shape: { metric: 'accuracy' },
   rules: { trials: 4, rungs: [1, 3], factor: 2, isLessBetter: false, failuresMax: 1 },
 } as never;
 
 const trial = (number: number, changes: Partial<Trial> = {}): Trial => ({
-  ...{ number, settings: { 'train.rate': number / 10 }, places: { rate: 0 }, state: 'paused', seconds: 12 },
-  ...{ standings: [{ epochs: 1, value: 0.9, loss: 1 }], ...changes },
+  number,
+  settings: { 'train.rate': number / 10 },
+  places: { rate: 0 },
+  state: 'paused',
+  seconds: 12,
+  standings: [{ epochs: 1, value: 0.9, loss: 1 }],
+  ...changes,
 });
 
 const best = trial(2, { state: 'trained', standings: [{ epochs: 5, value: 0.95, loss: 1 }] });
@@ -90,8 +98,12 @@ test("a sweep's JSON output has one event per trial and a final event with the o
   assert.deepEqual(events[1], { kind: 'sweepDecided', number: 2 });
   const { test: measured, ...ended } = events[2] ?? {};
   assert.deepEqual(ended, {
-    ...{ kind: 'sweepEnded', outcome: 'succeeded', number: 2, settings: { 'train.rate': 0.2 } },
-    ...{ weightsDigest: 'sha256:9', predictCommand: 'thaw predict' },
+    kind: 'sweepEnded',
+    outcome: 'succeeded',
+    number: 2,
+    settings: { 'train.rate': 0.2 },
+    weightsDigest: 'sha256:9',
+    predictCommand: 'thaw predict',
   });
   assert.equal((measured as { accuracy: number }).accuracy, 0.75);
   assert.deepEqual(events.slice(3), [
@@ -160,7 +172,9 @@ test('a sweep that ranks by loss lists the five trials with the lowest loss', ()
     trial(i + 1, { standings: [{ epochs: 1, value, loss: value }] }),
   );
   const ending = {
-    ...{ kind: 'succeeded', trial: trials[1], report: { test: { loss: 0.25, count: 4 } } },
+    kind: 'succeeded',
+    trial: trials[1],
+    report: { test: { loss: 0.25, count: 4 } },
     record: { ...record, trials, shape: { metric: 'loss' } },
   };
   const { out = '' } = shown('plain', (view) => view.end(ending as never, commands));

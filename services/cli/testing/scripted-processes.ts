@@ -65,9 +65,18 @@ export function scriptedPrograms(
 }
 
 const replyKinds = {
-  ...{ describe: 'described', open: 'opened', openVectors: 'opened', prepare: 'prepared', predict: 'predicted' },
-  ...{ embed: 'embedded', evaluate: 'evaluated', generate: 'generated', likeliest: 'listed' },
-  ...{ testRange: 'rangeTested', computeFeatures: 'featuresComputed', measure: 'measured' },
+  describe: 'described',
+  open: 'opened',
+  openVectors: 'opened',
+  prepare: 'prepared',
+  predict: 'predicted',
+  embed: 'embedded',
+  evaluate: 'evaluated',
+  generate: 'generated',
+  likeliest: 'listed',
+  testRange: 'rangeTested',
+  computeFeatures: 'featuresComputed',
+  measure: 'measured',
 } as const satisfies Record<Request['kind'], Reply['kind']>;
 
 type Replied<Kind extends Request['kind']> = Omit<Extract<Reply, { kind: (typeof replyKinds)[Kind] }>, 'kind'>;

@@ -68,7 +68,9 @@ export async function serveRun(
   const job = { uid, name: 'digits', jobDigest: 'sha256:0' };
   await writeJobMarker(out, { ...job, pid: process.pid, state: 'Running' });
   await writeRunAddress(out, {
-    ...{ address: `127.0.0.1:${server.port}`, pid: process.pid, uid },
+    address: `127.0.0.1:${server.port}`,
+    pid: process.pid,
+    uid,
     page: '127.0.0.1:7003',
   });
   return {

@@ -4,9 +4,23 @@ import { pageLines } from './live-page-link.ts';
 import { progressText } from './progress-text.ts';
 
 const progress = {
-  ...{ stage: 0, stages: 2, stageName: 'head', epochInStage: 0, epochsInStage: 5, stepInEpoch: 3, stepsInEpoch: 24 },
-  ...{ phase: '', phaseDone: 0, phaseTotal: 0, phaseRemainingSeconds: 0 },
-  ...{ loss: 0.5, metrics: { accuracy: 0.75 }, pace: 5000, paceUnit: 'tokens', remainingSeconds: 61, ratio: 0.129 },
+  stage: 0,
+  stages: 2,
+  stageName: 'head',
+  epochInStage: 0,
+  epochsInStage: 5,
+  stepInEpoch: 3,
+  stepsInEpoch: 24,
+  phase: '',
+  phaseDone: 0,
+  phaseTotal: 0,
+  phaseRemainingSeconds: 0,
+  loss: 0.5,
+  metrics: { accuracy: 0.75 },
+  pace: 5000,
+  paceUnit: 'tokens',
+  remainingSeconds: 61,
+  ratio: 0.129,
 };
 const status = { state: 'Training', reason: '', trainersReady: 2, trainersWanted: 2, guests: 1, progress };
 

@@ -4,13 +4,30 @@ import { paint } from '@thaw/terminal/styled-line.ts';
 import { oneLineStatus, type StatusFacts, statusLines } from './status-lines.ts';
 
 const progress = {
-  ...{ stage: 1, stages: 3, stageName: 'block5', epochInStage: 2, epochsInStage: 8, step: 77, stepInEpoch: 9 },
-  ...{ stepsInEpoch: 8, ratio: 0.416, pace: 320, paceUnit: 'samples', remainingSeconds: 83 },
+  stage: 1,
+  stages: 3,
+  stageName: 'block5',
+  epochInStage: 2,
+  epochsInStage: 8,
+  step: 77,
+  stepInEpoch: 9,
+  stepsInEpoch: 8,
+  ratio: 0.416,
+  pace: 320,
+  paceUnit: 'samples',
+  remainingSeconds: 83,
   metrics: { loss: 0.5, accuracy: 0.75, validationLoss: 0.25, validationAccuracy: 0.875 },
 };
 const training: StatusFacts = {
-  ...{ out: '/out/digits', name: 'digits', running: true, state: 'Training', generation: 2 },
-  ...{ trainersReady: 1, trainersWanted: 2, guests: 1, progress },
+  out: '/out/digits',
+  name: 'digits',
+  running: true,
+  state: 'Training',
+  generation: 2,
+  trainersReady: 1,
+  trainersWanted: 2,
+  guests: 1,
+  progress,
 } as never;
 
 const linesOf = (...isRequested: Parameters<typeof statusLines>) =>

@@ -24,8 +24,15 @@ export interface ViewState extends ObservedRun {
 
 export function initialViewState(began: ViewState['began']): ViewState {
   return {
-    ...{ ...emptyObservedRun, began, starting: '', status: null, stopping: null },
-    ...{ losses: [], lossStep: 0, sequence: 0, headedStage: -1 },
+    ...emptyObservedRun,
+    began,
+    starting: '',
+    status: null,
+    stopping: null,
+    losses: [],
+    lossStep: 0,
+    sequence: 0,
+    headedStage: -1,
   };
 }
 

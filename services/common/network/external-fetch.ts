@@ -75,7 +75,10 @@ async function openRoutes(env: NetworkEnvironment): Promise<Routes> {
   const proxied = routeVia(
     // Do not tunnel http: requests, because many proxies reject CONNECT for them.
     new EnvHttpProxyAgent({
-      ...{ httpProxy, httpsProxy, noProxy, proxyTunnel: false },
+      httpProxy,
+      httpsProxy,
+      noProxy,
+      proxyTunnel: false,
       ...(trust && { connect: trust, proxyTls: trust }),
     }),
   );

@@ -91,8 +91,11 @@ it('a failed broker connection is reported without the password from the broker 
   const failures: Error[] = [];
   context.mock.method(performance, 'now', () => 5000 + 600 * failures.length);
   const connecting = connectBroker({
-    ...{ url: `nats://coordinator:secret@${address}`, name: 'test', certificates: null },
-    ...{ patienceMilliseconds: 600, failed: (error: Error) => failures.push(error) },
+    url: `nats://coordinator:secret@${address}`,
+    name: 'test',
+    certificates: null,
+    patienceMilliseconds: 600,
+    failed: (error: Error) => failures.push(error),
   });
   await assert.rejects(connecting, {
     code: 'BrokerLost',

@@ -49,8 +49,15 @@ it('a job logs the results of its epochs and stages', () => {
   play.dispatch({ kind: 'exported', weightsDigest: 'sha256:w' });
   // Each event takes a second. The previous epoch's upload is reported during the last epoch.
   assert.deepEqual(logged(play, 'epochTrained').at(-1), {
-    ...{ kind: 'epochTrained', stage: 1, epoch: 2, step: 12, loss: 0.5, accuracy: 0.6, learningRate: 0.01 },
-    ...{ seconds: 2, reducedBytes: 1000 },
+    kind: 'epochTrained',
+    stage: 1,
+    epoch: 2,
+    step: 12,
+    loss: 0.5,
+    accuracy: 0.6,
+    learningRate: 0.01,
+    seconds: 2,
+    reducedBytes: 1000,
     secondsByPart: { data: 0, features: 1, compute: 2, exchange: 0.5, apply: 0.1 },
   });
   for (const kind of ['epochEvaluated', 'stateStored'] as const) {

@@ -380,7 +380,11 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
   const tested: JobState = {
     ...state,
     test: {
-      ...{ ...metrics, badSamples: sums.badSamples, stage, epoch, ...crossEntropy },
+      ...metrics,
+      badSamples: sums.badSamples,
+      stage,
+      epoch,
+      ...crossEntropy,
       ...(state.plan.prompts && { completions: completionsIn(state.plan, results) }),
     },
     pending: { ...state.pending, testSums: sums },

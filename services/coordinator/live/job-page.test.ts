@@ -70,9 +70,23 @@ it('the live page stays under 100 kB with a history of 10,000 epochs', async () 
 
 const beat = (waitingFor: string) => ({
   bucketProblem: '',
-  ...{ generation: 1, step: 1, phase: 'exchange', ticks: 1, waitingFor, metrics: {}, learningRate: 0 },
-  ...{ gradientNorm: 0, samplesPerSecond: 1, stepSeconds: 1, done: 0, total: 0, phaseSeconds: 0 },
-  ...{ ownSeconds: 0, exchangeSeconds: 0, gradientBytes: 0, activitySeconds: {} },
+  generation: 1,
+  step: 1,
+  phase: 'exchange',
+  ticks: 1,
+  waitingFor,
+  metrics: {},
+  learningRate: 0,
+  gradientNorm: 0,
+  samplesPerSecond: 1,
+  stepSeconds: 1,
+  done: 0,
+  total: 0,
+  phaseSeconds: 0,
+  ownSeconds: 0,
+  exchangeSeconds: 0,
+  gradientBytes: 0,
+  activitySeconds: {},
 });
 
 it('the live page names a straggling trainer only after observing it for long enough', async () => {

@@ -67,7 +67,12 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
     await events.readNew(log.note);
     const { state } = job;
     const page = livePage({
-      ...{ state, status: job.status(), isOver, log, out, isOutElsewhere },
+      state,
+      status: job.status(),
+      isOver,
+      log,
+      out,
+      isOutElsewhere,
       heartbeat: (incarnation) => job.heartbeat(incarnation),
       ...epochsOf(state),
       losses: losses.points(),

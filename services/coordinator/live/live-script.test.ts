@@ -67,8 +67,12 @@ function script() {
   const document = { getElementById: () => connection, querySelectorAll: () => [] };
   const never = () => new Promise(() => undefined);
   const context = createContext({
-    ...{ document, Node: { TEXT_NODE: textNode }, AbortController, fetch: never },
-    ...{ setTimeout: () => 0, clearTimeout: () => undefined },
+    document,
+    Node: { TEXT_NODE: textNode },
+    AbortController,
+    fetch: never,
+    setTimeout: () => 0,
+    clearTimeout: () => undefined,
   });
   runInContext(liveScript, context);
   return context as { readonly patch: (old: FakeNode, next: FakeNode) => void };

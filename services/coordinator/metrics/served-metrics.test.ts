@@ -35,14 +35,13 @@ function metricsOf(play: JobDriver, given: object = {}) {
     },
     status: () => ({ progress }),
     metrics: () => ({ train: { loss: 0.5 }, validation: { loss: 0.25, accuracy: 0.75 }, test: {}, retention: {} }),
-    ...{
-      checkpointsStored: 3,
-      checkpointAgeSeconds: 4,
-      inboxDepth: 5,
-      directivesResent: 6,
-      stateWrites: 7,
-      stateWriteSeconds: 8,
-    },
+
+    checkpointsStored: 3,
+    checkpointAgeSeconds: 4,
+    inboxDepth: 5,
+    directivesResent: 6,
+    stateWrites: 7,
+    stateWriteSeconds: 8,
     departures: [
       { trainer: 'a', how: 'lost', reason: 'x', count: 2 },
       { trainer: 'b', how: 'left', reason: 'y', count: 3 },
@@ -56,21 +55,41 @@ test("the coordinator's Prometheus metrics reflect its job state", async () => {
   const stages = [aStage({ steps: 9 }), aStage({ name: 'all' })];
   const play = new JobDriver(aPlan({ replicas: 3, shards: 8, stages, missingSamples: 9 })).gather(3);
   assertServed(await metricsOf(play), {
-    ...{ phase: 1, stage: 0, stages: 2, stages_reused: 0, epoch: 0, stage_epochs_max: 3, step: 7, steps_max: 17 },
-    ...{ 'stage_info{stage="head"}': 1, restore_point_step: 0 },
-    ...{ snapshots_stored_total: 3, snapshot_age_seconds: 4, snapshot_interval_seconds: 60, missing_samples: 9 },
-    ...{ 'samples{set="train"}': 100, 'bad_samples{set="test"}': 0, term: 1, inbox_depth: 5 },
-    ...{ directives_resent_total: 6, state_writes_total: 7, state_write_seconds_total: 8 },
-    ...{ generation: 1, trainers_ready: 3, trainers_wanted: 3, trainers_min: 1, trainers_lost_total: 2 },
-    ...{ 'trainer_shards{trainer="trainer-0"}': 3, 'trainer_shards{trainer="trainer-2"}': 2 },
+    phase: 1,
+    stage: 0,
+    stages: 2,
+    stages_reused: 0,
+    epoch: 0,
+    stage_epochs_max: 3,
+    step: 7,
+    steps_max: 17,
+    'stage_info{stage="head"}': 1,
+    restore_point_step: 0,
+    snapshots_stored_total: 3,
+    snapshot_age_seconds: 4,
+    snapshot_interval_seconds: 60,
+    missing_samples: 9,
+    'samples{set="train"}': 100,
+    'bad_samples{set="test"}': 0,
+    term: 1,
+    inbox_depth: 5,
+    directives_resent_total: 6,
+    state_writes_total: 7,
+    state_write_seconds_total: 8,
+    generation: 1,
+    trainers_ready: 3,
+    trainers_wanted: 3,
+    trainers_min: 1,
+    trainers_lost_total: 2,
+    'trainer_shards{trainer="trainer-0"}': 3,
+    'trainer_shards{trainer="trainer-2"}': 2,
     'trainers_gone_total{trainer="b",how="left",reason="y"}': 3,
-    ...{
-      train_loss: 0.5,
-      validation_loss: 0.25,
-      validation_accuracy: 0.75,
-      test_accuracy: undefined,
-      learning_rate: 0.01,
-    },
+
+    train_loss: 0.5,
+    validation_loss: 0.25,
+    validation_accuracy: 0.75,
+    test_accuracy: undefined,
+    learning_rate: 0.01,
     'metric{set="validation",metric="accuracy"}': 0.75,
   });
 });
@@ -102,12 +121,10 @@ test('Prometheus metrics show no current stage once training has finished', asyn
   const restorePoints = [8, 4].map((step) => ({ digest: 'sha256:a' as const, stage: 0, epoch: 0, step, states: [] }));
   play.state = { ...play.state, restorePoints, resumed: { times: 2, stepsRedone: 5, at: null } };
   assertServed(await metricsOf(play, { status: () => ({ progress: { ratio: 1, remainingSeconds: 0 } }) }), {
-    ...{
-      'stage_info{stage="head"}': undefined,
-      restore_point_step: 8,
-      resumes: 2,
-      steps_redone: 5,
-    },
+    'stage_info{stage="head"}': undefined,
+    restore_point_step: 8,
+    resumes: 2,
+    steps_redone: 5,
     'engine_info{engine="cpu",version="1",device="cpu"}': 1,
   });
 });
@@ -144,9 +161,19 @@ test('Prometheus metrics include the current stage, the epoch, and separate metr
   play.state = { ...play.state, term: 4, badSamples, outbox: play.state.outbox.slice(0, 3) };
   const metrics = () => ({ train: { loss: 2, accuracy: 0.5 }, validation: {}, test: { loss: 3, accuracy: 0.25 } });
   assertServed(await metricsOf(play, { metrics }), {
-    ...{ stage: 1, epoch: 2, stages_reused: 1, stage_epochs_max: 5, 'stage_info{stage="all"}': 1 },
-    ...{ term: 4, trainers_min: 2, outbox_depth: 3, 'bad_samples{set="validation"}': 7, missing_samples: 0 },
-    ...{ train_loss: 2, train_accuracy: 0.5, test_accuracy: 0.25 },
+    stage: 1,
+    epoch: 2,
+    stages_reused: 1,
+    stage_epochs_max: 5,
+    'stage_info{stage="all"}': 1,
+    term: 4,
+    trainers_min: 2,
+    outbox_depth: 3,
+    'bad_samples{set="validation"}': 7,
+    missing_samples: 0,
+    train_loss: 2,
+    train_accuracy: 0.5,
+    test_accuracy: 0.25,
   });
   for (const phase of ['Evaluating', 'Storing'] as const) {
     play.state = { ...play.state, phase };
@@ -162,12 +189,10 @@ test('Prometheus counters track transferred blob bytes, served samples and refus
   sampleMetrics(registry).samplesServed(5, 60);
   callMetrics(registry).refused('token');
   assertServed(await served(registry), {
-    ...{
-      blob_served_bytes_total: 3,
-      blob_stored_bytes_total: 4,
-      samples_served_total: 5,
-      sample_served_bytes_total: 60,
-    },
+    blob_served_bytes_total: 3,
+    blob_stored_bytes_total: 4,
+    samples_served_total: 5,
+    sample_served_bytes_total: 60,
     'calls_refused_total{reason="token"}': 1,
   });
 });

@@ -109,16 +109,27 @@ test('the report of a job with default settings omits the fields of unused featu
   const { engineClass, probeDigest } = aReady();
   assert.deepEqual(others, {
     thawVersion: version,
-    ...{ version: 1, task: 'imageClassification', name: 'digits', uid: '01TEST', jobDigest: state.plan.jobDigest },
-    ...{ weightsDigest: 'w', dataDigest: 'd', modelDigest: 'm', seed: 7, loss: plainCrossEntropy },
-    ...{ engineClass, probeDigest, trainers: ['trainer-0', 'trainer-1'], shards: 8, generations: 1 },
-    ...{
-      steps: 8,
-      stepsReused: 0,
-      samples: state.plan.samples,
-      badSamples: state.badSamples,
-      featureCache: noFeatureGain,
-    },
+    version: 1,
+    task: 'imageClassification',
+    name: 'digits',
+    uid: '01TEST',
+    jobDigest: state.plan.jobDigest,
+    weightsDigest: 'w',
+    dataDigest: 'd',
+    modelDigest: 'm',
+    seed: 7,
+    loss: plainCrossEntropy,
+    engineClass,
+    probeDigest,
+    trainers: ['trainer-0', 'trainer-1'],
+    shards: 8,
+    generations: 1,
+
+    steps: 8,
+    stepsReused: 0,
+    samples: state.plan.samples,
+    badSamples: state.badSamples,
+    featureCache: noFeatureGain,
   });
   assert.deepEqual(
     stages.map(({ ended, reused, history }) => [ended, reused, history]),

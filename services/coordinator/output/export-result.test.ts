@@ -110,8 +110,13 @@ it('the export writes the best weights, the preprocessing and the dataset metada
   const weights = new Map(plain.weights).set('head/output/bias', { shape: [2], data: Float32Array.of(1, 2) });
   assert.deepEqual(report, {
     ...report,
-    ...{ weightsDigest: weightsDigest(weights), dataDigest: plain.manifest.digest, modelDigest: plain.modelDigest },
-    ...{ seed: 7, labelForm: 'csv', nearDuplicates, ...ofData },
+    weightsDigest: weightsDigest(weights),
+    dataDigest: plain.manifest.digest,
+    modelDigest: plain.modelDigest,
+    seed: 7,
+    labelForm: 'csv',
+    nearDuplicates,
+    ...ofData,
   });
   assert.deepEqual(report.test.perClass[0].samples, { train: 1, validation: 1, test: 1 });
   assert.deepEqual(await read('questions'), { version: 1, questions });

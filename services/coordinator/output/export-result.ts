@@ -138,8 +138,14 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   const plain = withoutPackedAttention(withoutAdapters(withoutStandardization(prepared.graph)));
   const { job, manifest, tokenizer, transformersConfig } = prepared;
   const model: ExportableModel = {
-    ...{ graph: plain, weights, weightsDigest: facts.weightsDigest, classes: manifest.classes },
-    ...{ task: job.task, preprocessing: job.model.preprocessing, tokenizer, transformersConfig },
+    graph: plain,
+    weights,
+    weightsDigest: facts.weightsDigest,
+    classes: manifest.classes,
+    task: job.task,
+    preprocessing: job.model.preprocessing,
+    tokenizer,
+    transformersConfig,
     temperature: state.calibration?.temperature ?? 1,
   };
   await writeModel(out, model, { formats: withReadable(job.output.formats), endedAt: facts.endedAt });
@@ -168,7 +174,10 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
     await writeJsonAtomic(files.testedFold, testedFold(state, manifest.classes), "writing the fold's test results");
   const timed = withActivities(report, state, (clock.wall() - startedAt) / 1000);
   const page = await makeReportPage({
-    ...{ report: timed, ...prepared, eventsFile: files.events, endedAt: facts.endedAt },
+    report: timed,
+    ...prepared,
+    eventsFile: files.events,
+    endedAt: facts.endedAt,
     kept: state.pending.testSums?.kept.mistakes?.samples ?? [],
     correct: state.pending.testSums?.kept.correct?.samples ?? [],
   });

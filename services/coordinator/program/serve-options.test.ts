@@ -32,8 +32,14 @@ function choicesOf(options: Omit<ServeOptions, 'metrics'>) {
 }
 
 const noChoices = {
-  ...{ overwrite: false, stagesSince: 0, resume: false, takeOver: false },
-  ...{ pause: undefined, finish: undefined, allowEngineChange: undefined, brokerMilliseconds: undefined },
+  overwrite: false,
+  stagesSince: 0,
+  resume: false,
+  takeOver: false,
+  pause: undefined,
+  finish: undefined,
+  allowEngineChange: undefined,
+  brokerMilliseconds: undefined,
 };
 
 test("the coordinator's options come from the environment variables and the job file", async (context) => {

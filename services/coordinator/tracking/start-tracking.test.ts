@@ -35,7 +35,11 @@ async function tracked(
   await mkdir(path.dirname(resultFiles(out).mlflow));
   const warnings: string[] = [];
   await startTracking({
-    ...{ job, prepared: aPreparedJob({ stages: [aStage()] }), out, uid: '01TEST', clock: systemClock },
+    job,
+    prepared: aPreparedJob({ stages: [aStage()] }),
+    out,
+    uid: '01TEST',
+    clock: systemClock,
     mlflow: { trackingUri: uriIn(out), credentialsFile: '', ...named },
     log: createLogger({ name: 'test', level: 'silent' }),
     warn: (message) => warnings.push(message),

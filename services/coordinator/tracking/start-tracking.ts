@@ -42,13 +42,20 @@ export function startTracking(options: TrackingOptions): Pick<TrackedRun, 'close
     warn(error === undefined ? message : `${message}: ${reasonOf(error)}`);
   };
   const tracked = trackRun({
-    ...{ job, clock, eventsFile: files.events, warn: logWarning },
+    job,
+    clock,
+    eventsFile: files.events,
+    warn: logWarning,
     trackers: {
       TensorBoard: () => openTensorboard({ folder: files.tensorboard, uid, now, parameters }),
       ...(mlflow && {
         MLflow: () =>
           openMlflowTracker({
-            ...{ out, parameters, user: userName(), startedAt: now, record: files.mlflow },
+            out,
+            parameters,
+            user: userName(),
+            startedAt: now,
+            record: files.mlflow,
             open: () => openStore(mlflow, clock),
             location: withoutCredentials(mlflow.trackingUri),
             runId: mlflow.runId,

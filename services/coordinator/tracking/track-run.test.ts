@@ -20,7 +20,9 @@ function aRun(trackers: Readonly<Record<string, Tracker>>) {
     status: () => ({ progress }),
   } as unknown as TrackedJob;
   const run = trackRun({
-    ...{ job, eventsFile, clock: { wall: () => 0 } },
+    job,
+    eventsFile,
+    clock: { wall: () => 0 },
     trackers: Object.fromEntries(Object.entries(trackers).map(([name, tracker]) => [name, async () => tracker])),
     warn: (message) => void warnings.push(message),
   });

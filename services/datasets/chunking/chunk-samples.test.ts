@@ -191,7 +191,9 @@ test('each token sequence gets the label of its source text', async (context) =>
   const twice = (id: string, bytes: Uint8Array) => [1, 2].map((part) => ({ id: `${id}${part}`, bytes }));
   const { data, samples, ...others } = await chunkRemote(await temporaryFolder(context), '1', {
     begin: (set) => Object.assign(twice, { rest: () => [{ id: `end of ${set}`, bytes: Buffer.from('.') }] }),
-    ...{ classesOf: () => ['O'], settings: { tokens: 8 }, warnings: () => ['one is long'] },
+    classesOf: () => ['O'],
+    settings: { tokens: 8 },
+    warnings: () => ['one is long'],
   });
   const { ids, labels } = data.manifest.sets.train;
   assert.deepEqual([[...ids].join(), [...labels].join()], ['a1,a2,b1,b2,c1,c2,end of train', '0,0,1,1,3,3,0']);

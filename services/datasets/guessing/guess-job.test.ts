@@ -66,12 +66,10 @@ const jobs: readonly (readonly [what: string, files: Files, expected: string])[]
   [
     'classes in one folder per split',
     {
-      ...{
-        'train_data/cat/1.jpg': '',
-        'train_data/dog/2.jpg': '',
-        'test_data/cat/3.jpg': '',
-        'test_data/dog/4.jpg': '',
-      },
+      'train_data/cat/1.jpg': '',
+      'train_data/dog/2.jpg': '',
+      'test_data/cat/3.jpg': '',
+      'test_data/dog/4.jpg': '',
       'boxes.txt': '1 2.0 3.0 4.0 5.0\n',
     },
     'imageClassification: 4 images in 2 classes',

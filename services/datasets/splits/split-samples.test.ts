@@ -117,7 +117,9 @@ test('splitting 100,000 samples of one class takes at most a few seconds', () =>
 test('hash-based splitting keeps each sample in its split when others are added or removed', () => {
   const stable = { ...fractions, isStable: true } as const;
   const all = Array.from({ length: 3000 }, (_, i) => ({
-    ...{ id: `${i}`, file: '', label: `${i % 7}` },
+    id: `${i}`,
+    file: '',
+    label: `${i % 7}`,
     ...(i % 3 === 0 && { group: `${i % 200}` }),
   }));
   const sets = setsOf(all, stable);

@@ -18,7 +18,14 @@ export async function openForExport(out: string): Promise<ExportableModel> {
     ? await readJsonFile(files.transformersConfig, z.looseObject({}))
     : undefined;
   return {
-    ...{ task, graph: withoutPackedAttention(graph), weights, weightsDigest: weightsDigest(weights), classes: labels },
-    ...{ preprocessing: settings, temperature, tokenizer, transformersConfig },
+    task,
+    graph: withoutPackedAttention(graph),
+    weights,
+    weightsDigest: weightsDigest(weights),
+    classes: labels,
+    preprocessing: settings,
+    temperature,
+    tokenizer,
+    transformersConfig,
   };
 }

@@ -27,12 +27,13 @@ import type { Embedded, EmbeddingModel } from './messages.ts';
 
 const layer = 'backbone/block1_relu';
 const ofImages: EmbeddingModel = {
-  ...{
-    graph: upToEmbedding(smallGraph(), layer),
-    weights: randomWeights(smallGraph()),
-    preprocessing: smallPreprocessing,
-  },
-  ...{ task: 'imageClassification', loss: plainCrossEntropy, engine: 'cpu', cacheDirectory: null },
+  graph: upToEmbedding(smallGraph(), layer),
+  weights: randomWeights(smallGraph()),
+  preprocessing: smallPreprocessing,
+  task: 'imageClassification',
+  loss: plainCrossEntropy,
+  engine: 'cpu',
+  cacheDirectory: null,
   embedding: { layer, pooling: 'mean', isNormalised: false },
 };
 const folder = await temporaryFolder({ after });

@@ -34,7 +34,9 @@ test('evaluation uses the right bytes and labels for each of several samples sto
     right: ['x'],
   }));
   const samples = {
-    ...{ ids: ['a', 'b'], files: Array(2).fill(path.join(folder, 'both')), labels: [0, 0] },
+    ids: ['a', 'b'],
+    files: Array(2).fill(path.join(folder, 'both')),
+    labels: [0, 0],
     pieces: [{ offset: 1, bytes: 2 }, { offset: 3, bytes: 3 }], // biome-ignore format: a table
     timeRanges: [0, 1500, 2000, 4000],
     regions: answers.map(packAnnotations),

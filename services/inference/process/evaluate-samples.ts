@@ -176,7 +176,10 @@ function columnOfPieces(pieces: readonly Uint8Array[]): PieceColumn {
 function manifestOf({ ids, files, labels, timeRanges, pieces, regions, videos }: LabeledSamples): DataManifest {
   const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
   const test = {
-    ...{ ids, paths: files, labels, byteLengths: pieces?.map(({ bytes }) => bytes) ?? [] },
+    ids,
+    paths: files,
+    labels,
+    byteLengths: pieces?.map(({ bytes }) => bytes) ?? [],
     ...(videos && { videos }),
     ...(timeRanges && { timeRanges }),
     ...(pieces && { offsets: pieces.map(({ offset }) => offset) }),

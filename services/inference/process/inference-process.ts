@@ -85,7 +85,8 @@ export function withInference<T>(
   const use = async ({ call, stop, ended }: ProcessClient): Promise<T> => {
     const { engineClass } = await call({ kind: 'open', model }, 'opened');
     return work({
-      ...{ engineClass, ended },
+      engineClass,
+      ended,
       predict: async (samples, isLowLatency = false, notify = () => undefined) =>
         (await call({ kind: 'predict', samples, isSoon: isLowLatency }, 'predicted', notify)).predictions,
       prepare: async () => (await call({ kind: 'prepare' }, 'prepared')).samplesAtOnce,

@@ -21,8 +21,14 @@ import { mappedWeights } from './mapped-weights.ts';
 const skip = await skipWithoutTensorflow();
 const sequenceLength = 16;
 const config = {
-  ...{ model_type: 'llama', num_hidden_layers: 1, num_attention_heads: 2, hidden_size: 64, intermediate_size: 4112 },
-  ...{ vocab_size: 4112, max_position_embeddings: sequenceLength, tie_word_embeddings: true },
+  model_type: 'llama',
+  num_hidden_layers: 1,
+  num_attention_heads: 2,
+  hidden_size: 64,
+  intermediate_size: 4112,
+  vocab_size: 4112,
+  max_position_embeddings: sequenceLength,
+  tie_word_embeddings: true,
 };
 const facts = transformerFacts(config, 'config.json') as TextFacts;
 const graph = withTargets(textGraph(facts, { sequenceLength, isPooled: false }), 'languageModeling');

@@ -160,8 +160,13 @@ it("multi-crop inference averages each image's predictions over that image's cro
       .toBuffer();
   };
   const { predict, evaluate, engineClass } = await openModel({
-    ...{ graph: smallGraph(), weights: randomWeights(smallGraph()), task: 'imageClassification', engine: 'cpu' },
-    ...{ preprocessing: { ...smallPreprocessing, resize: 'crop' }, loss: plainCrossEntropy, temperature: 1 },
+    graph: smallGraph(),
+    weights: randomWeights(smallGraph()),
+    task: 'imageClassification',
+    engine: 'cpu',
+    preprocessing: { ...smallPreprocessing, resize: 'crop' },
+    loss: plainCrossEntropy,
+    temperature: 1,
     testViews: { clips: 1, crops: 2 },
     threads: 2,
   });

@@ -77,8 +77,14 @@ test('a stop request cancels the current text generation, but not the next one',
   const folder = await folderWith(context, { tokenizer: JSON.stringify(byteTokenizer()), config: '{}' });
   const tokenizer = { tokenizer: path.join(folder, 'tokenizer'), config: path.join(folder, 'config') };
   const config = {
-    ...{ model_type: 'llama', num_hidden_layers: 1, num_attention_heads: 2, hidden_size: 8, intermediate_size: 8 },
-    ...{ vocab_size: 128, max_position_embeddings: 8, tie_word_embeddings: true },
+    model_type: 'llama',
+    num_hidden_layers: 1,
+    num_attention_heads: 2,
+    hidden_size: 8,
+    intermediate_size: 8,
+    vocab_size: 128,
+    max_position_embeddings: 8,
+    tie_word_embeddings: true,
   };
   const facts = transformerFacts(config, 'config.json') as TextFacts;
   const graph = withTargets(textGraph(facts, { sequenceLength: 8, isPooled: false }), 'languageModeling');

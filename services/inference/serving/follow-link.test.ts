@@ -18,7 +18,9 @@ it('the model server retries a failed reload after the model symlink has changed
   const ending = new AbortController();
   const told: string[] = [];
   await followLink(at('link'), {
-    ...{ from, signal: ending.signal, pollMilliseconds: 1 },
+    from,
+    signal: ending.signal,
+    pollMilliseconds: 1,
     async serve(run) {
       if (told.length === 0) throw new Error('no memory');
       told.push(`served ${path.basename(run)}`);
@@ -37,7 +39,8 @@ it("the server waits for a dangling model symlink's target before trying to load
   const ending = new AbortController();
   const tried: string[] = [];
   const following = followLink(link, {
-    ...{ from: path.join(folder, 'earlier'), signal: ending.signal },
+    from: path.join(folder, 'earlier'),
+    signal: ending.signal,
     serve: () => Promise.reject(new Error('no memory')),
     failed(one) {
       tried.push(one);
@@ -59,7 +62,9 @@ it('the model server waits one minute before retrying a failed model reload', as
   const pauses = withoutPauses(context);
   const ending = new AbortController();
   await followLink(link, {
-    ...{ from: path.join(folder, 'earlier'), signal: ending.signal, failed: () => undefined },
+    from: path.join(folder, 'earlier'),
+    signal: ending.signal,
+    failed: () => undefined,
     serve: async () => (pauses.length === 1 ? Promise.reject(new Error('no memory')) : ending.abort()),
   });
   assert.deepEqual(pauses, [2000, 60_000, 2000]);

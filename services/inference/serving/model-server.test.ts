@@ -178,8 +178,10 @@ test('the model server accepts a CORS preflight request from any origin if "*" i
     'access-control-expose-headers': 'Retry-After',
   };
   assert.deepEqual(await options({ origin, ...method }), {
-    ...{ status: 204, ...named },
-    ...{ 'access-control-allow-methods': 'GET, POST', 'access-control-max-age': '600' },
+    status: 204,
+    ...named,
+    'access-control-allow-methods': 'GET, POST',
+    'access-control-max-age': '600',
   });
   assert.deepEqual(await options({ origin }), { status: 405, ...named });
   const elsewhere = await fetch(`http://${open.address}/other`, { method: 'OPTIONS', headers: { origin, ...method } });

@@ -29,7 +29,13 @@ before(async () => {
   const loss = plainCrossEntropy;
   const result: TrainedModel = {
     weightsDigest: '',
-    ...{ name: 'tiny', graph, weights, task, labels: manifest.classes, loss, temperature: 1 },
+    name: 'tiny',
+    graph,
+    weights,
+    task,
+    labels: manifest.classes,
+    loss,
+    temperature: 1,
     preprocessing: model.preprocessing,
   };
   bytes = await readFile(path.join(images, 'circle', '000.png'));

@@ -61,8 +61,14 @@ test('omitted fields of a training stage get defaults, such as no warmup and a c
   assert.deepEqual(train.schedule?.stages?.[0], {
     ...stage,
     advanceOn: { metric: 'loss', patience: 3, minDelta: 0 },
-    ...{ warmup: 0, curve: 'constant', layerDecay: 1, batchNorm: 'frozen', optimizerState: 'keep' },
-    ...{ onEnter: 'continue', onWorse: 'keep', l2sp: 0 },
+    warmup: 0,
+    curve: 'constant',
+    layerDecay: 1,
+    batchNorm: 'frozen',
+    optimizerState: 'keep',
+    onEnter: 'continue',
+    onWorse: 'keep',
+    l2sp: 0,
   });
 });
 

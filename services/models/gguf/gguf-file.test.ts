@@ -5,8 +5,14 @@ import { readGguf } from './testing/read-gguf.ts';
 
 it('the GGUF writer stores typed metadata and aligns each tensor to 32 bytes', () => {
   const settings = {
-    ...{ name: 'größe', yes: true, no: false, count: { whole: 2 ** 31 }, share: { float: 0.25 } },
-    ...{ words: { texts: ['▁a', ''] }, ids: { wholes: [1, -2] }, scores: { floats: [-0.5, 3] } },
+    name: 'größe',
+    yes: true,
+    no: false,
+    count: { whole: 2 ** 31 },
+    share: { float: 0.25 },
+    words: { texts: ['▁a', ''] },
+    ids: { wholes: [1, -2] },
+    scores: { floats: [-0.5, 3] },
   };
   const numbers = Float32Array.from({ length: 8 }, (_, i) => i + 1);
   const file = Buffer.concat([

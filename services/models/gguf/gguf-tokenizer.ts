@@ -39,7 +39,9 @@ export async function ggufTokenizer(
   // llama.cpp has keys for three stop tokens and recognizes common ones by name. Ollama reads the whole list.
   const special = {
     bos: prependedId ?? idOf(specialTokenOf(config.bos_token)) ?? end,
-    ...{ eos: stopIds[0], eot: stopIds[1], eom: stopIds[2] },
+    eos: stopIds[0],
+    eot: stopIds[1],
+    eom: stopIds[2],
     unknown: idOf(specialTokenOf(config.unk_token)),
     padding: idOf(specialTokenOf(config.pad_token)),
   };

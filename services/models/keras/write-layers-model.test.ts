@@ -45,7 +45,10 @@ test('a tfjs export stores the weights in the order of its manifest', () => {
     { name: 'x_layer0/bias', shape: [1], dtype: 'float32' },
   ];
   assert.deepEqual(rest, {
-    ...{ format: 'layers-model', generatedBy: 'thaw', convertedBy: null, userDefinedMetadata: { cut: 'a' } },
+    format: 'layers-model',
+    generatedBy: 'thaw',
+    convertedBy: null,
+    userDefinedMetadata: { cut: 'a' },
     weightsManifest: [{ paths: ['weights.bin'], weights: specs }],
   });
   assert.deepEqual([...new Float32Array(new Uint8Array(Buffer.concat([...weightPieces])).buffer)], [1, 2, 3]);

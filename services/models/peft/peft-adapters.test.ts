@@ -58,7 +58,9 @@ async function aResult(context: TestContext) {
   const config = JSON.parse(await readFile(configFile, 'utf8')) as Fields;
   const tensors = readFloatTensors(await readFile(weightsFile), 'adapters');
   return {
-    ...{ folder, network, trained },
+    folder,
+    network,
+    trained,
     read: async (changes: Fields, others: Readonly<Record<string, Tensor>> = {}) => {
       await writeFile(configFile, JSON.stringify({ ...config, ...changes }));
       await writeFile(weightsFile, writeSafetensors(new Map([...tensors, ...Object.entries(others)])));

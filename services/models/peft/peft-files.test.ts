@@ -47,9 +47,20 @@ test('an exported PEFT config lists the adapted modules and the fully trained on
     return JSON.parse(await readFile(resultFiles(out).adapterConfig, 'utf8'));
   };
   assert.deepEqual(await configAfter('head'), {
-    ...{ base_model_name_or_path: 'net', revision: null, peft_type: 'LORA', task_type: null, inference_mode: true },
-    ...{ r: 2, lora_alpha: 3, lora_dropout: 0, bias: 'none', fan_in_fan_out: false },
-    ...{ target_modules: ['first'], rank_pattern: {}, alpha_pattern: {}, modules_to_save: ['fc'] },
+    base_model_name_or_path: 'net',
+    revision: null,
+    peft_type: 'LORA',
+    task_type: null,
+    inference_mode: true,
+    r: 2,
+    lora_alpha: 3,
+    lora_dropout: 0,
+    bias: 'none',
+    fan_in_fan_out: false,
+    target_modules: ['first'],
+    rank_pattern: {},
+    alpha_pattern: {},
+    modules_to_save: ['fc'],
   });
   assert.deepEqual((await configAfter('backbone/b')).modules_to_save, ['second', 'fc']);
 });

@@ -38,7 +38,7 @@ export function toPeftModules(
     const module = moduleOf(adapter.layer);
     if (!module) return null;
     const [down, up] = adapterKernels(adapter).map((name) => weights.get(name)) as [Tensor, Tensor];
-    const part = { ...{ index: 0, count: 1 }, ...module.part, adapter, down, up };
+    const part = { index: 0, count: 1, ...module.part, adapter, down, up };
     byModule.set(module.name, [...(byModule.get(module.name) ?? []), part]);
   }
   return [...byModule].map(([name, parts]) => joined(name, parts));

@@ -25,8 +25,14 @@ before(() => tf.setBackend('cpu'));
 const vocabulary = 20;
 const text = Array.from({ length: 11 }, (_, i) => (7 * i + 3) % vocabulary);
 const sizes = {
-  ...{ vocab_size: vocabulary, max_position_embeddings: 32, hidden_size: 8, intermediate_size: 12 },
-  ...{ num_hidden_layers: 2, num_attention_heads: 4, num_key_value_heads: 2, head_dim: 6 },
+  vocab_size: vocabulary,
+  max_position_embeddings: 32,
+  hidden_size: 8,
+  intermediate_size: 12,
+  num_hidden_layers: 2,
+  num_attention_heads: 4,
+  num_key_value_heads: 2,
+  head_dim: 6,
 };
 const configs = [
   { model_type: 'gpt2', n_layer: 2, n_head: 2, n_embd: 8, n_positions: 32, vocab_size: vocabulary },

@@ -42,7 +42,10 @@ function answers(
   const graph = given.graph ?? chain('x', steps, [1, bytes.length / 3, 3]).graph;
   const names = graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name));
   const network = {
-    ...{ graph, task: 'imageClassification', preprocessing: settings, temperature: 1 },
+    graph,
+    task: 'imageClassification',
+    preprocessing: settings,
+    temperature: 1,
     weights: new Map(names.map((name, i) => [name, weights[i] as Tensor])),
     ...given,
   } as ExportableModel;

@@ -19,14 +19,12 @@ import { readTorchWeights } from './torch-weights.ts';
 const graph = timmGraph('mobilenetv2_050')({ height: 96, width: 96, classes: 2 });
 const weights = new Map(graph.layers.flatMap((layer) => layer.weights.map(({ name, shape }) => [name, { shape, data: new Float32Array(shape.reduce((a, b) => a * b, 1)) }]))); // biome-ignore format: one line
 const network = {
-  ...{
-    graph,
-    weights,
-    weightsDigest: 'sha256:0',
-    classes: ['cat', 'dog'],
-    task: 'imageClassification' as const,
-    temperature: 1,
-  },
+  graph,
+  weights,
+  weightsDigest: 'sha256:0',
+  classes: ['cat', 'dog'],
+  task: 'imageClassification' as const,
+  temperature: 1,
   preprocessing: { ...pixelPresets.tf, height: 96, width: 96, resize: 'pad' as const },
 };
 
@@ -49,10 +47,16 @@ test('the timm export of a regression model has a config without label names', a
   const preprocessing = { ...pixels, height: 96, width: 64, resize: 'crop', cropFraction: 0.9 };
   await writeForTimm(out, { ...network, task: 'regression', classes: [], preprocessing });
   assert.deepEqual(JSON.parse(await readFile(resultFiles(out).timmConfig, 'utf8')), {
-    ...{ architecture: 'mobilenetv2_050', num_classes: 2 },
+    architecture: 'mobilenetv2_050',
+    num_classes: 2,
     pretrained_cfg: {
-      ...{ input_size: [3, 96, 64], interpolation: 'bicubic', crop_pct: 0.9, crop_mode: 'center' },
-      ...{ mean: [0.2, 0.4, 0.6], std: [1, 0.8, 0.2], num_classes: 2 },
+      input_size: [3, 96, 64],
+      interpolation: 'bicubic',
+      crop_pct: 0.9,
+      crop_mode: 'center',
+      mean: [0.2, 0.4, 0.6],
+      std: [1, 0.8, 0.2],
+      num_classes: 2,
     },
   });
 });

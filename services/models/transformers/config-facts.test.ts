@@ -8,8 +8,13 @@ import { canonicalName, originName } from './tensor-names.ts';
 const bert = { model_type: 'bert', vocab_size: 100 };
 const gpt2 = { model_type: 'gpt2', n_layer: 2, n_head: 2, n_embd: 8, n_positions: 16, vocab_size: 9 };
 const llama = {
-  ...{ model_type: 'llama', vocab_size: 100, hidden_size: 64, intermediate_size: 128, max_position_embeddings: 10_000 },
-  ...{ num_hidden_layers: 2, num_attention_heads: 4 },
+  model_type: 'llama',
+  vocab_size: 100,
+  hidden_size: 64,
+  intermediate_size: 128,
+  max_position_embeddings: 10_000,
+  num_hidden_layers: 2,
+  num_attention_heads: 4,
 };
 
 /** Returns the properties parsed from a config, without the family. */

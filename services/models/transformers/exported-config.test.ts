@@ -22,12 +22,16 @@ const ofTexts = (cut: string, head: HeadOptions['head'], classes: readonly strin
 
 test('the exported config of a text model names the transformers class that matches its head', () => {
   assert.deepEqual(ofTexts('pooler', [dense('softmax')], labels), {
-    ...{ ...bert, ...inFloats, ...named },
+    ...bert,
+    ...inFloats,
+    ...named,
     architectures: ['BertForSequenceClassification'],
     problem_type: 'single_label_classification',
   });
   assert.deepEqual(ofTexts('block_0_norm2', [dense('softmax')], labels), {
-    ...{ ...bert, ...inFloats, ...named },
+    ...bert,
+    ...inFloats,
+    ...named,
     architectures: ['BertForTokenClassification'],
   });
   const { architectures, id2label } = ofTexts('block_0_norm2', [dense('linear')], []) ?? {};
@@ -47,7 +51,9 @@ test('an exported ViT config sets image_size to the size of the training images'
   const configAt = (height: number, width: number) =>
     exportedConfig(imageGraph(facts, { height, width }), vit, labels)?.config;
   assert.deepEqual(configAt(4, 4), {
-    ...{ ...vit, ...inFloats, ...named },
+    ...vit,
+    ...inFloats,
+    ...named,
     architectures: ['ViTForImageClassification'],
     image_size: 4,
     problem_type: 'single_label_classification',

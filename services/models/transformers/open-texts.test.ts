@@ -14,8 +14,13 @@ import { textGraph } from './text-graph.ts';
 import { originTensors } from './write-weights.ts';
 
 const bert = {
-  ...{ model_type: 'bert', hidden_size: 2, intermediate_size: 4, num_hidden_layers: 1, num_attention_heads: 1 },
-  ...{ max_position_embeddings: 200, vocab_size: 257 },
+  model_type: 'bert',
+  hidden_size: 2,
+  intermediate_size: 4,
+  num_hidden_layers: 1,
+  num_attention_heads: 1,
+  max_position_embeddings: 200,
+  vocab_size: 257,
 };
 const tensor = (shape: number[], ...values: number[]): Tensor => ({ shape, data: Float32Array.from(values) });
 

@@ -58,8 +58,15 @@ test('a condition keeps its lastTransitionTime until its status changes', () => 
 test("a job's status shows its progress while it runs and its result once it has finished", () => {
   const { progress, trainers, state, reason, startTime } = statusOf(someFacts(), null);
   assert.deepEqual(progress, {
-    ...{ stage: 'head', epoch: 2, step: 40, percent: 25, now: 'steps', loss: '0.5000', metrics: { loss: '0.5000' } },
-    ...{ estimatedRemainingSeconds: 4790, estimatedRemaining: '1h20m' },
+    stage: 'head',
+    epoch: 2,
+    step: 40,
+    percent: 25,
+    now: 'steps',
+    loss: '0.5000',
+    metrics: { loss: '0.5000' },
+    estimatedRemainingSeconds: 4790,
+    estimatedRemaining: '1h20m',
   });
   assert.deepEqual(
     [trainers.readyOfWanted, trainers.replicas, state, reason, startTime],

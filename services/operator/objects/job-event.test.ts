@@ -51,10 +51,17 @@ it('a Kubernetes event references its job and has a message of at most 1000 char
   const { apiVersion, kind, metadata } = aJob();
   const at = '1970-01-01T00:00:00.255Z';
   assert.deepEqual(eventFor({ message: 'x'.repeat(1001) }), {
-    ...{ apiVersion: 'v1', kind: 'Event', metadata: { name: 'digits.starting.ff', namespace: 'team' } },
+    apiVersion: 'v1',
+    kind: 'Event',
+    metadata: { name: 'digits.starting.ff', namespace: 'team' },
     involvedObject: { apiVersion, kind, name: 'digits', namespace: 'team', uid: metadata.uid, resourceVersion: '7' },
-    ...{ type: 'Normal', reason: 'Starting', message: 'x'.repeat(1000), source: { component: 'thaw-operator' } },
-    ...{ firstTimestamp: at, lastTimestamp: at, count: 1 },
+    type: 'Normal',
+    reason: 'Starting',
+    message: 'x'.repeat(1000),
+    source: { component: 'thaw-operator' },
+    firstTimestamp: at,
+    lastTimestamp: at,
+    count: 1,
   });
 });
 

@@ -14,16 +14,18 @@ const settings = settingsOf({ image: 'thaw', trainerImage: 'thaw-trainer' }, 'th
 
 test('omitted operator settings have defaults, and invalid settings are rejected', () => {
   assert.deepEqual(settings, {
-    ...{ image: 'thaw', trainerImage: 'thaw-trainer', imagePullSecrets: [], namespace: 'thaw-system' },
-    ...{
-      storageClass: null,
-      workspaceSize: '100Gi',
-      workspaceAccess: 'ReadWriteOnce',
-      podUsers: 'thaw',
-      brokerSize: '4Gi',
-      brokerStorageClass: null,
-      trainerDiskBytesMax: null,
-    },
+    image: 'thaw',
+    trainerImage: 'thaw-trainer',
+    imagePullSecrets: [],
+    namespace: 'thaw-system',
+
+    storageClass: null,
+    workspaceSize: '100Gi',
+    workspaceAccess: 'ReadWriteOnce',
+    podUsers: 'thaw',
+    brokerSize: '4Gi',
+    brokerStorageClass: null,
+    trainerDiskBytesMax: null,
   });
   const images = { image: 'a', trainerImage: 'b' };
   assert.deepEqual(settingsOf({ ...images, imagePullSecrets: ' x, ,y ' }, 'n').imagePullSecrets, ['x', 'y']);
@@ -38,8 +40,14 @@ test('omitted operator settings have defaults, and invalid settings are rejected
 
 test('explicit operator settings override the defaults', () => {
   const given = {
-    ...{ image: 'a', trainerImage: 'b', storageClass: 'fast', workspaceSize: '5Gi', brokerSize: '2Gi' },
-    ...{ workspaceAccess: 'ReadWriteOnce', podUsers: 'cluster', brokerStorageClass: 'blocks' },
+    image: 'a',
+    trainerImage: 'b',
+    storageClass: 'fast',
+    workspaceSize: '5Gi',
+    brokerSize: '2Gi',
+    workspaceAccess: 'ReadWriteOnce',
+    podUsers: 'cluster',
+    brokerStorageClass: 'blocks',
   };
   assert.deepEqual(settingsOf(given, 'n'), {
     ...given,

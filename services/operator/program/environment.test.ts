@@ -11,21 +11,34 @@ test('by default an operator serves all namespaces, and is named after its host 
   ]) {
     assert.deepEqual(readEnvironment({ THAW_NAMESPACE: 'ops', ...empty }), {
       settings: { namespace: 'ops', given: { image: undefined, trainerImage: undefined, ...workspace } },
-      ...{ namespaces: null, identity: `${os.hostname()}-${process.pid}`, metrics: '127.0.0.1:0', logLevel: undefined },
+      namespaces: null,
+      identity: `${os.hostname()}-${process.pid}`,
+      metrics: '127.0.0.1:0',
+      logLevel: undefined,
     });
   }
 });
 
 test('the operator reads each of its environment variables into its configuration', () => {
   const env = {
-    ...{ THAW_NAMESPACE: 'ops', THAW_IMAGE: 'a:1', THAW_TRAINER_IMAGE: 'b:2' },
-    ...{ THAW_STORAGE_CLASS: 'fast', THAW_WORKSPACE_SIZE: '3Gi', THAW_WORKSPACE_ACCESS: 'ReadWriteMany' },
-    ...{ THAW_ONLY_NAMESPACE: 'lab, team', THAW_POD_NAME: 'pod', THAW_METRICS_LISTEN: 'c:4', THAW_LOG_LEVEL: 'error' },
+    THAW_NAMESPACE: 'ops',
+    THAW_IMAGE: 'a:1',
+    THAW_TRAINER_IMAGE: 'b:2',
+    THAW_STORAGE_CLASS: 'fast',
+    THAW_WORKSPACE_SIZE: '3Gi',
+    THAW_WORKSPACE_ACCESS: 'ReadWriteMany',
+    THAW_ONLY_NAMESPACE: 'lab, team',
+    THAW_POD_NAME: 'pod',
+    THAW_METRICS_LISTEN: 'c:4',
+    THAW_LOG_LEVEL: 'error',
   };
   const workspace = { storageClass: 'fast', workspaceSize: '3Gi', workspaceAccess: 'ReadWriteMany' };
   assert.deepEqual(readEnvironment(env), {
     settings: { namespace: 'ops', given: { image: 'a:1', trainerImage: 'b:2', ...workspace } },
-    ...{ namespaces: ['lab', 'team'], identity: 'pod', metrics: 'c:4', logLevel: 'error' },
+    namespaces: ['lab', 'team'],
+    identity: 'pod',
+    metrics: 'c:4',
+    logLevel: 'error',
   });
 });
 

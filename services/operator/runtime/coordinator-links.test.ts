@@ -39,14 +39,25 @@ it("a coordinator's status is parsed, with defaults for fields that older releas
   const { heard } = await aLink(context);
   const progress = { phase: 'features', stageName: 'head', epochInStage: 1, step: 9, ratio: 0.5, remainingSeconds: 7 };
   const words = {
-    ...{ state: 'Training', reason: 'why', message: 'how', weightsDigest: 'w' },
-    ...{ trainersReady: 1, trainersWanted: 2, trainersAsked: 3, trainersMax: 4 },
+    state: 'Training',
+    reason: 'why',
+    message: 'how',
+    weightsDigest: 'w',
+    trainersReady: 1,
+    trainersWanted: 2,
+    trainersAsked: 3,
+    trainersMax: 4,
   };
   const metrics = { loss: 0.125 };
   assert.deepEqual(await heard({ ...words, progress: { ...progress, metrics, phaseDone: 1, phaseTotal: 4 } }), {
     isReachable: true,
     reported: {
-      ...{ ...words, advice: null, slowExchange: null, trainerNeeds: null, standing: null, serving: null },
+      ...words,
+      advice: null,
+      slowExchange: null,
+      trainerNeeds: null,
+      standing: null,
+      serving: null,
       progress: { ...progress, metrics, phaseRatio: 0.25 },
     },
   });

@@ -44,15 +44,24 @@ async function aCluster(context: TestContext, spec: Partial<JobSpec> = {}) {
     api.all<Deployment>('Deployment').find(({ metadata }) => metadata.labels?.[labels.role] === role);
   const replicas = () => (['broker', 'coordinator', 'trainer'] as const).map((role) => deployment(role)?.spec.replicas);
   return {
-    ...{ api, job, deployment, replicas },
+    api,
+    job,
+    deployment,
+    replicas,
     current: () => api.all<FineTuneJob>('FineTuneJob')[0],
     /** Resolves when so many brokers, coordinators and trainers are wanted. */
     untilReplicas: (...counts: number[]) => api.until(() => replicas().join() === counts.join()),
     async start(changes: Partial<OperatorOptions> = {}) {
       const operator = runOperator({
-        ...{ api, settings: async () => settings, key: someKey, onlyNamespace: null, ownNamespace: 'thaw-system' },
+        api,
+        settings: async () => settings,
+        key: someKey,
+        onlyNamespace: null,
+        ownNamespace: 'thaw-system',
         clock: { monotonic: () => passed, wall: () => began + passed },
-        ...{ log: createLogger({ name: 'test', level: 'silent' }), signal: ending.signal, ...changes },
+        log: createLogger({ name: 'test', level: 'silent' }),
+        signal: ending.signal,
+        ...changes,
       });
       await operator.ready;
       await settled();

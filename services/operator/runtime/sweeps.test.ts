@@ -97,7 +97,11 @@ function aCluster(context: TestContext, changes: object = {}, isOwn = true) {
   const time = { passed: 0 };
   const jobs = watch<JobObject>('FineTuneJob', (job) => loop.jobChanged(job));
   const loop = runSweeps({
-    ...{ api, log, jobs, ready: jobs.filled, isOwn: () => isOwn },
+    api,
+    log,
+    jobs,
+    ready: jobs.filled,
+    isOwn: () => isOwn,
     clock: { monotonic: () => time.passed, wall: () => startedAt + time.passed },
     watch: (changed) => watch('FineTuneSweep', changed),
   });

@@ -35,7 +35,9 @@ function aKueue(context: TestContext) {
   const time = { passed: 0 };
   const watched = { api, path: pathOf('Workload', null), changed: () => undefined, signal: ending.signal };
   const workloads = kueueWorkloads({
-    ...{ api, onlyNamespace: 'team', clock: { monotonic: () => time.passed, wall: () => startedAt } },
+    api,
+    onlyNamespace: 'team',
+    clock: { monotonic: () => time.passed, wall: () => startedAt },
     settings: async () => settingsOf({ image: 'a', trainerImage: 'b' }, 'thaw-system'),
     watch: () => mirror<Workload>({ ...watched, log: createLogger({ name: 'test', level: 'silent' }) }),
   });

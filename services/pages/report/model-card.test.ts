@@ -157,7 +157,10 @@ it("the model card reports each stage's training settings, the data and the engi
   const card = cardOf(
     { data: { ...usual.job.data, augment: [{ kind: 'crop' }, { kind: 'flip' }] as never } },
     {
-      ...{ dataDigest: 'sha256:d', jobDigest: 'sha256:j', weightsDigest: 'sha256:w', warnings: ['few samples'] },
+      dataDigest: 'sha256:d',
+      jobDigest: 'sha256:j',
+      weightsDigest: 'sha256:w',
+      warnings: ['few samples'],
       badSamples: { counts: { train: 2, validation: 0, test: 1 }, listed: [] },
       engineClass: { ...usual.report.engineClass, engine: 'tensorflow', version: '2.9', gpu: 'T4' },
     },

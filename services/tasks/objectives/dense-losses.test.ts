@@ -34,7 +34,9 @@ test('the segmentation loss sums the cross-entropy of labeled pixels and divides
   const size = learning.targetSize?.(network) as number;
   // The left half is class 2, and the right half is unlabeled.
   const mask: Mask = {
-    ...{ kind: 'mask', width: 16, height: 12 },
+    kind: 'mask',
+    width: 16,
+    height: 12,
     classes: Uint8Array.from({ length: 16 * 12 }, (_, at) => (at % 16 < 8 ? 2 : ignoreIndex)),
   };
   const target = new Float32Array(size);
@@ -53,7 +55,9 @@ test('the detection loss is the focal loss plus the GIoU loss, averaged over the
   const { learning } = objectDetection;
   const target = new Float32Array(learning.targetSize?.({ outputs: channels, grid, scale: unscaled }) as number);
   const label: Boxes = {
-    ...{ kind: 'boxes', width: 40, height: 30 },
+    kind: 'boxes',
+    width: 40,
+    height: 30,
     boxes: [{ label: 1, edges: [10, 10, 20, 20], isIgnored: false }],
   };
   learning.addTarget?.(target, label, { share: 1, scale: unscaled, grid });

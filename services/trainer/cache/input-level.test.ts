@@ -32,7 +32,12 @@ function aTrainer(root: string) {
     return { input, present: wanted.map(() => true) };
   };
   const source = featureSource({
-    ...{ level: null, boundaryFloats: 1, inputLevel: level, store, counts, blockSize },
+    level: null,
+    boundaryFloats: 1,
+    inputLevel: level,
+    store,
+    counts,
+    blockSize,
     routes: [{ from: null, passes: [], start: (input) => () => [Float32Array.from(input)] }],
     loadBlock: cachedInput({ level, store, counts, blockSize, loadBlock: decode }).loadBlock,
     board: progressBoard(newBoardBuffer()),

@@ -77,7 +77,10 @@ function aGeneration(
       return () => ticks.delete(tick);
     };
     const exchange = openExchange(broker.clientOf(rank), {
-      ...{ uid: 'job', runToken: 9n, incarnation: BigInt(`0x${members[rank]?.incarnation}`), machineMemory: near },
+      uid: 'job',
+      runToken: 9n,
+      incarnation: BigInt(`0x${members[rank]?.incarnation}`),
+      machineMemory: near,
       opening: { opening: 1, generation, stage: 2, rank, layout, tensorSet, shards: size, bits, sender, memory },
       geometry: { ...geometryDefaults, sliceBytesMin: 16, frameBytes: 16 },
       timer: { now: () => broker.clock.now, every },

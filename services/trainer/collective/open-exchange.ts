@@ -80,7 +80,12 @@ export function openExchange(transport: Transport, options: OpenExchangeOptions)
     machineOf: (member) => exchange.announcementFrom(member)?.machine ?? 0n,
   });
   const exchange = createExchange({
-    ...{ geometry, rank, tensors: layout.entries.length, tensorSet, shards, bits },
+    geometry,
+    rank,
+    tensors: layout.entries.length,
+    tensorSet,
+    shards,
+    bits,
     claim: neighbors.claim,
   });
   const order = sendOrder(geometry, rank);

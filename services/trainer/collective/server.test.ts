@@ -29,7 +29,9 @@ test('all collective clients are notified when the broker stays unreachable past
     {
       natsUrl: `nats://127.0.0.1:${(broker.address() as AddressInfo).port}`,
       ...identity,
-      ...{ reconnectMilliseconds: 0, onWaiting() {}, onRefused() {} },
+      reconnectMilliseconds: 0,
+      onWaiting() {},
+      onRefused() {},
     },
   );
   await assert.rejects(starting, { code: 'BrokerLost' });
@@ -45,7 +47,9 @@ async function aHost(context: TestContext, changes: { isMemoryShared?: boolean }
   const starting = startCollectiveServer(
     channels.map(({ port2 }) => port2),
     {
-      ...{ ...identity, ...changes, natsUrl: `nats://${broker.address}` },
+      ...identity,
+      ...changes,
+      natsUrl: `nats://${broker.address}`,
       onWaiting: (who) => said.push(`waits for "${who}"`),
       onRefused: (reason, count) => said.push(`${count} ${reason}`),
     },
@@ -72,7 +76,9 @@ function aCollective({ port1, port2 }: MessageChannel, pong: () => Promise<strin
     return collective.open({ ...sizes, generation, stage: 2, rank: 0 });
   };
   return {
-    ...{ collective, port1, opening },
+    collective,
+    port1,
+    opening,
     /** Opens a generation with one other member, and returns what the broker has heard before each PING. */
     async open(number: number, name = 'trainer-1'): Promise<string[][]> {
       const opened = opening(number, name);

@@ -73,14 +73,12 @@ test('an all-reduce with one trainer accepts gradients in ordinary arrays as wel
 test('a shard without a gradient counts as zeros in the sum', async () => {
   const collective = singleMemberCollective();
   await collective.open({
-    ...{
-      generation: singleMemberGeneration(2, 'alone'),
-      stage: 0,
-      rank: 0,
-      layout,
-      tensorSet: 'ab'.repeat(32),
-      shards: 2,
-    },
+    generation: singleMemberGeneration(2, 'alone'),
+    stage: 0,
+    rank: 0,
+    layout,
+    tensorSet: 'ab'.repeat(32),
+    shards: 2,
   });
   const gradient = Float32Array.from({ length: layout.length }, (_, i) => i - 7);
   const sums = { count: 1, weight: 1, loss: 1 };

@@ -18,8 +18,12 @@ test("blob transfers between trainers use the trainer's cache folder and the job
 test("a broker that listens on 0.0.0.0 is reached at the coordinator's host", () => {
   const run = { uid: 'uid', runToken: 'cd' };
   assert.deepEqual(collectiveOptions(options, { ...run, natsUrl: 'nats://0.0.0.0:3' }), {
-    ...{ ...identity, ...run, certificates },
-    ...{ natsUrl: 'nats://coordinator:3', reconnectMilliseconds: 600_000, mesh: { brokerWildcard: '0.0.0.0' } },
+    ...identity,
+    ...run,
+    certificates,
+    natsUrl: 'nats://coordinator:3',
+    reconnectMilliseconds: 600_000,
+    mesh: { brokerWildcard: '0.0.0.0' },
   });
 });
 

@@ -8,8 +8,18 @@ test("a heartbeat contains the trainer's progress metrics, with accuracy only if
   const activitySeconds = activitySecondsOf(() => 2.5);
   const board = { ...progressBoard(newBoardBuffer()), phaseSeconds: () => 1.5, activitySeconds: () => activitySeconds };
   const metrics = {
-    ...{ generation: 2, step: 3, ticks: 4, learningRate: 5, gradientNorm: 6, samplesPerSecond: 7, stepSeconds: 8 },
-    ...{ done: 9, total: 10, ownSeconds: 12, exchangeSeconds: 13, gradientBytes: 14 },
+    generation: 2,
+    step: 3,
+    ticks: 4,
+    learningRate: 5,
+    gradientNorm: 6,
+    samplesPerSecond: 7,
+    stepSeconds: 8,
+    done: 9,
+    total: 10,
+    ownSeconds: 12,
+    exchangeSeconds: 13,
+    gradientBytes: 14,
   };
   board.enter('exchange');
   board.set({ ...metrics, loss: 0.5, accuracy: 0 });

@@ -17,7 +17,9 @@ function requestsWith(given: Partial<RequestDependencies>) {
   const means = {
     session: { send: noting('send'), takesPart: () => true },
     metrics: { fetched: noting('fetched'), received: noting('received') },
-    ...{ bucket: {}, exchange: () => null, patience: () => patience },
+    bucket: {},
+    exchange: () => null,
+    patience: () => patience,
     ...given,
   };
   return { requests: commsRequests(means as RequestDependencies), events };

@@ -54,15 +54,19 @@ async function welcomed(context: TestContext) {
   const traffic = { served() {}, stored() {}, failed() {} };
   const blobs = createBlobService(store, traffic, { monotonic: () => 0, access: openAccess });
   const link = await commsThread()({
-    ...{ ...identity, launched: true, certificates: null, token: null, network: networkEnvironment({}) },
-    ...{
-      logFile: path.join(folder, 'log.jsonl'),
-      logLevel: undefined,
-      node: 'node-1',
-      mesh: { port: 0, certificateFolder: null, isWithinNode: false, isPlaintextAllowed: false, env: {} },
-      cacheDirectory: folder,
-    },
-    ...{ listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0' },
+    ...identity,
+    launched: true,
+    certificates: null,
+    token: null,
+    network: networkEnvironment({}),
+
+    logFile: path.join(folder, 'log.jsonl'),
+    logLevel: undefined,
+    node: 'node-1',
+    mesh: { port: 0, certificateFolder: null, isWithinNode: false, isPlaintextAllowed: false, env: {} },
+    cacheDirectory: folder,
+    listen: '127.0.0.1:0',
+    metricsListen: '127.0.0.1:0',
     coordinator: await coordinatorWith(context, { Session: session, Blobs: blobs, Samples: samples }),
   });
   const say = (message: CoordinatorMessage): void => void events.emit('say', message);
@@ -137,9 +141,16 @@ async function heartbeatsTell({ link, hear }: Welcomed): Promise<void> {
     beat?.metrics.accuracy === 0.75 && beat.generation === 2 && beat.step === 10 ? beat : null,
   );
   assert.deepEqual(told, {
-    ...{ ...metrics, step: 10, metrics: { loss: 0.5, accuracy: 0.75 }, waitingFor: '', bucketProblem: '' },
+    ...metrics,
+    step: 10,
+    metrics: { loss: 0.5, accuracy: 0.75 },
+    waitingFor: '',
+    bucketProblem: '',
     _usage: 'usage',
-    ...{ phase: 'features', ticks: 1, done: 30, total: 40 },
+    phase: 'features',
+    ticks: 1,
+    done: 30,
+    total: 40,
   });
   assert.ok(phaseSeconds > 0);
   assert.deepEqual([usage?.rows, Number(usage?.resourceSeconds.compute) > 0], [30, true]);

@@ -173,7 +173,10 @@ function aSourceOfStarts(columns: Partial<SampleColumns>) {
       fileOf: () => assert.fail('it opens no files'),
     },
     reader: { key: '', rowBytes: 1, read: async ({ timeRange }) => Uint8Array.of(timeRange?.start ?? 0) },
-    ...{ root: 'data', seed: 1, blockSize: 2, onBad() {} },
+    root: 'data',
+    seed: 1,
+    blockSize: 2,
+    onBad() {},
   });
 }
 
@@ -200,13 +203,20 @@ test("a decoder that opens files itself gets the file's path instead of its byte
     manifest: { classes: ['a'], sets: { train, validation: none, test: none }, digest: 'd' },
     samples: { read: () => assert.fail('its bytes are not read'), fileOf: async () => '/data/a.mp4' },
     reader: {
-      ...{ key: '', rowBytes: 1, opensFiles: true, secondsOf: async () => 90 },
+      key: '',
+      rowBytes: 1,
+      opensFiles: true,
+      secondsOf: async () => 90,
       async read(sample, stream) {
         given.push(sample, stream?.uniform());
         return Uint8Array.of(1);
       },
     },
-    ...{ lengths: lengths as DurationCache, root: '/data', seed: 5, blockSize: 1, onBad() {} },
+    lengths: lengths as DurationCache,
+    root: '/data',
+    seed: 5,
+    blockSize: 1,
+    onBad() {},
   });
   const framing = { crop: 2 };
   await loadBlock([{ set: 'train', index: 0, view: 3, framing }]);

@@ -30,8 +30,12 @@ before(async () => {
 function answersOf(graph: Graph, weights: Weights, toInput = imageInput(smallPreprocessing)): Float32Array {
   const model = engine.loadModel(graph, weights, toInput);
   const program = model.stageProgram({
-    ...{ trainable: ['head/output/bias'], seed: 1, blockSize, microBatch: blockSize },
-    ...{ task: 'imageClassification', loss: plainCrossEntropy },
+    trainable: ['head/output/bias'],
+    seed: 1,
+    blockSize,
+    microBatch: blockSize,
+    task: 'imageClassification',
+    loss: plainCrossEntropy,
   });
   const outputs = program.outputs(program.features(Buffer.concat(samplesOf(graph).map(randomPixels)))).slice();
   program.dispose();

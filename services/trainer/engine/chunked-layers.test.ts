@@ -18,9 +18,23 @@ const skip = await skipWithoutTensorflow();
 after(() => skip || tensorflowOn('host'));
 const [samples, positions, lossPositionsMax, vocabulary] = [5, 12, 7, 50];
 const facts: DecoderFacts = {
-  ...{ family: llama, blocks: 2, heads: 2, width: 8, inner: 16, tokens: vocabulary, positions, epsilon: 1e-5 },
-  ...{ keyHeads: 1, headWidth: 4, hasBiasedMlp: false, hasHeadNorms: false, isTied: true },
-  ...{ labels: [], dropout: {}, biases: 'none', rotary: { base: 100 } },
+  family: llama,
+  blocks: 2,
+  heads: 2,
+  width: 8,
+  inner: 16,
+  tokens: vocabulary,
+  positions,
+  epsilon: 1e-5,
+  keyHeads: 1,
+  headWidth: 4,
+  hasBiasedMlp: false,
+  hasHeadNorms: false,
+  isTied: true,
+  labels: [],
+  dropout: {},
+  biases: 'none',
+  rotary: { base: 100 },
 };
 const labels = Array.from({ length: samples }, (_, text): Mask => {
   const classes = new Uint8Array(positions).fill(1, positions - lossPositionsMax + text);
@@ -53,8 +67,15 @@ for (const task of ['languageModeling', 'chat'] as const) {
     const computed = (trainable: readonly string[], chunks: number) => {
       const chunked = new Set<number>();
       const program = createStageProgram({
-        ...{ graph, trainable, seed: 1, blockSize: samples, microBatch: samples, lossPositionsMax, task },
-        ...{ loss: { kind: 'nextToken' }, toInput: textModality.toInput({ tokens: positions }) },
+        graph,
+        trainable,
+        seed: 1,
+        blockSize: samples,
+        microBatch: samples,
+        lossPositionsMax,
+        task,
+        loss: { kind: 'nextToken' },
+        toInput: textModality.toInput({ tokens: positions }),
         value: (name) => weights.get(name) as tf.Tensor,
         compile: compileGraphs(backend, {}, ({ rows, columns }) => {
           chunked.add(columns);

@@ -69,8 +69,12 @@ const scalars = (values: Readonly<Record<string, number>>): Weights =>
   );
 /** With these weights, the model doubles its input and subtracts 7. */
 const weights = scalars({
-  ...{ 'norm/gamma': 4, 'norm/beta': 0, 'norm/moving_mean': 0, 'norm/moving_variance': 3 },
-  ...{ 'output/kernel': 1, 'output/bias': -7 },
+  'norm/gamma': 4,
+  'norm/beta': 0,
+  'norm/moving_mean': 0,
+  'norm/moving_variance': 3,
+  'output/kernel': 1,
+  'output/bias': -7,
 });
 const toInput: ToInput = (ops, rows) => ops.tensor(Float32Array.from(rows), [1, 1]);
 const trainable = ['backbone/output/bias'];

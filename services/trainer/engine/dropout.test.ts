@@ -94,7 +94,11 @@ test("a text's dropout mask does not depend on the other texts in its batch", ()
     const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: positions }));
     const program = model.stageProgram({
       trainable: ['backbone/block_1_mlp1/kernel', 'backbone/block_1_mlp2/kernel'],
-      ...{ seed, blockSize: microBatch, microBatch, task: 'languageModeling', loss: plainCrossEntropy },
+      seed,
+      blockSize: microBatch,
+      microBatch,
+      task: 'languageModeling',
+      loss: plainCrossEntropy,
     });
     const features = program.features(own === 0 ? rows(1, 9) : rows(13, 1));
     const sampleIds = own === 0 ? ['own', 'b'] : ['c', 'own'];

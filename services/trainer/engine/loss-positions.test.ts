@@ -16,20 +16,23 @@ import { createEngine } from './create-engine.ts';
 
 const [positions, tokens] = [8, 40];
 const facts: DecoderFacts = {
-  ...{
-    family: llama,
-    blocks: 1,
-    heads: 2,
-    width: 8,
-    inner: 16,
-    tokens,
-    positions,
-    epsilon: 1e-5,
-    labels: [],
-    dropout: {},
-  },
-  ...{ keyHeads: 2, headWidth: 4, hasBiasedMlp: false, hasHeadNorms: false, isTied: false },
-  ...{ biases: 'none', rotary: { base: 100 } },
+  family: llama,
+  blocks: 1,
+  heads: 2,
+  width: 8,
+  inner: 16,
+  tokens,
+  positions,
+  epsilon: 1e-5,
+  labels: [],
+  dropout: {},
+  keyHeads: 2,
+  headWidth: 4,
+  hasBiasedMlp: false,
+  hasHeadNorms: false,
+  isTied: false,
+  biases: 'none',
+  rotary: { base: 100 },
 };
 const labels: Mask[] = [[3, 4], [6]].map((learned) => {
   const classes = Uint8Array.from({ length: positions }, (_, place) => Number(learned.includes(place)));
@@ -44,8 +47,13 @@ test('a LoRA adapter on the LM head gets a non-zero gradient', async () => {
   const trainable = selectTrainable(graph, [allAdapters]).tensors.map(({ name }) => name);
   const model = engine.loadModel(graph, randomWeights(graph), textModality.toInput({ tokens: positions }));
   const program = model.stageProgram({
-    ...{ trainable, seed: 1, blockSize: 2, microBatch: 2, lossPositionsMax: 2 },
-    ...{ task: 'chat', loss: { kind: 'nextToken' } },
+    trainable,
+    seed: 1,
+    blockSize: 2,
+    microBatch: 2,
+    lossPositionsMax: 2,
+    task: 'chat',
+    loss: { kind: 'nextToken' },
   });
   const rows = Int32Array.from({ length: 2 * positions }, (_, i) => (7 * i) % tokens);
   const features = program.features(Buffer.from(rows.buffer));

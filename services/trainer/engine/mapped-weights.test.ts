@@ -24,8 +24,14 @@ import { createEngine } from './create-engine.ts';
 
 const sequenceLength = 16;
 const config = {
-  ...{ model_type: 'llama', num_hidden_layers: 2, num_attention_heads: 2, hidden_size: 64, intermediate_size: 4112 },
-  ...{ vocab_size: 4112, max_position_embeddings: sequenceLength, tie_word_embeddings: true },
+  model_type: 'llama',
+  num_hidden_layers: 2,
+  num_attention_heads: 2,
+  hidden_size: 64,
+  intermediate_size: 4112,
+  vocab_size: 4112,
+  max_position_embeddings: sequenceLength,
+  tie_word_embeddings: true,
 };
 const facts = transformerFacts(config, 'config.json') as TextFacts;
 const graph = withTargets(textGraph(facts, { sequenceLength, isPooled: false }), 'languageModeling');

@@ -59,8 +59,13 @@ test('batch norm statistics exclude the unreadable samples of a batch', () => {
 test('batch norm statistics count every sample with a non-zero loss weight equally', () => {
   const model = engine.loadModel(graph, weights, toInput);
   const program = model.stageProgram({
-    ...{ trainable: ['backbone/output/bias'], statistics, seed: 1, blockSize: 4, microBatch: 4 },
-    ...{ task: 'imageClassification', loss: plainCrossEntropy },
+    trainable: ['backbone/output/bias'],
+    statistics,
+    seed: 1,
+    blockSize: 4,
+    microBatch: 4,
+    task: 'imageClassification',
+    loss: plainCrossEntropy,
   });
   const batch = { features: program.features(rows), labels: [0, 1, 0, 1], sampleIds: [...'abcd'], epoch: 0 };
   assertNear(program.gradients({ ...batch, weights: Float32Array.of(0.5, 2, 0, 1) }).moments, expected);

@@ -177,8 +177,12 @@ test('the loss and gradient are correct for a model that joins consecutive video
   ]);
   const model = engine.loadModel(graph, weights, imageInput(smallPreprocessing));
   const program = model.stageProgram({
-    ...{ trainable: ['backbone/output/bias'], seed: 1, blockSize: 1, microBatch: 1 },
-    ...{ task: 'semanticSegmentation', loss: plainCrossEntropy },
+    trainable: ['backbone/output/bias'],
+    seed: 1,
+    blockSize: 1,
+    microBatch: 1,
+    task: 'semanticSegmentation',
+    loss: plainCrossEntropy,
   });
   const features = new Float32Array(2 * program.partition.boundaryFloats);
   const mask: Mask = { kind: 'mask', width: 32, height: 16, classes: new Uint8Array(32 * 16).fill(1) };

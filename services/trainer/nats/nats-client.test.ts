@@ -39,7 +39,10 @@ it('the NATS client lengthens its connection timeout on each retry until a slow 
   const server = await startNatsServer(file as string, []);
   const { port, connections } = await holdingWire(context, Number(new URL(server.url).port), 400);
   const client = await connectNats({
-    ...{ url: `nats://127.0.0.1:${port}`, name: 'trainer-0', connectMilliseconds: 100, reconnectMilliseconds: 60_000 },
+    url: `nats://127.0.0.1:${port}`,
+    name: 'trainer-0',
+    connectMilliseconds: 100,
+    reconnectMilliseconds: 60_000,
     onLost: ({ message }) => assert.fail(message),
     onDrain: () => undefined,
   });
@@ -55,7 +58,10 @@ async function connecting(context: TestContext, reconnectMilliseconds = 60_000) 
   const { address, next } = await scriptedBroker(context);
   const [told, events] = [[] as string[], new EventEmitter()];
   const client = connectNats({
-    ...{ url: `nats://${address}`, name: 'trainer-0', connectMilliseconds: 60_000, reconnectMilliseconds },
+    url: `nats://${address}`,
+    name: 'trainer-0',
+    connectMilliseconds: 60_000,
+    reconnectMilliseconds,
     onLost: ({ message }) => events.emit('lost', told.push(message)),
     onDrain: () => told.push('drained'),
   });

@@ -6,11 +6,24 @@ import { readEnvironment } from './environment.ts';
 
 const least = { THAW_COORDINATOR: 'a:1', XDG_CACHE_HOME: '/xdg' };
 const all = {
-  ...{ THAW_COORDINATOR: 'a:1', THAW_TRAINER_LISTEN: '[::]:2', THAW_METRICS_LISTEN: 'c:3', HTTPS_PROXY: 'd:4' },
-  ...{ THAW_TRAINER_NAME: 'trainer-1', THAW_LOG_FILE: 'log.jsonl', THAW_LOG_LEVEL: 'debug' },
-  ...{ THAW_CACHE: '/cache', THAW_CERTS: 'certs', THAW_DATA: 'data', THAW_TOKEN: ' token\n' },
-  ...{ THAW_GRACE_SECONDS: '999999', THAW_FEATURE_BYTES: '5', THAW_DISK_BYTES: '6' },
-  ...{ THAW_TEST_FLIP_BIT: 'trainer-1@40', THAW_TEST_RUN: '1', THAW_NODE_NAME: 'n', THAW_GRADIENT_PORT: '7' },
+  THAW_COORDINATOR: 'a:1',
+  THAW_TRAINER_LISTEN: '[::]:2',
+  THAW_METRICS_LISTEN: 'c:3',
+  HTTPS_PROXY: 'd:4',
+  THAW_TRAINER_NAME: 'trainer-1',
+  THAW_LOG_FILE: 'log.jsonl',
+  THAW_LOG_LEVEL: 'debug',
+  THAW_CACHE: '/cache',
+  THAW_CERTS: 'certs',
+  THAW_DATA: 'data',
+  THAW_TOKEN: ' token\n',
+  THAW_GRACE_SECONDS: '999999',
+  THAW_FEATURE_BYTES: '5',
+  THAW_DISK_BYTES: '6',
+  THAW_TEST_FLIP_BIT: 'trainer-1@40',
+  THAW_TEST_RUN: '1',
+  THAW_NODE_NAME: 'n',
+  THAW_GRADIENT_PORT: '7',
 };
 const switches = {
   THAW_LAUNCHED: 'launched',
@@ -26,20 +39,43 @@ test('by default a trainer is named after its PID, listens only on loopback and 
   const { featureBytes, node, ...found } = read({});
   assert.ok(node.startsWith(`${os.hostname()}-`));
   assert.deepEqual(found, {
-    ...{ coordinator: 'a:1', listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0', network: direct },
-    ...{ name: `trainer-${process.pid}`, logFile: undefined, logLevel: undefined },
-    ...{ cacheDirectory: '/xdg/thaw', certificates: null, dataFolder: null, token: null },
-    ...{ graceSeconds: 30, diskBytes: undefined, flipBitAfter: null, ...off },
+    coordinator: 'a:1',
+    listen: '127.0.0.1:0',
+    metricsListen: '127.0.0.1:0',
+    network: direct,
+    name: `trainer-${process.pid}`,
+    logFile: undefined,
+    logLevel: undefined,
+    cacheDirectory: '/xdg/thaw',
+    certificates: null,
+    dataFolder: null,
+    token: null,
+    graceSeconds: 30,
+    diskBytes: undefined,
+    flipBitAfter: null,
+    ...off,
     mesh: { port: 0, certificateFolder: null, isWithinNode: false },
   });
 });
 
 test('every trainer environment variable is parsed into its setting', () => {
   assert.deepEqual(readEnvironment(all), {
-    ...{ coordinator: 'a:1', listen: withIpv4Fallback('[::]:2'), metricsListen: 'c:3' },
-    ...{ network: { ...direct, httpsProxy: 'd:4' }, name: 'trainer-1', logFile: 'log.jsonl', logLevel: 'debug' },
-    ...{ cacheDirectory: '/cache', certificates: 'certs', dataFolder: 'data', token: 'token' },
-    ...{ graceSeconds: 999_999, featureBytes: 5, diskBytes: 6, flipBitAfter: 40, ...off },
+    coordinator: 'a:1',
+    listen: withIpv4Fallback('[::]:2'),
+    metricsListen: 'c:3',
+    network: { ...direct, httpsProxy: 'd:4' },
+    name: 'trainer-1',
+    logFile: 'log.jsonl',
+    logLevel: 'debug',
+    cacheDirectory: '/cache',
+    certificates: 'certs',
+    dataFolder: 'data',
+    token: 'token',
+    graceSeconds: 999_999,
+    featureBytes: 5,
+    diskBytes: 6,
+    flipBitAfter: 40,
+    ...off,
     node: 'n',
     mesh: { port: 7, certificateFolder: 'certs', isWithinNode: true },
   });

@@ -44,17 +44,18 @@ export async function servedJob(prepared: PreparedJob, folder: string): Promise<
   return {
     settled: () => Promise.allSettled(writes),
     welcome: {
-      ...{
-        uid: '01TEST',
-        name: 'tiny',
-        term: 1,
-        runToken: 'ab'.repeat(8),
-        natsUrl: '',
-        dataRoot,
-        stageGpuBytes: [],
-        sharedFolder: '',
-      },
-      ...{ jobDigest: job, graphDigest: graph, manifestDigest: manifest, previousGraphDigest: previousGraph },
+      uid: '01TEST',
+      name: 'tiny',
+      term: 1,
+      runToken: 'ab'.repeat(8),
+      natsUrl: '',
+      dataRoot,
+      stageGpuBytes: [],
+      sharedFolder: '',
+      jobDigest: job,
+      graphDigest: graph,
+      manifestDigest: manifest,
+      previousGraphDigest: previousGraph,
       weightsDigests: [...weights],
     },
     blobs: {
@@ -119,7 +120,11 @@ export async function directedTrainer(context: TestContext, served: ServedJob, o
       isEnded = true;
     });
   return {
-    ...{ sent, observed, ended, direct, board: link.board },
+    sent,
+    observed,
+    ended,
+    direct,
+    board: link.board,
     /** Sends a directive and resolves with its report. */
     async ask(work: Partial<Directive__Output>): Promise<Report__Output> {
       direct(work);
@@ -146,13 +151,23 @@ function linkTo({ welcome, blobs }: ServedJob, inbox: Inbox, ports: readonly Mes
   const unasked = (): never => assert.fail('a trainer with the data asks for nothing else');
   const { nextDirective, syncPoint, chunks, nextChunks, fail, interruptible } = inbox;
   return {
-    ...{ ...blobs, ...heard, nextDirective, syncPoint, chunks, nextChunks, fail, interruptible },
+    ...blobs,
+    ...heard,
+    nextDirective,
+    syncPoint,
+    chunks,
+    nextChunks,
+    fail,
+    interruptible,
     board: progressBoard(newBoardBuffer()),
     metrics: { metricsPort: 9400, metricsAddress: '' },
     welcome: async () => welcome,
     retryBucketFor: unasked,
     startCollectives: () => ports,
-    ...{ requestLeave: unasked, openDownloads: unasked, requestDownloads: unasked, close: unasked },
+    requestLeave: unasked,
+    openDownloads: unasked,
+    requestDownloads: unasked,
+    close: unasked,
     features: { list: unasked, read: unasked, write: unasked, reserve: unasked },
   };
 }

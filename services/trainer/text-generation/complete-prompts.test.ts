@@ -36,7 +36,11 @@ it('a chat completion runs until EOS or the sequence length, and reports progres
 });
 
 const threePrompts = {
-  ...{ seed: 1, rank: 0, members: 1, board: { tick: () => undefined }, checkCanceled: async () => undefined },
+  seed: 1,
+  rank: 0,
+  members: 1,
+  board: { tick: () => undefined },
+  checkCanceled: async () => undefined,
   prompts: [{ tokens: [6] }, { tokens: [7] }, { tokens: [8] }],
   settings: { tokens: 60, chat: { end } },
 };

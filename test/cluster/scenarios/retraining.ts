@@ -24,13 +24,12 @@ async function schedule(repeating: RepeatingJob): Promise<void> {
   const [head = '', ...all] = (await readFile(at('discs.csv'), 'utf8')).trim().split('\n');
   const rows = [head, ...all.toSorted((a, b) => Number(a.split(',')[1]) - Number(b.split(',')[1]))];
   const job = {
-    ...{
-      task: 'regression',
-      model: { source: 'file:model', input: { preset: 'tf' } },
-      data: { source: 'file:today.csv', shards: 2 },
-    },
+    task: 'regression',
+    model: { source: 'file:model', input: { preset: 'tf' } },
+    data: { source: 'file:today.csv', shards: 2 },
     train: { microBatch: 4, schedule: { stages: [{ name: 'top', trainable: ['head/**', 'last(1)'], epochs: 12 }] } },
-    ...{ trainers: { resources }, repeat: { schedule: seldom, keep: 1 } },
+    trainers: { resources },
+    repeat: { schedule: seldom, keep: 1 },
   };
   await writeFile(at('job.yaml'), stringify(job));
   await upload(rows.slice(0, 120));

@@ -38,7 +38,10 @@ const images = (source: string, format: string): Fields => ({
 });
 const ofTimm = (what: string, kind: string): Case => ({ what, kind, source: `hf:timm/${kind}`, spec: images(`hf:timm/${kind}`, 'timm'), adapters: { rank: 4 } }); // biome-ignore format: one case
 const ofTransformers = (what: string, kind: string, source: string): Case => ({
-  ...{ what, kind, source, adapters: { rank: 2 } },
+  what,
+  kind,
+  source,
+  adapters: { rank: 2 },
   spec: { model: { source, input: undefined, head: undefined } },
 });
 const cases: readonly Case[] = [

@@ -38,7 +38,10 @@ interface Case {
 
 const builtinCase = (builtin: string, application: string, size: number, published = false): Case => ({
   name: `${builtin}-${size}${published ? '-published' : ''}`,
-  ...{ builtin, application, size, published },
+  builtin,
+  application,
+  size,
+  published,
 });
 const cases: readonly Case[] = [
   builtinCase('vgg16', 'VGG16', 75),
@@ -84,7 +87,10 @@ for (const one of cases) {
         path.join(folder, name, 'layers.json'),
       );
       const ours = graph.layers.map(({ path, kind, outputShape, inputs }) => ({
-        ...{ name: layerName(path), kind, outputShape, inputs: inputs.map(layerName) },
+        name: layerName(path),
+        kind,
+        outputShape,
+        inputs: inputs.map(layerName),
       }));
       assert.deepEqual(byName(ours), byName(keras.layers));
       const counters = graph.layers.filter(({ kind }) => kind === 'Normalization').length;

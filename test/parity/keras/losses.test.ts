@@ -86,8 +86,12 @@ for (const kind of ['cpu', 'wasm', 'tensorflow'] as const satisfies readonly Eng
 }
 
 const kinds = {
-  ...{ crossEntropy: true, binaryCrossEntropy: true, focal: true },
-  ...{ mse: true, mae: true, huber: true },
+  crossEntropy: true,
+  binaryCrossEntropy: true,
+  focal: true,
+  mse: true,
+  mae: true,
+  huber: true,
 } satisfies Readonly<Record<ClassLoss['kind'], true>>;
 
 it('the test cases that compare losses with Keras include every kind of loss, as well as soft targets', () => {

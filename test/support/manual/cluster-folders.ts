@@ -32,7 +32,9 @@ async function examples(terminal: Terminal): Promise<void> {
   const trainers = { resources: { requests: { cpu: '100m' } } };
   const tiny = aJob('tiny', { data: { source: 'file:photos', shards: 4 }, train: headFor(2), trainers });
   const sweep = {
-    ...{ apiVersion: 'thaw.dev/v1alpha1', kind: 'FineTuneSweep', metadata: { name: 'digits-sweep' } },
+    apiVersion: 'thaw.dev/v1alpha1',
+    kind: 'FineTuneSweep',
+    metadata: { name: 'digits-sweep' },
     spec: { parameters: { 'train.seed': { values: [1, 2] } }, job: parse(tiny).spec },
   };
   await writeFiles(folder, { 'tiny.yaml': tiny, 'examples/digits-sweep.yaml': stringify(sweep) });
@@ -52,7 +54,9 @@ async function registry(terminal: Terminal): Promise<void> {
   await mkdir(path.join(home, 'registry'));
   await writeFiles(home, {
     'registry.yml': stringify({
-      ...{ version: 0.1, log: { level: 'error', accesslog: { disabled: true } }, http: { addr: '127.0.0.1:80' } },
+      version: 0.1,
+      log: { level: 'error', accesslog: { disabled: true } },
+      http: { addr: '127.0.0.1:80' },
       storage: { filesystem: { rootdirectory: path.join(home, 'registry') } },
     }),
     '.config/containers/registries.conf': [
@@ -71,7 +75,8 @@ function aKind(kind: string): string {
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
   const versions = [{ name: 'v1', served: true, storage: true, schema }];
   return stringify({
-    ...{ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' },
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
     metadata: { name: `${plural}.${group}` },
     spec: { group, scope: 'Namespaced', names: { kind, plural }, versions },
   });

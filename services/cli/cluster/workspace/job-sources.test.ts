@@ -105,7 +105,8 @@ interface Sent {
 
 const sources: Readonly<Record<string, Sent>> = {
   'the data.yaml in the parent folder of a YOLO split': {
-    ...{ task: 'objectDetection', source: 'set/train' },
+    task: 'objectDetection',
+    source: 'set/train',
     files: {
       'set/data.yaml': 'names: [cat]\n',
       'set/notes.txt': 'nothing of a job',
@@ -116,7 +117,8 @@ const sources: Readonly<Record<string, Sent>> = {
     sent: ['set/data.yaml', 'set/train/images/a.jpg', 'set/train/labels/a.txt'],
   },
   'the referenced images next to a COCO annotations folder': {
-    ...{ task: 'objectDetection', source: 'coco/annotations' },
+    task: 'objectDetection',
+    source: 'coco/annotations',
     files: {
       'coco/annotations/instances_all.json': coco,
       'coco/images/b.jpg': photographed,
@@ -125,12 +127,14 @@ const sources: Readonly<Record<string, Sent>> = {
     sent: ['coco/annotations/instances_all.json', 'coco/images/b.jpg'],
   },
   'the text files in per-split class folders': {
-    ...{ task: 'textClassification', source: 'mails' },
+    task: 'textClassification',
+    source: 'mails',
     files: Object.fromEntries(mails.map((name) => [`mails/${name}`, name])),
     sent: mails.map((name) => `mails/${name}`),
   },
   'a CSV file with inline texts exactly once': {
-    ...{ task: 'textClassification', source: 'mails.csv' },
+    task: 'textClassification',
+    source: 'mails.csv',
     files: { 'mails.csv': 'text,label\ncome soon,ham\nbuy now,spam\n' },
     sent: ['mails.csv'],
   },

@@ -20,8 +20,13 @@ export function aSweepFile(spec: object = {}): string {
 /** Returns a fully trained trial with this accuracy. */
 export function aTrial(number: number, value: number, changes: Partial<Trial> = {}): Trial {
   return {
-    ...{ number, settings: { [rateField]: number / 1000 }, places: {}, state: 'trained', seconds: 10 },
-    ...{ standings: [{ epochs: 2, value, loss: 1 }], ...changes },
+    number,
+    settings: { [rateField]: number / 1000 },
+    places: {},
+    state: 'trained',
+    seconds: 10,
+    standings: [{ epochs: 2, value, loss: 1 }],
+    ...changes,
   };
 }
 
@@ -29,10 +34,17 @@ export function aTrial(number: number, value: number, changes: Partial<Trial> = 
 export async function storeSweep(folder: string, changes: Partial<SweepRecord> = {}, state = 'Cancelled') {
   const out = path.join(folder, 'out', 'rates');
   const record: SweepRecord = {
-    ...{ version: 1, text: aSweepFile(), fileName: 'rates.yaml', set: [], baseDir: folder },
+    version: 1,
+    text: aSweepFile(),
+    fileName: 'rates.yaml',
+    set: [],
+    baseDir: folder,
     named: { text: aTinyJob(), fileName: 'job.yaml' },
     shape: { sharedStages: 1, sharedEpochs: 3, epochs: 2, order: [rateField], early: [], metric: 'accuracy' },
-    ...{ trials: [], seconds: 90, winner: null, ...changes },
+    trials: [],
+    seconds: 90,
+    winner: null,
+    ...changes,
   };
   await writeJobMarker(out, { uid: '01TEST', name: 'rates', jobDigest: 'sha256:0', pid: null, state });
   await writeSweepRecord(out, record);

@@ -57,8 +57,10 @@ it('the blob server starts sending at the requested offset', async (context) => 
 
 it('the blob server respects backpressure, and stops when the call is cancelled', async () => {
   const call = Object.assign(new EventEmitter(), {
-    ...{ request: { offset: 0 }, cancelled: false },
-    ...{ write: () => false, end: () => assert.fail('the call was ended') },
+    request: { offset: 0 },
+    cancelled: false,
+    write: () => false,
+    end: () => assert.fail('the call was ended'),
   });
   const sent: number[] = [];
   const data = () => Readable.from(['a', 'bb', 'ccc'].map((text) => Buffer.from(text)));

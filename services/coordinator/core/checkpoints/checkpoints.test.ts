@@ -202,8 +202,12 @@ describe('a checkpoint reported by the trainers', () => {
     assert.ok(keep?.kind === 'storeCheckpoint');
     const { schedule: _, ...checkpoint } = keep.checkpoint;
     assert.deepEqual(checkpoint, {
-      ...{ jobDigest: longEpochs.jobDigest, state: { digest: stored.digest, bytes: 10 } },
-      ...{ step: 20, sums: sumsAfter(20), pauseSeconds: 3, at: play.now },
+      jobDigest: longEpochs.jobDigest,
+      state: { digest: stored.digest, bytes: 10 },
+      step: 20,
+      sums: sumsAfter(20),
+      pauseSeconds: 3,
+      at: play.now,
     });
   });
 

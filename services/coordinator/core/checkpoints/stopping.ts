@@ -55,8 +55,13 @@ export function checkpointOfHalt(
   const sums = train.priorSums ?? noSums;
   const step = train.firstStep - 1;
   const checkpoint: Checkpoint = {
-    ...{ jobDigest, state: { ...stored, digest: stored.digest as Digest }, step, sums },
-    ...{ schedule: scheduleOf(state), pauseSeconds: 0, at: now },
+    jobDigest,
+    state: { ...stored, digest: stored.digest as Digest },
+    step,
+    sums,
+    schedule: scheduleOf(state),
+    pauseSeconds: 0,
+    at: now,
   };
   const pending = { ...state.pending, writing: [...state.pending.writing, checkpoint] };
   return { state: { ...state, pending }, effects: [{ kind: 'storeCheckpoint', checkpoint }] };

@@ -65,7 +65,12 @@ function playReplaced(at: ReadonlySet<number>): JobDriver {
 
 function outcomeOf({ stages, test, latestState, cursor, generation }: JobState) {
   const results = stages.map(({ stage, key, ended, steps, epochsDone, best }) => ({
-    ...{ stage, key, ended, steps, epochsDone, best },
+    stage,
+    key,
+    ended,
+    steps,
+    epochsDone,
+    best,
   }));
   return { results, test, latestState, step: cursor.step, generation: generation?.number };
 }

@@ -9,8 +9,18 @@ test('an admitted trainer is told where to find the job, model graph, weights an
   const { state } = new JobDriver({ ...plan, artifacts });
   const { graph, job, manifest, weights, dataRoot } = artifacts;
   assert.deepEqual(welcomeMessage(state, 'nats://here'), {
-    ...{ uid: '01TEST', name: 'digits', term: 1, runToken: 'f'.repeat(16), natsUrl: 'nats://here' },
-    ...{ jobDigest: job, graphDigest: graph, previousGraphDigest: 'sha256:old', manifestDigest: manifest },
-    ...{ weightsDigests: weights, dataRoot, sharedFolder: '/shared', stageGpuBytes: [] },
+    uid: '01TEST',
+    name: 'digits',
+    term: 1,
+    runToken: 'f'.repeat(16),
+    natsUrl: 'nats://here',
+    jobDigest: job,
+    graphDigest: graph,
+    previousGraphDigest: 'sha256:old',
+    manifestDigest: manifest,
+    weightsDigests: weights,
+    dataRoot,
+    sharedFolder: '/shared',
+    stageGpuBytes: [],
   });
 });

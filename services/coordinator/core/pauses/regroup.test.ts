@@ -237,15 +237,14 @@ describe('a job that was stopped at a stage boundary', () => {
       const again = new JobDriver(play.state.plan);
       const digest = stateAfter(99) as Digest;
       again.dispatch({
-        ...{
-          kind: 'restored',
-          plan: play.state.plan,
-          runToken: 'b'.repeat(16),
-          isSameProcess: false,
-          checkpoint: keep.checkpoint,
-        },
+        kind: 'restored',
+        plan: play.state.plan,
+        runToken: 'b'.repeat(16),
+        isSameProcess: false,
+        checkpoint: keep.checkpoint,
         restorePoints: [{ digest, stage: 1, epoch: 1, step: 4, states: [] }],
-        ...{ badSamples: [], damaged: [] },
+        badSamples: [],
+        damaged: [],
       });
       const { train } = again.join(1, 7).work('train');
       assert.deepEqual([train.firstStep, train.resetOptimizer], [5, optimizerState === 'reset']);

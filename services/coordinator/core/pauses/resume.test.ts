@@ -284,8 +284,16 @@ describe('a job that is resumed', () => {
     const { state, effects, now } = takeUp(play, { runToken });
     assert.deepEqual(state, {
       ...initialState(state.plan, { uid, runToken, coordinatorId, term: 2 }),
-      ...{ ...kept, engine, generation, directivesIssued: 4, syncPointsIssued: 1, startedAt: now, reuseKnown: true },
-      ...{ eventSequence: eventSequence + 1, outbox: state.outbox, resumed: { times: 1, stepsRedone: 4, at: null } },
+      ...kept,
+      engine,
+      generation,
+      directivesIssued: 4,
+      syncPointsIssued: 1,
+      startedAt: now,
+      reuseKnown: true,
+      eventSequence: eventSequence + 1,
+      outbox: state.outbox,
+      resumed: { times: 1, stepsRedone: 4, at: null },
     });
     assert.deepEqual(effects.slice(seen), [{ kind: 'findStages' }]);
   });
@@ -347,8 +355,16 @@ describe('a job that is resumed', () => {
     const best = { epoch: 2, validation: play.state.stages[0]?.epochs[2]?.validation };
     assert.deepEqual(logged(takeUp(play, { checkpoint, restorePoints, damaged: ['torn'] }), 'jobResumed'), [
       {
-        ...{ kind: 'jobResumed', term: 1, trainers: 2, stepsRedone: 0, stagesTotal: 2, damaged: ['torn'] },
-        ...{ stage: 1, epoch: 4, epochInStage: 0, step: 22 },
+        kind: 'jobResumed',
+        term: 1,
+        trainers: 2,
+        stepsRedone: 0,
+        stagesTotal: 2,
+        damaged: ['torn'],
+        stage: 1,
+        epoch: 4,
+        epochInStage: 0,
+        step: 22,
         stages: [
           { stage: 0, name: 'head', firstEpoch: 0, best, metric: 'accuracy' },
           { stage: 1, name: 'block', firstEpoch: 4, best: null, metric: 'accuracy' },

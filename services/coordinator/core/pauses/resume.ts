@@ -32,7 +32,13 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
   const isStillSuspended = state.suspended !== null && runToken === state.runToken;
   const restored: JobState = {
     ...fresh,
-    ...{ write, engine, generation, directivesIssued, syncPointsIssued, eventSequence, outbox },
+    write,
+    engine,
+    generation,
+    directivesIssued,
+    syncPointsIssued,
+    eventSequence,
+    outbox,
     ...(featureGain && { featureGain }),
     ...(progress && { progress }),
     ...(head && { head }),

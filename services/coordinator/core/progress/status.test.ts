@@ -71,7 +71,13 @@ it('the job progress shows the step of the fastest trainer and the throughput of
   const play = new JobDriver(aPlan({ stages, pace: { unit: 'tokens', ofSample: 64 } })).gather(2);
   const beat = (step: number, samplesPerSecond: number, more: object = {}) =>
     ({
-      ...{ step, samplesPerSecond, phase: 'compute', done: 1, total: 4, phaseSeconds: 2, metrics: {} },
+      step,
+      samplesPerSecond,
+      phase: 'compute',
+      done: 1,
+      total: 4,
+      phaseSeconds: 2,
+      metrics: {},
       ...more,
     }) as never;
   const first = received(play.state, [beat(3, 20), beat(2, 10, { done: 2, phase: 'exchange' })]);
@@ -101,9 +107,22 @@ it('a status reports how many trainers are ready, and how the job has ended', ()
   const { progress: _, ...status } = jobStatus(play.state, [], play.now);
   const reason = 'stage "head", epoch 1 of at most 2';
   assert.deepEqual(status, {
-    ...{ uid: '01TEST', name: 'digits', jobDigest: aPlan().jobDigest, state: 'Training', reason, message: reason },
-    ...{ generation: 1, trainersReady: 2, trainersWanted: 2, trainersAsked: 2, trainersMax: 8, guests: 0 },
-    ...{ weightsDigest: '', trainerNeeds: null, standing: null, serving: null },
+    uid: '01TEST',
+    name: 'digits',
+    jobDigest: aPlan().jobDigest,
+    state: 'Training',
+    reason,
+    message: reason,
+    generation: 1,
+    trainersReady: 2,
+    trainersWanted: 2,
+    trainersAsked: 2,
+    trainersMax: 8,
+    guests: 0,
+    weightsDigest: '',
+    trainerNeeds: null,
+    standing: null,
+    serving: null,
     faults: [],
   });
   play.runToEnd().dispatch({ kind: 'exported', weightsDigest: 'sha256:w' });

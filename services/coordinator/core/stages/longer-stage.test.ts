@@ -37,9 +37,17 @@ describe('a stage that an earlier run cached with a different number of epochs',
     const { startedAt, endedAt, epochs } = shorter.state.stages[0] as StageRecord;
     assert.deepEqual(logged(new JobDriver(planOf(4), shorter.cachedStages()).gather(1), 'stageContinued'), [
       {
-        ...{ kind: 'stageContinued', stage: 0, job: 'digits', uid: '01TEST', epochs: 2, lastEpoch: 1, steps: 8 },
-        ...{ bestEpoch: 1, validation: epochs[1]?.validation },
-        ...{ trainedAt: new Date(Number(endedAt)).toISOString(), seconds: (Number(endedAt) - startedAt) / 1000 },
+        kind: 'stageContinued',
+        stage: 0,
+        job: 'digits',
+        uid: '01TEST',
+        epochs: 2,
+        lastEpoch: 1,
+        steps: 8,
+        bestEpoch: 1,
+        validation: epochs[1]?.validation,
+        trainedAt: new Date(Number(endedAt)).toISOString(),
+        seconds: (Number(endedAt) - startedAt) / 1000,
       },
     ]);
   });

@@ -32,7 +32,13 @@ export function extendCachedStage(state: JobState, now: number, shorter: StageRe
   const took = trained.endedAt - trained.startedAt;
   const input = state.latestState ? inputAfter(state.stages, state.latestState) : null;
   const opened: StageRecord = {
-    ...{ ...trained, ...judged, stage, key: stageKey(state, stage, input), reused: null, endedAt: null, ended: null },
+    ...trained,
+    ...judged,
+    stage,
+    key: stageKey(state, stage, input),
+    reused: null,
+    endedAt: null,
+    ended: null,
     startedAt: now - took,
   };
   const cursor = {
@@ -46,20 +52,22 @@ export function extendCachedStage(state: JobState, now: number, shorter: StageRe
     { ...state, stages: [...state.stages, opened], latestState, cursor: { ...cursor, stageFirstStep: firstStep } },
     now,
     {
-      ...{ kind: 'stageStarted', stage, name: plan.name, metric: plan.metric },
-      ...{ epochsMax: epochsOf(plan), stepsMax: plan.steps },
+      kind: 'stageStarted',
+      stage,
+      name: plan.name,
+      metric: plan.metric,
+      epochsMax: epochsOf(plan),
+      stepsMax: plan.steps,
     },
   );
   return record(entered, now, {
-    ...{
-      kind: 'stageContinued',
-      stage,
-      job: job.name,
-      uid: job.uid,
-      epochs: epochsDone,
-      lastEpoch: latestState.epoch,
-      steps,
-    },
+    kind: 'stageContinued',
+    stage,
+    job: job.name,
+    uid: job.uid,
+    epochs: epochsDone,
+    lastEpoch: latestState.epoch,
+    steps,
     trainedAt: new Date(trained.endedAt).toISOString(),
     bestEpoch: judged.best.epoch,
     validation: epochs.find(({ epoch }) => epoch === judged.best.epoch)?.validation ?? null,

@@ -261,7 +261,13 @@ function evaluate(state: JobState, { split, restoreDigest, temperatures = [], ..
   const { epoch } = state.cursor;
   const partOwners = ownersOf(state, split);
   return issueDirective(state, {
-    ...{ kind: 'evaluate', stage, epoch, split, partOwners, restoreDigest, temperatures },
+    kind: 'evaluate',
+    stage,
+    epoch,
+    split,
+    partOwners,
+    restoreDigest,
+    temperatures,
     ...(isForThresholds && { isForThresholds }),
     ...(isOfServed && { isOfServed }),
     ...(isOfBest && { isOfBest }),

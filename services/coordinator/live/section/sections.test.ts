@@ -79,8 +79,14 @@ test('the event list describes the first of three stages as "stage 1 of 3"', () 
 });
 
 const status = {
-  ...{ name: 'digits', state: 'Training', reason: '', message: '', generation: 1 },
-  ...{ trainersReady: 2, trainersWanted: 2, guests: 0 },
+  name: 'digits',
+  state: 'Training',
+  reason: '',
+  message: '',
+  generation: 1,
+  trainersReady: 2,
+  trainersWanted: 2,
+  guests: 0,
   progress: null,
   advice: null,
 };
@@ -114,9 +120,20 @@ test('the live page lists the causes of a slow run', () => {
 });
 
 const progress = {
-  ...{ ratio: 0.256, remainingSeconds: 65, loss: 0.5, learningRate: 0.001, pace: 12.34, paceUnit: 'samples' },
+  ratio: 0.256,
+  remainingSeconds: 65,
+  loss: 0.5,
+  learningRate: 0.001,
+  pace: 12.34,
+  paceUnit: 'samples',
   metrics: { accuracy: 0.75, validationLoss: 0.25, validationAccuracy: 0.875 },
-  ...{ stage: 0, stages: 2, stageName: 'head', epochInStage: 1, epochsInStage: 5, stepInEpoch: 9, stepsInEpoch: 8 },
+  stage: 0,
+  stages: 2,
+  stageName: 'head',
+  epochInStage: 1,
+  epochsInStage: 5,
+  stepInEpoch: 9,
+  stepsInEpoch: 8,
 };
 
 test("the page header shows the run's progress and metrics", () => {

@@ -35,7 +35,9 @@ export function showRun(eventsFile: string, plan: Partial<JobPlan> = {}): ShownR
   };
   const clock = { monotonic: () => play.now };
   return {
-    ...{ play, job, beats },
+    play,
+    job,
+    beats,
     page: openJobPage({ job, eventsFile, out: '/out/digits', isOutElsewhere: false, clock }),
     async write() {
       const fresh = play.state.outbox.filter(({ sequence }) => sequence > written);

@@ -61,16 +61,20 @@ test("the MLflow folder store writes all required experiment and run fields, and
     last_update_time: 5,
   });
   assert.deepEqual(await metaOf(run), {
-    ...{
-      ...common,
-      run_id: id,
-      run_uuid: id,
-      run_name: 'digits',
-      user_id: 'ann',
-      artifact_uri: path.join(run, 'artifacts'),
-    },
-    ...{ status: 1, start_time: 2, end_time: null, tags: [], entry_point_name: '' },
-    ...{ source_type: 4, source_name: '', source_version: '' },
+    ...common,
+    run_id: id,
+    run_uuid: id,
+    run_name: 'digits',
+    user_id: 'ann',
+    artifact_uri: path.join(run, 'artifacts'),
+    status: 1,
+    start_time: 2,
+    end_time: null,
+    tags: [],
+    entry_point_name: '',
+    source_type: 4,
+    source_name: '',
+    source_version: '',
   });
   assert.deepEqual((await readdir(run)).sort(), ['artifacts', 'meta.yaml', 'metrics', 'params', 'tags']);
   assert.equal(await readFile(path.join(run, 'tags', 'thaw.ended'), 'utf8'), 'succeeded');

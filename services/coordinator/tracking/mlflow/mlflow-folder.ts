@@ -26,7 +26,10 @@ export function mlflowFolder(root: string, now: () => number): MlflowStore {
     const times = { creation_time: now(), last_update_time: now() };
     const folder = path.join(root, id);
     await writeMeta(folder, {
-      ...{ artifact_location: folder, experiment_id: id, lifecycle_stage: 'active', name },
+      artifact_location: folder,
+      experiment_id: id,
+      lifecycle_stage: 'active',
+      name,
       ...times,
     });
   };
@@ -50,10 +53,21 @@ export function mlflowFolder(root: string, now: () => number): MlflowStore {
       for (const subfolder of ['artifacts', 'metrics', 'params', 'tags'])
         await mkdir(path.join(folder, subfolder), { recursive: true });
       await writeMeta(folder, {
-        ...{ artifact_uri: path.join(folder, 'artifacts'), experiment_id: experimentId, lifecycle_stage: 'active' },
-        ...{ run_id: id, run_uuid: id, run_name: name, user_id: user, start_time: startTime, end_time: null },
-        ...{ status: statusNumbers.RUNNING, tags: [], entry_point_name: '' },
-        ...{ source_name: '', source_type: localSource, source_version: '' },
+        artifact_uri: path.join(folder, 'artifacts'),
+        experiment_id: experimentId,
+        lifecycle_stage: 'active',
+        run_id: id,
+        run_uuid: id,
+        run_name: name,
+        user_id: user,
+        start_time: startTime,
+        end_time: null,
+        status: statusNumbers.RUNNING,
+        tags: [],
+        entry_point_name: '',
+        source_name: '',
+        source_type: localSource,
+        source_version: '',
       });
       await writeValues(path.join(folder, 'tags'), [{ key: 'mlflow.runName', value: name }]);
       return id;

@@ -66,10 +66,19 @@ function show(
 ): Promise<Tracker> & { readonly warnings: string[] } {
   const warnings: string[] = [];
   const tracker = openMlflowTracker({
-    ...{ open: async () => server, location: 'http://mlflow', runId: undefined, experiment: { name: 'pets' } },
-    ...{ job: { uid: name, name, digest: 'sha256:0' }, user: 'ann', startedAt: 0, out: '/out' },
-    ...{ record: path.join(folder, `${name}.json`), parameters: { seed: 7 }, warn: (text) => void warnings.push(text) },
-    ...{ paceMilliseconds: 1, retryMilliseconds: 5 },
+    open: async () => server,
+    location: 'http://mlflow',
+    runId: undefined,
+    experiment: { name: 'pets' },
+    job: { uid: name, name, digest: 'sha256:0' },
+    user: 'ann',
+    startedAt: 0,
+    out: '/out',
+    record: path.join(folder, `${name}.json`),
+    parameters: { seed: 7 },
+    warn: (text) => void warnings.push(text),
+    paceMilliseconds: 1,
+    retryMilliseconds: 5,
     ...changes,
   });
   return Object.assign(tracker, { warnings });

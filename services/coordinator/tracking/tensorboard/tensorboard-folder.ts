@@ -49,7 +49,8 @@ export async function openTensorboard({ folder, now, uid, parameters }: Tensorbo
   );
   const fileOf = (name: TrackedSplit | typeof rootRun): CurveFile => files.get(name) as CurveFile;
   fileOf(rootRun).add({
-    ...{ at: now, step: 0 },
+    at: now,
+    step: 0,
     values: [parametersValue(parameters, now), textValue('job', tableOf(parameters))],
   });
   await fileOf(rootRun).flush();

@@ -36,7 +36,11 @@ export async function readSegments(listed: ListedVideos, source: SegmentSource):
     const regions = packAnnotations({ kind: 'boxes', width: Math.ceil(seconds), height: 1, boxes: videoSegments });
     const timeRange = { start: 0, end: seconds };
     samples.push({
-      ...{ id, file, label: '', regions, timeRange },
+      id,
+      file,
+      label: '',
+      regions,
+      timeRange,
       ...(set && { set }),
       ...(group !== undefined && { group }),
       ...(likelyGroup !== undefined && { likelyGroup }),

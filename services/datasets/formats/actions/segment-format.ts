@@ -20,7 +20,8 @@ export function segmentFormat(
   begins?: SampleFormat['begins'],
 ): SampleFormat {
   return {
-    ...{ title, ...(begins && { begins }) },
+    title,
+    ...(begins && { begins }),
     async find(dataPath, options) {
       const { location, field, isFile } = dataPath;
       const dataset = await DatasetFiles.at(dataPath);

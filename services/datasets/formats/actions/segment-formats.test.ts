@@ -41,7 +41,8 @@ const of = (video: string, segments: readonly Segment[]) => segments.filter((one
 const tasks = (segments: readonly Segment[], data: object, result: (segment: Segment) => object): string =>
   JSON.stringify(
     videos.map((video, id) => ({
-      ...{ id, data: { video: `/data/upload/1/0a1b2c3d-${encodeURIComponent(video)}`, ...data } },
+      id,
+      data: { video: `/data/upload/1/0a1b2c3d-${encodeURIComponent(video)}`, ...data },
       annotations: [{ was_cancelled: true, result: [] }, { result: of(video, segments).map(result) }],
     })),
   );
@@ -69,13 +70,16 @@ const forms: Readonly<Record<string, (segments: readonly Segment[]) => string>> 
     })),
   'sound.json': (segments) =>
     tasks(segments, {}, ({ name, start, end }) => ({
-      ...{ type: 'labels', original_length: 20 },
+      type: 'labels',
+      original_length: 20,
       value: { start, end, channel: 0, labels: [name] },
     })),
   'min.json': (segments) =>
     JSON.stringify(
       videos.map((video) => ({
-        ...{ video, id: 1, annotator: 1 },
+        video,
+        id: 1,
+        annotator: 1,
         tricks: of(video, segments).map(({ name, start, end }) => ({ start, end, channel: 0, labels: [name] })),
       })),
     ),
@@ -86,7 +90,8 @@ const forms: Readonly<Record<string, (segments: readonly Segment[]) => string>> 
         videos.map((video) => [
           video.replace('.mp4', ''),
           {
-            ...{ subset: 'training', duration: 99 },
+            subset: 'training',
+            duration: 99,
             annotations: of(video, segments).map(({ name, start, end }) => ({ segment: [start, end], label: name })),
           },
         ]),

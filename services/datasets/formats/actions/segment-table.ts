@@ -81,7 +81,9 @@ export function segmentsOf(list: CsvRows, source: SegmentSource, tool?: ToolColu
   }
   if (videos.length === 0) throw new ThawError('DataInvalid', `${field}: ${file} has no row with a video`);
   return {
-    ...{ videos, misplaced, separator },
+    videos,
+    misplaced,
+    separator,
     warnings: [...warnings, ...columns.warnings],
     groupColumn: header[columns.likelyGroup ?? -1],
   };
@@ -149,7 +151,9 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file, lab
     );
   const seconds = secondsFrom(value(durationColumn));
   const video = {
-    ...{ name: value(pathColumn), line, segments: [] },
+    name: value(pathColumn),
+    line,
+    segments: [],
     ...(set && { set }),
     ...(group !== undefined && { group: value(group) }),
     ...(value(likelyGroup) !== '' && { likelyGroup: value(likelyGroup) }),

@@ -13,7 +13,8 @@ test('the duration of a video is cached until the file changes', async (context)
   await writeFiles(folder, { 'a.mp4': 'four' });
   const asked: string[] = [];
   const of = {
-    ...{ noun: 'video', extensions: new Set<string>() },
+    noun: 'video',
+    extensions: new Set<string>(),
     secondsOf: async (video: string) => asked.push(video) * 10,
   };
   const later = { wall: () => Date.now() + 10_000 };

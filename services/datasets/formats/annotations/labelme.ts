@@ -36,7 +36,11 @@ const labelmeWriter: LabelWriter = {
     for (const sample of samples) {
       const { boxes, width, height } = labelOf(sample, 'boxes');
       const shapes = boxes.map(({ name: label, score, edges: [left, top, right, bottom] }) => ({
-        ...{ label, shape_type: 'rectangle', group_id: null, flags: {}, description: `score ${score.toFixed(2)}` },
+        label,
+        shape_type: 'rectangle',
+        group_id: null,
+        flags: {},
+        description: `score ${score.toFixed(2)}`,
         points: [
           [left, top],
           [right, bottom],

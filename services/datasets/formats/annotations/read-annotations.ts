@@ -69,7 +69,10 @@ export async function readAnnotations(
     }
     hasObjects ||= regions.kind !== 'boxes' || regions.boxes.some(isTrainable);
     samples.push({
-      ...{ id, file, label: '', regions: packAnnotations(regions) },
+      id,
+      file,
+      label: '',
+      regions: packAnnotations(regions),
       ...(bytes && written?.add(bytes)),
       ...(hasSets && set && { set }),
       ...(group !== undefined && { group }),

@@ -71,7 +71,9 @@ async function listConversations(
   for (const [i, { id, file, offset, bytes = 0, group, set }] of found.entries()) {
     const first = found[firsts[i] ?? -1];
     samples.push({
-      ...{ id, file, label: '' },
+      id,
+      file,
+      label: '',
       ...(offset !== undefined && { offset, bytes }),
       ...(set && { set }),
       ...(isNamed && group !== undefined && { group }),

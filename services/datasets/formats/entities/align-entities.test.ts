@@ -10,7 +10,9 @@ type Text = readonly [text: string, ...names: Name[]];
 /** The entities of each text, or why it cannot be used, and the warnings. All entities are of the class X. */
 function placed(texts: readonly Text[], counting: OffsetConvention = 'characters') {
   const listed = texts.map(([text, ...names], line) => ({
-    ...{ line, text, counting },
+    line,
+    text,
+    counting,
     names: names.map(([start, end, own]) => ({ classes: ['X'] as const, start, end, ...(own && { text: own }) })),
   }));
   const placer = new EntityAligner(listed);

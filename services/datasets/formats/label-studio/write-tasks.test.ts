@@ -14,8 +14,14 @@ test('a Label Studio box is written in percent of the image size, and links to a
   const sample = { name: 'a b/1#.png', doubt: 0.25, label: { kind: 'boxes', width: 200, height: 50, boxes } } as const;
   const { tasks, config } = written(boxTasks, sample);
   const box = {
-    ...{ id: '1', from_name: 'label', to_name: 'image', type: 'rectanglelabels', score: 0.5 },
-    ...{ original_width: 200, original_height: 50, image_rotation: 0 },
+    id: '1',
+    from_name: 'label',
+    to_name: 'image',
+    type: 'rectanglelabels',
+    score: 0.5,
+    original_width: 200,
+    original_height: 50,
+    image_rotation: 0,
     value: { x: 10, y: 20, width: 40, height: 60, rotation: 0, rectanglelabels: ['cat'] },
   };
   const data = { image: '/data/local-files/?d=images/a%20b/1%23.png' };

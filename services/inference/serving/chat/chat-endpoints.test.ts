@@ -122,7 +122,9 @@ test('a streamed chat completion that fails midway ends with an error event inst
       onText('A');
       throw new ThawError('OutOfMemory', 'no room');
     },
-    ...{ waiting: () => 0, unhealthy: () => null, close: async () => undefined },
+    waiting: () => 0,
+    unhealthy: () => null,
+    close: async () => undefined,
   };
   const route = { ...generateRoute(breaking), others: chatEndpoints(breaking, 'tiny') };
   const own = await startModelServer({ result: { name: 'tiny', task: 'chat' }, route, listen: '127.0.0.1:0' });
@@ -140,7 +142,9 @@ test('the chat endpoint passes sampling options to the model and returns an Open
       asked.push(request);
       return { text: 'Ada', tokens: 3, givenTokens: 8, sparedTokens: 5, isEnded: false, seconds: 1 };
     },
-    ...{ waiting: () => waiting, unhealthy: () => null, close: async () => undefined },
+    waiting: () => waiting,
+    unhealthy: () => null,
+    close: async () => undefined,
   };
   const route = { ...generateRoute(cutOff), others: chatEndpoints(cutOff, 'tiny') };
   const own = await startModelServer({ result: { name: 'tiny', task: 'chat' }, route, listen: '127.0.0.1:0' });
@@ -152,7 +156,8 @@ test('the chat endpoint passes sampling options to the model and returns an Open
   assert.deepEqual(asked, [{ text: asking('Who?'), tokens: 3, temperature: 0.25, topP: 0.5, seed: 0, stops: ['.'] }]);
   const message = { role: 'assistant', content: 'Ada', refusal: null };
   assert.deepEqual(answer, {
-    ...{ model: 'tiny', object: 'chat.completion' },
+    model: 'tiny',
+    object: 'chat.completion',
     choices: [{ index: 0, message, logprobs: null, finish_reason: 'length' }],
     usage: { prompt_tokens: 8, completion_tokens: 3, total_tokens: 11, prompt_tokens_details: { cached_tokens: 5 } },
   });

@@ -58,20 +58,43 @@ test('the chat request parser fills in defaults for omitted options', () => {
     stream_options: { include_usage: true },
   };
   assert.deepEqual(parseChatRequest({ messages, ...sent }), {
-    ...{ turns: messages, tokens: 4096, temperature: 0, topP: 0.5, seed: 7 },
-    ...{ stops: ['x'], isStreamed: true, streamsUsage: true },
+    turns: messages,
+    tokens: 4096,
+    temperature: 0,
+    topP: 0.5,
+    seed: 7,
+    stops: ['x'],
+    isStreamed: true,
+    streamsUsage: true,
   });
   assert.deepEqual(parseChatRequest({ messages, stream_options: { include_usage: null } }), {
-    ...{ turns: messages, tokens: 4096, temperature: 0.8, topP: 0.95, seed: undefined },
-    ...{ stops: [], isStreamed: false, streamsUsage: false },
+    turns: messages,
+    tokens: 4096,
+    temperature: 0.8,
+    topP: 0.95,
+    seed: undefined,
+    stops: [],
+    isStreamed: false,
+    streamsUsage: false,
   });
 });
 
 test('the chat request parser ignores OpenAI fields without effect, such as user and metadata', () => {
   const idle = {
-    ...{ user: 'ann', metadata: { a: 'b' }, store: true, service_tier: 'auto', safety_identifier: 'a' },
-    ...{ parallel_tool_calls: true, prompt_cache_key: 'a', prompt_cache_retention: '24h', modalities: ['text'] },
-    ...{ functions: [], logprobs: false, top_logprobs: 0, logit_bias: {}, frequency_penalty: 0 },
+    user: 'ann',
+    metadata: { a: 'b' },
+    store: true,
+    service_tier: 'auto',
+    safety_identifier: 'a',
+    parallel_tool_calls: true,
+    prompt_cache_key: 'a',
+    prompt_cache_retention: '24h',
+    modalities: ['text'],
+    functions: [],
+    logprobs: false,
+    top_logprobs: 0,
+    logit_bias: {},
+    frequency_penalty: 0,
   };
   for (const choice of ['none', 'auto']) {
     const sent = { messages, ...idle, tool_choice: choice, function_call: choice };

@@ -8,8 +8,15 @@ import { transformerFacts } from '../read-config.ts';
 
 // Clips have two patches along each axis, plus an ignored remainder.
 const config = {
-  ...{ model_type: 'videomae', architectures: ['VideoMAEForVideoClassification'], num_frames: 5, image_size: 10 },
-  ...{ hidden_size: 4, intermediate_size: 4, num_hidden_layers: 1, num_attention_heads: 1, patch_size: 4 },
+  model_type: 'videomae',
+  architectures: ['VideoMAEForVideoClassification'],
+  num_frames: 5,
+  image_size: 10,
+  hidden_size: 4,
+  intermediate_size: 4,
+  num_hidden_layers: 1,
+  num_attention_heads: 1,
+  patch_size: 4,
 };
 
 function networkOf(changes: object = {}) {

@@ -22,8 +22,12 @@ const shape = { sharedStages: 1, sharedEpochs: 1, epochs: 9, order: ['train.seed
 const plan = sweepPlan(parsed, shape);
 
 const trial: Trial = {
-  ...{ number: 2, state: 'running', standings: [], seconds: 9 },
-  ...{ settings: { 'train.seed': 7, 'train.l2': 0.5 }, places: { 'train.seed': 0.5, 'train.l2': 0.25 } },
+  number: 2,
+  state: 'running',
+  standings: [],
+  seconds: 9,
+  settings: { 'train.seed': 7, 'train.l2': 0.5 },
+  places: { 'train.seed': 0.5, 'train.l2': 0.25 },
 };
 
 test('a trial is unchanged after being written to the sweep status and read back', () => {

@@ -38,7 +38,9 @@ function fieldsOf(parameters: Readonly<Record<string, Parameter>>): readonly str
 export function recordOf({ number, state, settings, places, standings, failure, test }: Trial): TrialStatus {
   const byField = Object.keys(places).toSorted();
   return {
-    ...{ number, state, settings: shortened(settingsText(settings)) },
+    number,
+    state,
+    settings: shortened(settingsText(settings)),
     ...(byField.length > 0 && { places: byField.map((field) => places[field] as number) }),
     standings,
     ...(failure !== undefined && { failure: shortened(failure, failureCharactersMax) }),

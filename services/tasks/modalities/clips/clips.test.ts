@@ -10,7 +10,11 @@ import { clipModality } from './clips.ts';
 import type { ClipSettings } from './settings.ts';
 
 const settings: ClipSettings = {
-  ...{ height: 8, width: 12, resize: 'squash', frames: 4, framesPerSecond: 5 },
+  height: 8,
+  width: 12,
+  resize: 'squash',
+  frames: 4,
+  framesPerSecond: 5,
   ...pixelPresets.unit,
 };
 const frameBytes = 8 * 12 * 3;

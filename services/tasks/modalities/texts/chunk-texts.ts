@@ -86,7 +86,8 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
   const options = { ...tokenizer, ...words, tokens, encoding, mayLack, counted: questions };
   return {
     settings: {
-      ...{ ...requested.settings, tokens },
+      ...requested.settings,
+      tokens,
       ...(hasEntities && { hasWords: true }),
       ...(arePairs && { hasPairs: true }),
       ...(hasQuestions && { questions: { mayLack } }),

@@ -85,8 +85,13 @@ test('runs and models from older releases keep their word-by-word tokenization',
   );
   const opened = (settings: Omit<TextSettings, 'tokens'>, dataRules?: 3) =>
     openTextChunker({
-      ...{ settings: { tokens: 16, ...settings }, input: { tokens: 16 }, graph: { layers: [] } as unknown as Graph },
-      ...{ tokenizer: { tokenizer, config } as TokenizerFiles, labels: 'entities', classes: [], areParts: false },
+      settings: { tokens: 16, ...settings },
+      input: { tokens: 16 },
+      graph: { layers: [] } as unknown as Graph,
+      tokenizer: { tokenizer, config } as TokenizerFiles,
+      labels: 'entities',
+      classes: [],
+      areParts: false,
       dataRules,
       some: async function* () {},
     });
@@ -118,13 +123,14 @@ test('a trained NER model keeps the word boundaries that it was trained with', a
   );
   const joins = async (settings: Omit<TextSettings, 'tokens'>, mayJoinIdentifiers?: boolean) => {
     const chunker = await openTextChunker({
-      ...{
-        settings: { tokens: 16, ...settings },
-        input: { tokens: 16 },
-        graph: { layers: [] } as unknown as Graph,
-        mayJoinIdentifiers,
-      },
-      ...{ tokenizer: { tokenizer, config } as TokenizerFiles, labels: 'entities', classes: [], areParts: false },
+      settings: { tokens: 16, ...settings },
+      input: { tokens: 16 },
+      graph: { layers: [] } as unknown as Graph,
+      mayJoinIdentifiers,
+      tokenizer: { tokenizer, config } as TokenizerFiles,
+      labels: 'entities',
+      classes: [],
+      areParts: false,
       some: async function* () {},
     });
     return chunker.settings.joinsIdentifiers;

@@ -114,7 +114,9 @@ function squashed(...truths: LabeledBox[]): Boxes {
 const names = ['nose', 'tail', 'ear'];
 const skeleton = { names, mirrored: [0, 1, 2], sigmas: [0.01, 0.05, 0.01], links: [] };
 const posed = (left: number, sureness = 1): LabeledBox => ({
-  ...{ label: 0, isIgnored: false, edges: [left, 0, left + 32, 16] },
+  label: 0,
+  isIgnored: false,
+  edges: [left, 0, left + 32, 16],
   pose: { area: 200, points: [[left + 16, 8, sureness], [left + 18, 8, sureness], [0, 0, 0]] }, // biome-ignore format: a table
 });
 

@@ -140,7 +140,10 @@ test('NMS suppresses boxes above IoU 0.4, and keeps at most 100 per image', () =
 
 /** A 20 x 10 image inside a square input, padded on all sides. */
 const padded: PredictionContext = {
-  ...{ outputs: 6, scale: unscaled, grid, size: { width: 20, height: 10 } },
+  outputs: 6,
+  scale: unscaled,
+  grid,
+  size: { width: 20, height: 10 },
   placement: { width: 8, height: 8, map: { xx: 0.25, xy: 0, yx: 0, yy: 0.25, left: 1.5, top: 2.75 } },
 };
 
@@ -148,7 +151,9 @@ test('a box that extends beyond the image is clipped', () => {
   assert.deepEqual(
     objectDetection.predictions.found?.(answerWith([5, 1, 4, 0, 0, 0, 0]), { ...padded, scoreMin: 0.5 }),
     {
-      ...{ kind: 'boxes', width: 20, height: 10 },
+      kind: 'boxes',
+      width: 20,
+      height: 10,
       boxes: [{ label: 1, score: 0.5, edges: [0, 0, 20, 10], isIgnored: false }],
     },
   );

@@ -54,7 +54,10 @@ it('MAE and R² do not depend on the mean and scale used to standardize the labe
     const before = errorMetrics(sums, network);
     assert.ok(Math.abs(mae - (before.mae ?? 0)) < 1e-3 && Math.abs(r2 - (before.r2 ?? 0)) < 1e-4, `${mae}, ${r2}`);
     const { tables: [table] = [] } = errorDetails(errorsAtScale(sums, { from: scale, to }), {
-      ...{ outputs: 1, scale: to, names: [], ids: [] },
+      outputs: 1,
+      scale: to,
+      names: [],
+      ids: [],
     });
     assert.ok(Math.abs(Number(table?.rows.at(-1)?.[1]) - 200) < 30, JSON.stringify(table?.rows));
   }

@@ -29,7 +29,10 @@ export const regression: Objective<number> = {
     losses: (ops, { outputs, targets }, loss) => lossOfErrors(ops, ops.sub(outputs, targets), loss as ErrorLoss),
   },
   evaluation: {
-    ...{ accumulator: errorAccumulator, problem: errorProblem, metrics: errorMetrics, details: errorDetails },
+    accumulator: errorAccumulator,
+    problem: errorProblem,
+    metrics: errorMetrics,
+    details: errorDetails,
     trivialBaseline: ({ count }) =>
       count > 1 ? { predictor: 'always predicting the mean', metric: 'r2', value: 0 } : undefined,
     atScale: errorsAtScale,

@@ -112,7 +112,12 @@ function aTrainer({ root, clock }: Machine, setup: TrainerSetup) {
   const stage = (level: Level | null, routes: readonly Route[], changes: Partial<FeatureSourceOptions> = {}) =>
     aStage({ checkCanceled: async () => {}, wait: (work) => work, ...usual, level, routes, ...changes });
   return {
-    ...{ store, disk, counts, board, loaded, announced },
+    store,
+    disk,
+    counts,
+    board,
+    loaded,
+    announced,
     atEarly: stage(early, [{ from: null, passes: [], start: (input) => () => [toEarly(input)] }]),
     atLate: stage(late, [
       { from: early, passes: [], start: (rows) => () => [toLate(new Float32Array(rows.buffer))] },

@@ -93,8 +93,11 @@ test('members with all-zero gradients still receive the exact sums', () => {
       ({ seed, members, tensorLengths }, chances, giving) => {
         const machine = BigInt(seed % 2);
         const options = aRun(seed, {
-          ...{ members, tensorLengths, machine },
-          ...{ faults: chances ?? noFaults, faultyDeliveries: 2000 },
+          members,
+          tensorLengths,
+          machine,
+          faults: chances ?? noFaults,
+          faultyDeliveries: 2000,
         });
         for (const shards of options.gradients) {
           for (const [shard, gradient] of shards.entries()) if (((giving >> shard) & 1) === 0) gradient.fill(0);

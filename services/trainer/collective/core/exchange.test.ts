@@ -8,8 +8,14 @@ import { geometryDefaults, geometryOf } from './geometry.ts';
 
 const tensorSet = 'ab'.repeat(32);
 const announcement: Announcement = {
-  ...{ acknowledgedSyncPoint: 0, count: 1n, weight: 1n, loss: 0n, tensorSet, machine: 1n },
-  ...{ maxima: Uint32Array.of(0x3f800000), statistics: new BigInt64Array(0) },
+  acknowledgedSyncPoint: 0,
+  count: 1n,
+  weight: 1n,
+  loss: 0n,
+  tensorSet,
+  machine: 1n,
+  maxima: Uint32Array.of(0x3f800000),
+  statistics: new BigInt64Array(0),
 };
 const buffers = () => ({ parts: new Int32Array(4), sums: new Int32Array(4) });
 
@@ -183,7 +189,11 @@ test("a step's result sums the sample counts, weights, losses and statistics of 
     [weight, loss]: [number, number],
     ...statistics: bigint[]
   ) => ({
-    ...{ ...zeros, acknowledgedSyncPoint, count, weight: toFixedPoint(weight), loss: toFixedPoint(loss) },
+    ...zeros,
+    acknowledgedSyncPoint,
+    count,
+    weight: toFixedPoint(weight),
+    loss: toFixedPoint(loss),
     statistics: BigInt64Array.from(statistics),
   });
   // The first member has no shard, and so no statistics.

@@ -89,7 +89,9 @@ export async function openBlobExchange(options: BlobExchangeOptions): Promise<Bl
     const blob = await growingBlob({ part: cache.partOf(digest), file: cache.fileOf(digest) });
     try {
       await download(digest, blob, {
-        ...{ coordinator, self, access },
+        coordinator,
+        self,
+        access,
         patienceSeconds: patienceSeconds(),
         received: (bytes, peer) => observer.received(bytes, peer?.name ?? null),
         dropped: observer.dropped,

@@ -37,8 +37,12 @@ async function downloaded(context: TestContext, blob: GrowingBlob, Locate: Blobs
   context.after(() => coordinator.close());
   const dropped: string[] = [];
   await download('sha256:blob', blob, {
-    ...{ coordinator, self: { name: 'trainer-0' }, access: { certificates: null, token: null } },
-    ...{ patienceSeconds: undefined, received() {}, located() {} },
+    coordinator,
+    self: { name: 'trainer-0' },
+    access: { certificates: null, token: null },
+    patienceSeconds: undefined,
+    received() {},
+    located() {},
     dropped: ({ incarnation }, reason) => dropped.push(`${incarnation} ${reason}`),
   });
   return dropped;

@@ -22,7 +22,12 @@ async function aTrainer(context: TestContext, blobs: number) {
   const said: HoldRequest[] = [];
   const coordinator = { hold: (request: HoldRequest) => said.push(request) } as unknown as BlobsClient;
   const exchange = await openBlobExchange({
-    ...{ coordinator, cache, access, incarnation: 'aa'.repeat(8), name: 'trainer-0', listen: '127.0.0.1:0' },
+    coordinator,
+    cache,
+    access,
+    incarnation: 'aa'.repeat(8),
+    name: 'trainer-0',
+    listen: '127.0.0.1:0',
     patienceSeconds: () => undefined,
     observer: { received() {}, served() {}, dropped() {}, unreachable() {} },
   });

@@ -63,9 +63,23 @@ test('a matmul split into row chunks is bitwise identical to the unsplit matmul'
 
 const [blockSize, positions, lossPositionsMax] = [8, 160, 130];
 const facts: DecoderFacts = {
-  ...{ family: llama, blocks: 1, heads: 2, width: 8, inner: 16, tokens: columns, positions, epsilon: 1e-5 },
-  ...{ keyHeads: 2, headWidth: 4, hasBiasedMlp: false, hasHeadNorms: false, isTied: true },
-  ...{ labels: [], dropout: {}, biases: 'none', rotary: { base: 100 } },
+  family: llama,
+  blocks: 1,
+  heads: 2,
+  width: 8,
+  inner: 16,
+  tokens: columns,
+  positions,
+  epsilon: 1e-5,
+  keyHeads: 2,
+  headWidth: 4,
+  hasBiasedMlp: false,
+  hasHeadNorms: false,
+  isTied: true,
+  labels: [],
+  dropout: {},
+  biases: 'none',
+  rotary: { base: 100 },
 };
 const labels = Array.from({ length: blockSize }, (_, text): Mask => {
   const classes = new Uint8Array(positions).fill(1, positions - lossPositionsMax + text);
@@ -90,8 +104,15 @@ for (const [task, height, whole] of [
     const { mock: operations } = context.mock.method(backend, 'operation');
     const evaluatedWith = (chunkHeight?: ChunkHeight) => {
       const program = createStageProgram({
-        ...{ graph, trainable: ['backbone/norm/scale'], seed: 1, blockSize, microBatch: 1, lossPositionsMax, task },
-        ...{ loss: { kind: 'nextToken' }, toInput: textModality.toInput({ tokens: positions }) },
+        graph,
+        trainable: ['backbone/norm/scale'],
+        seed: 1,
+        blockSize,
+        microBatch: 1,
+        lossPositionsMax,
+        task,
+        loss: { kind: 'nextToken' },
+        toInput: textModality.toInput({ tokens: positions }),
         value: (name) => weights.get(name) as tf.Tensor,
         compile: compileGraphs(backend, {}, chunkHeight),
       });

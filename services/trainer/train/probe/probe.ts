@@ -166,7 +166,11 @@ async function cacheKeys(
   const contents = refs.map(sampleKeys({ manifest, data: job.data, seed: job.train.seed }));
   const weightOf = weightDigests(source);
   const facts = {
-    ...{ hasFixedPositions, graph, task: job.task, seed: job.train.seed, loss: job.train.loss },
+    hasFixedPositions,
+    graph,
+    task: job.task,
+    seed: job.train.seed,
+    loss: job.train.loss,
     // The dataset's longest reply determines how many positions a loss is summed over, which affects its last bit.
     ...(lossPositionsMax && { lossPositionsMax }),
     // The program applies preprocessing to the decoded samples.

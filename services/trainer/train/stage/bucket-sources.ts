@@ -57,7 +57,12 @@ export function bucketSources(options: SharedOptions, boundaries: Boundaries) {
     const source = featureSource({
       ...options,
       ...shared,
-      ...{ onFull, blockSize, loadBlock, routes, level: target.level, inputLevel: null },
+      onFull,
+      blockSize,
+      loadBlock,
+      routes,
+      level: target.level,
+      inputLevel: null,
       positionOf: positionsIn(blockSize),
       readBefore: options.readBefore?.filter((ref) => lengthOf(ref) === length) ?? [],
       boundaryFloats: target.partition.boundaryFloats,

@@ -50,8 +50,15 @@ async function fetched(context: TestContext, more: Weights, changes: Partial<Wel
     fetchFile: async (name: string) => path.join(cacheDirectory, name),
   } as unknown as CommsLink;
   const welcome = {
-    ...{ jobDigest: 'job', graphDigest: 'graph', manifestDigest: 'manifest', weightsDigests: ['drawn', 'more'] },
-    ...{ previousGraphDigest: '', dataRoot: '/data', sharedFolder: '', stageGpuBytes: [], ...changes },
+    jobDigest: 'job',
+    graphDigest: 'graph',
+    manifestDigest: 'manifest',
+    weightsDigests: ['drawn', 'more'],
+    previousGraphDigest: '',
+    dataRoot: '/data',
+    sharedFolder: '',
+    stageGpuBytes: [],
+    ...changes,
   } as Welcome__Output;
   return fetchJob(link, welcome, { log: { warn: () => undefined }, cacheDirectory });
 }

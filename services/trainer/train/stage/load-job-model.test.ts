@@ -12,8 +12,11 @@ const augment = [{ kind: 'brightness', amount: 0.5 }] as const;
 
 function opened(trainers: object, dataRoot = '') {
   const job = {
-    ...{ task: 'imageClassification', model: { preprocessing: smallPreprocessing } },
-    ...{ data: { augment }, train: { seed: 5 }, trainers: { engine: 'cpu', threads: 1, gpus: 0, ...trainers } },
+    task: 'imageClassification',
+    model: { preprocessing: smallPreprocessing },
+    data: { augment },
+    train: { seed: 5 },
+    trainers: { engine: 'cpu', threads: 1, gpus: 0, ...trainers },
   };
   const manifest = { sets: { train: { ids: ['a'], paths: ['a.png'], byteLengths: [] } } };
   const context = { job, graph: smallGraph(), source: randomWeights(smallGraph()), manifest, dataRoot };

@@ -14,8 +14,11 @@ test('forgetting is measured with the original classifier head and loss, not tho
     network: old,
     options: {
       trainable: ['backbone/block3_bn/beta', 'head/output/kernel', 'head/output/bias'],
-      ...{ seed: 5, blockSize: 32, microBatch: 4 },
-      ...{ task: 'imageClassification', loss: { kind: 'crossEntropy', labelSmoothing: 0 } },
+      seed: 5,
+      blockSize: 32,
+      microBatch: 4,
+      task: 'imageClassification',
+      loss: { kind: 'crossEntropy', labelSmoothing: 0 },
     },
   });
 });

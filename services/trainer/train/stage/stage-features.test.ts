@@ -67,7 +67,8 @@ async function through(boundaries: readonly Boundary[], given: Given = {}) {
         ...job,
       },
       manifest: { sets: { train: { ids: ['a', 'b', 'c'], paths: ['a', 'b', 'c'] } } },
-      ...{ graph, shards },
+      graph,
+      shards,
     },
     model: {
       graph,
@@ -82,8 +83,10 @@ async function through(boundaries: readonly Boundary[], given: Given = {}) {
       seen.loaded.push(...refs);
       return { input: new Uint8Array(blockSize), present: refs.map(() => true) };
     },
-    ...{ engineClass: { device }, reader: { key: readerKey, rowBytes: 1 } },
-    ...{ counts: noFeatureCounts(), board: progressBoard(newBoardBuffer()) },
+    engineClass: { device },
+    reader: { key: readerKey, rowBytes: 1 },
+    counts: noFeatureCounts(),
+    board: progressBoard(newBoardBuffer()),
   } as unknown as FeatureOptions);
   const stages = boundaries.map(
     (boundary) => ({ select: behind[boundary], batchNorm: 'frozen' }) as unknown as ResolvedStage,

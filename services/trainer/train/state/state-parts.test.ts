@@ -12,7 +12,10 @@ const state: TrainState = new Map<string, TensorState>([
   [
     'a',
     {
-      ...{ shape: [2], value: bits(1, 2), updates: 3, average: { stage: 2, values: bits(7, 8) } },
+      shape: [2],
+      value: bits(1, 2),
+      updates: 3,
+      average: { stage: 2, values: bits(7, 8) },
       slots: new Map(Object.entries({ v: bits(5, 6), m: bits(3, 4) })),
     },
   ],

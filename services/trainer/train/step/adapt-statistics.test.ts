@@ -14,7 +14,11 @@ const adapted: StatisticsLayout = {
       path: 'bn',
       mean: 'bn/moving_mean',
       variance: 'bn/moving_variance',
-      ...{ channels: 1, offset: 0, valuesPerSample: 1, momentum: 0.9, epsilon: 1e-3 },
+      channels: 1,
+      offset: 0,
+      valuesPerSample: 1,
+      momentum: 0.9,
+      epsilon: 1e-3,
     },
   ],
   length: 2,
@@ -57,7 +61,8 @@ function adapting(values: Values, { views = 1, check = (_revision: number): void
   const work = {
     directive: { stage: 1, epoch: 2, firstStep: 7 },
     generation: { shardOwners: shards.map(() => 0) },
-    ...{ rank: 0, revision: 9 },
+    rank: 0,
+    revision: 9,
     context: {
       job: { task: 'imageClassification', train: { seed: 3 }, data: { views, augment: [] } },
       manifest: { sets: { train: { ids: all.map((_, i) => `sample ${i}`) } } },

@@ -203,7 +203,11 @@ test('a micro-batch with only unreadable samples is skipped and adds nothing to 
   const { trained, seen, contributed } = anEpoch({ bad });
   assert.equal((await trained).sums.count, 16);
   assert.deepEqual(contributed[0]?.[0], {
-    ...{ shard: 0, gradient: null, count: 0, weight: 0, loss: 0 },
+    shard: 0,
+    gradient: null,
+    count: 0,
+    weight: 0,
+    loss: 0,
     statistics: BigInt64Array.of(0n),
   });
   assert.equal(seen.batches.length, 2 * perEpoch - 1);
@@ -215,7 +219,11 @@ const normalization: StatisticsLayout = {
       path: 'head/bn',
       mean: 'head/bn/moving_mean',
       variance: 'head/bn/moving_variance',
-      ...{ channels: 1, offset: 0, valuesPerSample: 1, momentum: 0.9, epsilon: 1e-3 },
+      channels: 1,
+      offset: 0,
+      valuesPerSample: 1,
+      momentum: 0.9,
+      epsilon: 1e-3,
     },
   ],
   length: 2,
@@ -329,7 +337,9 @@ test('an epoch fails if the loss is too large to accumulate, even though it is f
 
 test('the learning rate schedule counts steps from the start of the stage, also after a resume', async () => {
   const { trained, updates } = anEpoch({
-    ...{ steps: [15, 16], directive: { stageFirstStep: 11, epochFirstStep: 14 }, stageEpochs: 3 },
+    steps: [15, 16],
+    directive: { stageFirstStep: 11, epochFirstStep: 14 },
+    stageEpochs: 3,
     stage: { learningRate: 8, warmupSteps: 1, curve: 'linear' },
   });
   const { sums } = await trained;

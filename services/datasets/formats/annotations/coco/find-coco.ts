@@ -27,8 +27,12 @@ const cocoWriter: LabelWriter = {
       labelOf(sample, 'boxes').boxes.map(({ name, score, edges: [left, top, right, bottom] }) => {
         const [width, height] = [right - left, bottom - top];
         return {
-          ...{ image_id: i + 1, category_id: classes.indexOf(name) + 1, score },
-          ...{ bbox: [left, top, width, height].map(hundredths), area: hundredths(width * height), iscrowd: 0 },
+          image_id: i + 1,
+          category_id: classes.indexOf(name) + 1,
+          score,
+          bbox: [left, top, width, height].map(hundredths),
+          area: hundredths(width * height),
+          iscrowd: 0,
         };
       }),
     );

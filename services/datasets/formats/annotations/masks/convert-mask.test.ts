@@ -7,7 +7,9 @@ import { classIndexMask, connectedComponents } from './convert-mask.ts';
 test('a mask is converted to one bounding box per 8-connected region, in image coordinates', () => {
   const mask: ListedMask = {
     kind: 'mask',
-    ...{ width: 4, height: 2, size: { width: 4, height: 2 } },
+    width: 4,
+    height: 2,
+    size: { width: 4, height: 2 },
     values: Uint8Array.of(1, 0, 0, 1, 0, 1, 0, 2),
     names: ['background', 'cat', null],
   };

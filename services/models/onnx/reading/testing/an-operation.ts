@@ -56,13 +56,18 @@ export function translated(operation: string, inputs: readonly Input[], options:
   const { attributes = {}, outputs = 1, net = modelBuilder() } = options;
   const [opType = '', version = 20] = operation.split('@');
   const node: OnnxNode = {
-    ...{ name: 'node', opType, domain: '', metadata: [] },
+    name: 'node',
+    opType,
+    domain: '',
+    metadata: [],
     input: inputs.map((_, i) => `input${i}`),
     output: range(outputs).map((i) => `output${i}`),
     attribute: Object.entries(attributes).map(attributeFor),
   };
   const given = (operations[opType] as Operation)({
-    ...{ net, node, version: Number(version) },
+    net,
+    node,
+    version: Number(version),
     inputs: inputs.map((input) => (input === null ? undefined : valueFor(input))),
     isFresh: () => false,
     readTensor: (tensor) => readTensor(tensor, new Map()),
