@@ -11,7 +11,8 @@ import { promisify } from 'node:util';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { exampleEmoji } from '@thaw/datasets/examples/emoji.ts';
 import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
-import { embeddingWriter, openEmbeddingSet } from '@thaw/inference/embeddings/embedding-files.ts';
+import { openEmbeddingSet } from '@thaw/inference/embeddings/embedding-files.ts';
+import { writeEmbeddings } from '@thaw/inference/embeddings/testing/stored-embeddings.ts';
 import { cacheDirectory } from '../../services/setup/locations.mjs';
 import { hubFolder } from '../../test/support/hub-logits.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
@@ -129,15 +130,11 @@ async function search({ folder, thaw, peer }: Commands): Promise<void> {
   const { about } = await openEmbeddingSet(folder, 'first.npy');
   for (const name of ['drawn.npy', 'drawn.parquet']) {
     const stream = keyedStream(1, 'initialise', 'vectors', '');
-    const writer = await embeddingWriter(path.join(folder, name), about, ['id', 'text']);
-    for (let row = 0; row < searchedCount; row++) {
-      const vector = Float32Array.from({ length: about.width }, () => stream.uniform() - 0.5);
-      writer.add(
-        [{ id: `row-${row}`, text: `This is the text of row ${row}, as long as a short sentence.` }],
-        [vector],
-      );
-    }
-    await writer.finish();
+    const rows = Array.from({ length: searchedCount }, (_, row) => {
+      const entry = { id: `row-${row}`, text: `This is the text of row ${row}, as long as a short sentence.` };
+      return [entry, Float32Array.from({ length: about.width }, () => stream.uniform() - 0.5)] as const;
+    });
+    await writeEmbeddings(path.join(folder, name), rows, about, { fields: ['id', 'text'] });
     await writeFile(path.join(folder, `${name}.found`), await thaw(['nearest', name, 'row-77777', '--json']));
     await thaw(['nearest', name, 'Where is my parcel?']);
   }

@@ -16,8 +16,8 @@ import { LabelMistakes } from '@thaw/datasets/formats/annotations/label-mistakes
 import { parsePythonLiteral } from '@thaw/datasets/formats/shared/python-literal.ts';
 import { readRows } from '@thaw/datasets/formats/tables/csv-rows.ts';
 import { readTarSamples } from '@thaw/datasets/formats/tars/tar-samples.ts';
-import { npySidecars, npyWriter, openNpy } from '@thaw/inference/embeddings/npy-embeddings.ts';
-import { about } from '@thaw/inference/embeddings/testing/stored-embeddings.ts';
+import { npySidecars, openNpy } from '@thaw/inference/embeddings/npy-embeddings.ts';
+import { writeEmbeddings } from '@thaw/inference/embeddings/testing/stored-embeddings.ts';
 import { withFeatures } from '@thaw/models/onnx/reading/features.ts';
 import { imageInput } from '@thaw/models/onnx/reading/image-input.ts';
 import { decodeModel, modelMessage } from '@thaw/models/onnx/reading/onnx-model.ts';
@@ -114,9 +114,10 @@ function rle(mutator: Mutator): unknown {
 }
 
 const matrix = path.join(await temporaryFolder({ after }), 'a.npy');
-const writer = npyWriter(matrix, { ...about, width: 3 });
-writer.add([{ id: 'a' }, { id: 'b' }], [Float32Array.of(1, 2, 3), Float32Array.of(4, 5, 6)]);
-await writer.finish();
+await writeEmbeddings(matrix, [
+  [{ id: 'a' }, Float32Array.of(1, 2, 3)],
+  [{ id: 'b' }, Float32Array.of(4, 5, 6)],
+]);
 const npyFiles = [matrix, ...Object.values(npySidecars(matrix))].map((file) => [file, readFileSync(file)] as const);
 
 async function npy(mutator: Mutator): Promise<void> {

@@ -162,5 +162,15 @@ describe('inference', { skip: typeof server === 'string' && server }, () => {
     const { bytes, etag } = await readRemote(root.fileAt('large.npy'), '--out', { bytesMax: 2 * uploadPartBytes });
     assert.ok(bytes.equals(Buffer.concat(chunks)) && etag?.endsWith('-2"'));
     await assert.rejects(thaw(`embed out ${local}/clips --out s3://data/large.npy`), { code: 'OutputConflict' });
+    await writeObject(root, 'foreign.parquet', ['other data'], '--out');
+    await assert.rejects(thaw(`embed out ${local}/clips --out s3://data/foreign.parquet`), { code: 'OutputConflict' });
+  });
+
+  it('replaces its own embeddings in a bucket', async () => {
+    for (const name of ['own.npy', 'own.parquet']) {
+      const embed = () => thaw(`embed out ${local}/clips --out s3://data/${name}`);
+      await embed();
+      await assert.doesNotReject(embed);
+    }
   });
 });

@@ -3,8 +3,9 @@ import { existsSync } from 'node:fs';
 import { readFile, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { embeddingWriter, openEmbeddingSet } from '@thaw/inference/embeddings/embedding-files.ts';
+import { openEmbeddingSet } from '@thaw/inference/embeddings/embedding-files.ts';
 import type { EmbeddingMetadata, Entry } from '@thaw/inference/embeddings/embedding-set.ts';
+import { writeEmbeddings } from '@thaw/inference/embeddings/testing/stored-embeddings.ts';
 import type { Embedded, SampleInput } from '@thaw/inference/process/messages.ts';
 import sharp from 'sharp';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
@@ -36,12 +37,8 @@ async function aSet(context: TestContext, samples: EmbeddingMetadata['samples'],
     width: 2,
     folder: '..',
   };
-  const writer = await embeddingWriter(path.join(cwd, 'sets/a.npy'), about, []);
-  writer.add(
-    entries,
-    entries.map((_, i) => Float32Array.from(directions[i % 4] ?? [])),
-  );
-  await writer.finish();
+  const rows = entries.map((entry, i) => [entry, Float32Array.from(directions[i % 4] ?? [])] as const);
+  await writeEmbeddings(path.join(cwd, 'sets/a.npy'), rows, about);
   const nearest = (...args: string[]) => run(cwd, nearestCommand, ['sets/a.npy', ...args]);
   return { cwd, nearest, page: () => readFile(path.join(cwd, 'near.html'), 'utf8') };
 }

@@ -23,8 +23,8 @@ import type { DeviceChoice } from '../model/device-choice.ts';
 import { ResultJournal } from '../outputs/result-journal.ts';
 import { computeEmbeddings, type EmbeddingRunOptions } from './compute-embeddings.ts';
 import { openEmbedder } from './embedder.ts';
-import { embeddingFileNames, embeddingWriter, isNpy, openEmbeddingOutput } from './embedding-files.ts';
-import { type EmbeddingMetadata, embeddingsVersion } from './embedding-set.ts';
+import { isNpy, openEmbeddingOutput, writeEmbeddingSet } from './embedding-files.ts';
+import { type EmbeddingMetadata, type EmbeddingSource, embeddingsVersion } from './embedding-set.ts';
 import { areClips, entryFields, entryOf } from './named-samples.ts';
 import { npySidecars } from './npy-embeddings.ts';
 import type { SampleNotes } from './sample-notes.ts';
@@ -74,24 +74,21 @@ export async function embedSamples(
   });
   const computing = { network: embedder, engine, gpus, processesMax: processes, ending, lend: downloads.lend };
   const kept = await embedRemaining(work, journal, computing, notes);
-  const written = journal.count;
+  const embedded = journal.finished();
+  const written = embedded.length;
   if (written === 0 && !part) throw noSamplesError;
-  const writeSet = async (folder: string): Promise<void> => {
-    const writer = await embeddingWriter(path.join(folder, output.name), about, entryFields(work, files, modality));
-    try {
-      for await (const saved of journal.results()) {
-        const entries = await Promise.all(saved.map(([sample]) => entryOf(work, sample, modality)));
-        writer.add(
-          entries,
-          saved.map(([, text]) => new Float32Array(new Uint8Array(Buffer.from(text, 'base64')).buffer)),
-        );
-      }
-      await writer.finish(notes.unreadable);
-    } finally {
-      writer.discard();
-    }
+  const source: EmbeddingSource = {
+    about,
+    count: written,
+    fields: entryFields(work, files, modality),
+    unreadable: notes.unreadable,
+    entryAt: (row) => entryOf(work, embedded[row] as NamedFile, modality),
+    async *vectors() {
+      for await (const saved of journal.results())
+        yield saved.map(([, text]) => new Float32Array(new Uint8Array(Buffer.from(text, 'base64')).buffer));
+    },
   };
-  await journal.finish(() => output.writeStaged(embeddingFileNames(output.name), writeSet));
+  await journal.finish(() => writeEmbeddingSet(output, source));
   notes.end(samples.length + unreadable.length, part);
   const ids = isNpy(out) ? `, their ids in ${plainText(npySidecars(out).ids)}` : '';
   const summary = `${plural(written, 'embedding')} of dimension ${embedder.width}`;

@@ -3,13 +3,13 @@ import fs from 'node:fs';
 import { mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
-import { replace } from '@thaw/cli/testing/scripted-processes.ts';
 import { parquetWriteFile } from 'hyparquet-writer';
 import { fc } from '../../../test/support/fast-check.ts';
 import { filesOpenIn } from '../../../test/support/files-open-in.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { embeddingWriter, openEmbeddingSet, requireOutputPath } from './embedding-files.ts';
+import { openEmbeddingSet, requireOutputPath } from './embedding-files.ts';
 import { type Entry, parseMetadata } from './embedding-set.ts';
+import { parquetChunks } from './parquet-embeddings.ts';
 import { about, type Rows, writeEmbeddings } from './testing/stored-embeddings.ts';
 
 const twoRows: Rows = [
@@ -36,9 +36,8 @@ async function read(folder: string, name: string): Promise<Rows> {
 for (const name of ['set.npy', 'set.parquet']) {
   it(`${name}: the metadata lists unreadable samples`, async (context) => {
     const folder = await temporaryFolder(context);
-    const writer = await embeddingWriter(path.join(folder, name), about, ['id']);
-    writer.add([{ id: 'a' }], [Float32Array.of(1, 2, 3)]);
-    await writer.finish([{ id: 'b.mp4', error: 'is torn' }]);
+    const unreadable = [{ id: 'b.mp4', error: 'is torn' }];
+    await writeEmbeddings(path.join(folder, name), twoRows.slice(0, 1), {}, { unreadable });
     const stored = await readFile(path.join(folder, name.replace('npy', 'about.json')), 'latin1');
     assert.match(stored, /"unreadable":\s*\[\s*\{\s*"id":\s*"b\.mp4",\s*"error":\s*"is torn"/);
     assert.deepEqual(await read(folder, name), twoRows.slice(0, 1));
@@ -69,13 +68,16 @@ for (const name of ['set.npy', 'set.parquet']) {
     assert.deepEqual(await read(folder, name), rows);
   });
 
-  it(`${name}: an aborted write keeps the existing embeddings and leaves no temporary file`, async (context) => {
+  it(`${name}: a full disk causes StorageFailed, keeps the existing embeddings and leaves no temporary file`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeEmbeddings(path.join(folder, name), twoRows);
     const before = await readdir(folder);
-    const writer = await embeddingWriter(path.join(folder, name), about, ['id']);
-    writer.add([{ id: 'c' }], [Float32Array.of(7, 8, 9)]);
-    writer.discard();
+    function* vectors() {
+      yield [Float32Array.of(7, 8, 9)];
+      if (fs.existsSync(path.join(folder, `${name}.partial`)))
+        throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
+    }
+    await assert.rejects(writeEmbeddings(path.join(folder, name), twoRows, {}, { vectors }), { code: 'StorageFailed' });
     // Checked before reading, because a reader's stream closes its file some time after the last byte.
     assert.deepEqual(await filesOpenIn(folder), []);
     assert.deepEqual([await readdir(folder), await read(folder, name)], [before, twoRows]);
@@ -137,8 +139,8 @@ it('opening an embeddings file gives distinct errors for a missing file, corrupt
   ] as const) {
     await assert.rejects(openEmbeddingSet(folder, name), { code, message });
   }
-  await assert.rejects(requireOutputPath(folder, 'set.csv/below/a.npy'), { code: 'StorageFailed' });
-  await assert.rejects(embeddingWriter(path.join(folder, 'set.csv/a.npy'), about, ['id']), { code: 'StorageFailed' });
+  await assert.rejects(writeEmbeddings(path.join(folder, 'set.csv/below/a.npy'), twoRows), { code: 'StorageFailed' });
+  await assert.rejects(writeEmbeddings(path.join(folder, 'set.csv/a.npy'), twoRows), { code: 'StorageFailed' });
 });
 
 it('writing .npy embeddings refuses to overwrite unrelated .ids.jsonl or .about.json files', async (context) => {
@@ -184,11 +186,14 @@ it('invalid embedding metadata is rejected with the name of the field', () => {
   }
 });
 
-it('a full disk while writing embeddings causes StorageFailed', async (context) => {
-  const writer = await embeddingWriter(path.join(await temporaryFolder(context), 'set.npy'), about, ['id']);
-  replace(context, fs, 'writeFileSync', () => {
-    throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
-  });
-  assert.throws(() => writer.add([{ id: 'a' }], [Float32Array.of(1, 2, 3)]), { code: 'StorageFailed' });
-  writer.discard();
+it('a Parquet file is produced while its embeddings are read', async () => {
+  const [count, width] = [8, 2 ** 17];
+  let read = 0;
+  function* vectors() {
+    while (read++ < count) yield [new Float32Array(width)];
+  }
+  const entryAt = (row: number) => ({ id: String(row) });
+  const chunks = parquetChunks({ about: { ...about, width }, count, fields: ['id'], unreadable: [], entryAt, vectors });
+  const { value } = await chunks.next();
+  assert.deepEqual([read, Math.floor(value.length / (4 * width))], [4, 4]);
 });

@@ -47,13 +47,21 @@ export interface UnreadableEntry {
   readonly error: string;
 }
 
-export interface EmbeddingWriter {
-  /** Adds samples. `vectors`: one for each entry. */
-  add(entries: readonly Entry[], vectors: readonly Float32Array[]): void;
-  /** Lists any unreadable samples in the metadata, and renames the temporary files to their final names. */
-  finish(unreadable?: readonly UnreadableEntry[]): Promise<void>;
-  /** Removes what was written, unless it is finished. */
-  discard(): void;
+/** The contents of a file that is being written. A format may read them more than once. */
+export interface EmbeddingSource {
+  readonly about: EmbeddingMetadata;
+  readonly count: number;
+  /** The union of all entries' fields. */
+  readonly fields: readonly EntryField[];
+  readonly unreadable: readonly UnreadableEntry[];
+  entryAt(row: number): Entry | Promise<Entry>;
+  /** Yields the embeddings in order, a few at a time. */
+  vectors(): Iterable<readonly Float32Array[]> | AsyncIterable<readonly Float32Array[]>;
+}
+
+/** Reads the entries of consecutive rows concurrently. */
+export function entriesAt(source: EmbeddingSource, start: number, length: number): Promise<Entry[]> {
+  return Promise.all(Array.from({ length }, (_, i) => source.entryAt(start + i)));
 }
 
 export interface EmbeddingSet {

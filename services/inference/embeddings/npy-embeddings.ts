@@ -3,26 +3,27 @@
 // runs cannot be mixed. https://numpy.org/doc/stable/reference/generated/numpy.lib.format.html
 
 import { createHash } from 'node:crypto';
-import { closeSync, createReadStream, fsyncSync, openSync, rmSync, writeFileSync, writeSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import { type FileHandle, open, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import { putInPlace, temporaryName, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { z } from 'zod';
+import type { FileContent } from '../outputs/output-file.ts';
 import {
-  type EmbeddingMetadata,
   type EmbeddingSet,
-  type EmbeddingWriter,
+  type EmbeddingSource,
   type Entry,
+  entriesAt,
   entrySchema,
   invalidEmbeddingFile,
   parseMetadata,
 } from './embedding-set.ts';
 
-/** Header size. It fits any shape, because the row count is known only at the end. */
+/** Header size. It fits any shape. */
 const headerBytes = 128;
 /** Bytes of vectors or of entries that are read at a time. */
 const chunkBytes = 4 * 2 ** 20;
+const entriesPerChunk = 256;
 
 const contentsSchema = z.object({ count: z.int().nonnegative(), vectorsSha256: z.string(), idsSha256: z.string() });
 
@@ -32,61 +33,35 @@ export function npySidecars(file: string): { readonly ids: string; readonly abou
   return { ids: `${stem}.ids.jsonl`, about: `${stem}.about.json` };
 }
 
-export function npyWriter(file: string, about: EmbeddingMetadata): EmbeddingWriter {
-  const sidecars = npySidecars(file);
-  const [matrix, ids] = [growingFile(file), growingFile(sidecars.ids)];
-  writeFileSync(matrix.descriptor, headerOf(0, about.width));
-  let count = 0;
-  return {
-    add(entries, vectors) {
-      matrix.add(Buffer.concat(vectors.map(viewBytes)));
-      ids.add(entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''));
-      count += entries.length;
-    },
-    async finish(unreadable = []) {
-      writeSync(matrix.descriptor, headerOf(count, about.width), 0, headerBytes, 0);
-      const contents = { count, vectorsSha256: matrix.end(), idsSha256: ids.end() };
-      await writeJsonAtomic(
-        sidecars.about,
-        { ...about, ...contents, ...(unreadable.length > 0 && { unreadable }) },
-        'writing the embeddings',
-      );
-      await Promise.all([putInPlace(ids.temporary, sidecars.ids), putInPlace(matrix.temporary, file)]);
-    },
-    discard() {
-      matrix.discard();
-      ids.discard();
-    },
-  };
+/** The metadata comes first, so that the files of an interrupted upload are recognized and may be replaced. */
+export async function npyFiles(name: string, source: EmbeddingSource): Promise<FileContent[]> {
+  const { about, count, unreadable } = source;
+  async function* rows() {
+    for await (const vectors of source.vectors()) yield Buffer.concat(vectors.map(viewBytes));
+  }
+  async function* matrix() {
+    yield headerOf(count, about.width);
+    yield* rows();
+  }
+  async function* ids() {
+    for (let row = 0; row < count; row += entriesPerChunk) {
+      const entries = await entriesAt(source, row, Math.min(entriesPerChunk, count - row));
+      yield entries.map((entry) => `${JSON.stringify(entry)}\n`).join('');
+    }
+  }
+  const contents = { count, vectorsSha256: await sha256Of(rows()), idsSha256: await sha256Of(ids()) };
+  const metadata = { ...about, ...contents, ...(unreadable.length > 0 && { unreadable }) };
+  return [
+    { name: npySidecars(name).about, chunks: [`${JSON.stringify(metadata, null, 2)}\n`] },
+    { name: npySidecars(name).ids, chunks: ids() },
+    { name, chunks: matrix() },
+  ];
 }
 
-/** Opens an append-only temporary file. `end` closes it and returns the digest of the appended bytes. */
-function growingFile(file: string) {
-  const temporary = temporaryName(file);
-  const descriptor = openSync(temporary, 'wx');
+async function sha256Of(chunks: FileContent['chunks']): Promise<string> {
   const hash = createHash('sha256');
-  let isOpen = true;
-  const close = (): void => {
-    if (isOpen) closeSync(descriptor);
-    isOpen = false;
-  };
-  return {
-    temporary,
-    descriptor,
-    add(bytes: Uint8Array | string): void {
-      writeFileSync(descriptor, bytes);
-      hash.update(bytes);
-    },
-    end(): string {
-      fsyncSync(descriptor);
-      close();
-      return hash.digest('hex');
-    },
-    discard(): void {
-      close();
-      rmSync(temporary, { force: true });
-    },
-  };
+  for await (const chunk of chunks) hash.update(chunk);
+  return hash.digest('hex');
 }
 
 function headerOf(count: number, width: number): Buffer {

@@ -1,17 +1,16 @@
 // Stores embeddings as one Parquet file with an `id` column, a `vector` column of float32 lists, and any other entry
 // fields in use. The model's metadata is JSON under the file's metadata key `thaw`.
 
-import { closeSync, fsyncSync, openSync, rmSync } from 'node:fs';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { putInPlace, temporaryName } from '@thaw/common/system/write-file.ts';
-import { asyncBufferFromFile, parquetMetadataAsync, parquetReadObjects, type SchemaElement } from 'hyparquet';
-import { fileWriter, ParquetWriter } from 'hyparquet-writer';
+import { storageOf } from '@thaw/datasets/storage/mounts.ts';
+import { parquetMetadataAsync, parquetReadObjects, type SchemaElement } from 'hyparquet';
+import { ByteWriter, ParquetWriter } from 'hyparquet-writer';
 import {
-  type EmbeddingMetadata,
   type EmbeddingSet,
-  type EmbeddingWriter,
+  type EmbeddingSource,
   type Entry,
   type EntryField,
+  entriesAt,
   entrySchema,
   invalidEmbeddingFile,
   parseMetadata,
@@ -37,12 +36,18 @@ const vectorColumn: readonly SchemaElement[] = [
   { name: 'element', repetition_type: 'REQUIRED', type: 'FLOAT' },
 ];
 
-/** Starts the file. `fields` is the union of all entries' fields. */
-export function parquetWriter(file: string, about: EmbeddingMetadata, fields: readonly EntryField[]): EmbeddingWriter {
-  const temporary = temporaryName(file);
+/** Yields the file's bytes, one row group at a time. */
+export async function* parquetChunks(source: EmbeddingSource): AsyncGenerator<Uint8Array> {
+  const { about, fields, unreadable } = source;
+  const buffer = new ByteWriter();
+  const drain = (): Uint8Array => {
+    const bytes = buffer.getBytes().slice();
+    buffer.index = 0;
+    return bytes;
+  };
   const entryFields = fields.map((name) => ({ name, ...entryColumns[name] }));
   const writer = new ParquetWriter({
-    writer: fileWriter(temporary),
+    writer: buffer,
     schema: [{ name: 'root', num_children: fields.length + 1 }, ...entryFields, ...vectorColumn],
   });
   let group: { entry: Entry; vector: Float32Array }[] = [];
@@ -55,26 +60,22 @@ export function parquetWriter(file: string, about: EmbeddingMetadata, fields: re
     if (group.length > 0) void writer.write({ columnData: [...columns, vectors], rowGroupSize: group.length });
     [group, size] = [[], 0];
   };
-  return {
-    add(entries, vectors) {
-      for (const [i, entry] of entries.entries()) {
-        group.push({ entry, vector: vectors[i] as Float32Array });
-        size += about.width + (entry.text?.length ?? 0);
-        if (size >= groupSizeMax) writeGroup();
-      }
-    },
-    async finish(unreadable = []) {
+  let row = 0;
+  for await (const vectors of source.vectors()) {
+    for (const [i, entry] of (await entriesAt(source, row, vectors.length)).entries()) {
+      group.push({ entry, vector: vectors[i] as Float32Array });
+      size += about.width + (entry.text?.length ?? 0);
+      if (size < groupSizeMax) continue;
       writeGroup();
-      const value = JSON.stringify({ ...about, ...(unreadable.length > 0 && { unreadable }) });
-      writer.kvMetadata = [{ key: metadataKey, value }];
-      await writer.finish();
-      const descriptor = openSync(temporary, 'r+');
-      fsyncSync(descriptor);
-      closeSync(descriptor);
-      await putInPlace(temporary, file);
-    },
-    discard: () => rmSync(temporary, { force: true }),
-  };
+      yield drain();
+    }
+    row += vectors.length;
+  }
+  writeGroup();
+  const value = JSON.stringify({ ...about, ...(unreadable.length > 0 && { unreadable }) });
+  writer.kvMetadata = [{ key: metadataKey, value }];
+  await writer.finish();
+  yield drain();
 }
 
 function stored(entry: Entry, field: EntryField): string | number | bigint | null {
@@ -96,7 +97,11 @@ export async function openParquet(location: string, shown: string): Promise<Embe
       );
     }
   };
-  const file = await withReadErrors(() => asyncBufferFromFile(location));
+  const storage = storageOf(location);
+  const { bytes: byteLength } = await withReadErrors(() => storage.stat(location));
+  const slice = (start: number, end = byteLength) =>
+    storage.withRanges(location, async (read) => new Uint8Array(await read(start, end - start)).buffer);
+  const file = { byteLength, slice };
   const metadata = await withReadErrors(() => parquetMetadataAsync(file));
   const { value } = metadata.key_value_metadata?.find(({ key }) => key === metadataKey) ?? {};
   if (value === undefined)

@@ -1,8 +1,5 @@
 // An output file in a bucket. Its partial results are objects too, so another machine can continue the command.
 
-import { createReadStream } from 'node:fs';
-import { mkdtemp } from 'node:fs/promises';
-import path from 'node:path';
 import { sampleBytesMax } from '@thaw/common/data/sample-file.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { listFolder } from '@thaw/fetching/list-folder.ts';
@@ -20,7 +17,7 @@ const probeName = 'access-test';
 
 /** Tests the permissions that the command needs at its end. Throws StorageFailed, or the errors of a bucket. */
 export async function bucketOutput(
-  { world, scratch, onUnfinished }: InferenceContext,
+  { world, onUnfinished }: InferenceContext,
   { target, option }: OutputRequest,
 ): Promise<OutputFile> {
   const [, parent, ownName] = /^(s3:\/\/.+)\/(?!\.\.?$)([^/]+)$/s.exec(target) ?? [];
@@ -54,17 +51,13 @@ export async function bucketOutput(
     // The pod that this one replaces may have just deleted the object.
     if (toThawError(thrown).data.status !== 404) throw thrown;
   });
-  const write: OutputFile['write'] = (chunks, name = ownName) => writeObject(root, name, chunks, option);
   return {
     name: ownName,
     folder: null,
     partial,
-    write,
     remove: (name) => deleteObject(root, name, option),
-    async writeStaged(names, writeFiles) {
-      const staging = await mkdtemp(path.join(scratch, 'staging-'));
-      await writeFiles(staging);
-      for (const name of names) await write(createReadStream(path.join(staging, name)), name);
+    async write(...files) {
+      for (const { name, chunks } of files) await writeObject(root, name, chunks, option);
     },
   };
 }

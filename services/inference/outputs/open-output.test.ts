@@ -9,7 +9,8 @@ import { openOutput } from './open-output.ts';
 
 async function predictionsFile(target: string) {
   const context = { world: { cwd: '/' }, scratch: '/' } as InferenceContext;
-  return (await openOutput(context, { target, option: '--csv', activity: 'writing' })).write;
+  const output = await openOutput(context, { target, option: '--csv', activity: 'writing' });
+  return (chunks: Iterable<string>) => output.write({ name: output.name, chunks });
 }
 
 test('an invalid path for the predictions file is rejected before inference starts', async (context) => {

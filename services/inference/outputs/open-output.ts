@@ -15,14 +15,16 @@ import { partialSuffix } from './output-file.ts';
 export async function openOutput(context: InferenceContext, request: OutputRequest): Promise<OutputFile> {
   if (isBucketAddress(request.target)) return (await import('./bucket-output.ts')).bucketOutput(context, request);
   requireLocalPath(request.target, request.option, 'a local path or s3://BUCKET/KEY');
-  return diskOutput(context, request);
+  return diskOutput(request, context.world.cwd, context.scratch);
 }
 
-async function diskOutput(
-  { world, scratch }: InferenceContext,
-  { target, activity }: OutputRequest,
+/** The partial results are in `scratch` if they cannot be next to the output. */
+export async function diskOutput(
+  { target, activity, replacesLinks }: Omit<OutputRequest, 'option'>,
+  cwd: string,
+  scratch: string,
 ): Promise<OutputFile> {
-  const file = path.resolve(world.cwd, target);
+  const file = path.resolve(cwd, target);
   const [folder, ownName] = [path.dirname(file), path.basename(file)];
   const fail = (thrown: unknown): never => {
     throw storageFailed(thrown, file, activity);
@@ -30,7 +32,7 @@ async function diskOutput(
   await requireWritableFile(file, activity);
   await makeFolder(folder).catch(fail);
   // Symlinks, pipes and devices such as /dev/stdout are written to, not replaced.
-  const isReplaced = (await lstat(file).catch(() => null))?.isFile() ?? true;
+  const isReplaced = replacesLinks || ((await lstat(file).catch(() => null))?.isFile() ?? true);
   const isDurable =
     (isReplaced || !/^\/(dev|proc)\//.test(file)) &&
     (await access(folder, constants.W_OK).then(() => true, isReplaced ? fail : () => false));
@@ -38,28 +40,25 @@ async function diskOutput(
   const staging = path.join(partial, 'thaw-staging');
   await requireWritableFile(path.join(staging, ownName), activity);
   const removeIfEmpty = () => rmdir(partial).catch(() => undefined);
-  const writeStaged: OutputFile['writeStaged'] = async (names, write) => {
-    try {
-      await makeFolder(staging);
-      await write(staging);
-      for (const name of names) await putInPlace(path.join(staging, name), path.join(folder, name));
-    } catch (thrown) {
-      fail(thrown);
-    } finally {
-      await rm(staging, { recursive: true, force: true });
-      await removeIfEmpty();
-    }
-  };
   return {
     name: ownName,
     folder,
-    writeStaged,
     remove: (name) => rm(path.join(folder, name), { force: true }).catch(fail),
-    async write(chunks, name = ownName) {
-      if (name === ownName && !isReplaced) return writeFile(file, chunks).catch(fail);
-      await writeStaged([name], () =>
-        writeAtomicWith(path.join(staging, name), activity, (temporary) => writeFile(temporary, chunks)),
-      );
+    async write(...files) {
+      const isStaged = (name: string): boolean => isReplaced || name !== ownName;
+      try {
+        for (const { name, chunks } of files) {
+          const writeTo = (location: string) => writeFile(location, chunks);
+          await (isStaged(name) ? writeAtomicWith(path.join(staging, name), activity, writeTo) : writeTo(file));
+        }
+        for (const { name } of files)
+          if (isStaged(name)) await putInPlace(path.join(staging, name), path.join(folder, name));
+      } catch (thrown) {
+        fail(thrown);
+      } finally {
+        await rm(staging, { recursive: true, force: true });
+        await removeIfEmpty();
+      }
     },
     partial: {
       shown: isDurable ? target + partialSuffix : null,

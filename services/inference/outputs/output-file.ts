@@ -5,6 +5,11 @@ import type { Chunks } from '@thaw/fetching/write-object.ts';
 
 export const partialSuffix = '.partial';
 
+export interface FileContent {
+  readonly name: string;
+  readonly chunks: Chunks;
+}
+
 /** All methods throw StorageFailed, or the errors of a bucket. */
 export interface OutputFile {
   /** The file's name without its folder. */
@@ -12,12 +17,10 @@ export interface OutputFile {
   /** The absolute path of the file's folder; null in a bucket. */
   readonly folder: string | null;
   readonly partial: PartialFolder;
-  /** Writes the file, or the one with another name next to it. */
-  write(chunks: Chunks, name?: string): Promise<void>;
+  /** Writes files in this one's folder, in order. On a disk, none appears before all are complete. */
+  write(...files: readonly FileContent[]): Promise<void>;
   /** Removes a file next to this one, if it exists. */
   remove(name: string): Promise<void>;
-  /** Lets `write` create files in a local folder, and then moves them to the file's folder in the order of `names`. */
-  writeStaged(names: readonly string[], write: (folder: string) => Promise<void>): Promise<void>;
 }
 
 export interface PartialFolder {
@@ -37,4 +40,6 @@ export interface OutputRequest {
   readonly option: string;
   /** Names the operation in errors, such as "writing the predictions". */
   readonly activity: string;
+  /** Whether a symlink at the target is replaced instead of written to. */
+  readonly replacesLinks?: boolean;
 }

@@ -72,7 +72,11 @@ export class ResultJournal<Result> {
 
   /** The number of samples that have a result. */
   get count(): number {
-    return this.#keys.size - this.remaining().length;
+    return this.finished().length;
+  }
+
+  finished(): NamedFile[] {
+    return [...this.#keys.keys()].filter((sample) => this.#segmentOf.has(this.#keys.get(sample) as string));
   }
 
   /** The samples without a result, which include those that an earlier attempt could not read. */

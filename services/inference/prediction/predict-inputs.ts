@@ -158,7 +158,7 @@ function identified({ name, timeRange }: NamedFile, fields: NamedPrediction['fie
 }
 
 function writeCsv(output: OutputFile, journal: ResultJournal<SavedPrediction>): Promise<void> {
-  return output.write(predictionsCsv(() => csvRows(journal), output.folder));
+  return output.write({ name: output.name, chunks: predictionsCsv(() => csvRows(journal), output.folder) });
 }
 
 /** A part also stores its `errors`, because a pod's log may be gone when its output is read. */
@@ -166,9 +166,11 @@ async function writePart(output: OutputFile, journal: ResultJournal<SavedPredict
   const name = `${output.name}.errors.jsonl`;
   // If deletion is denied, the journal warns about it.
   if (output.partial.shown !== null)
-    await (errors ? output.write([errors], name) : output.remove(name).catch(() => undefined));
+    await (errors ? output.write({ name, chunks: [errors] }) : output.remove(name).catch(() => undefined));
   // CSV readers reject a file without columns.
-  await (journal.count === 0 ? output.write([csvLines([['file']])]) : writeCsv(output, journal));
+  await (journal.count === 0
+    ? output.write({ name: output.name, chunks: [csvLines([['file']])] })
+    : writeCsv(output, journal));
 }
 
 async function* csvRows(journal: ResultJournal<SavedPrediction>): AsyncGenerator<NamedPrediction[]> {

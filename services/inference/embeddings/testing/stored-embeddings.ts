@@ -1,7 +1,9 @@
 // Writes an embeddings file in the format of `thaw embed` from a test's rows.
 
-import { embeddingWriter } from '../embedding-files.ts';
-import type { EmbeddingMetadata, Entry } from '../embedding-set.ts';
+import { tmpdir } from 'node:os';
+import { diskOutput } from '../../outputs/open-output.ts';
+import { writeEmbeddingSet } from '../embedding-files.ts';
+import type { EmbeddingMetadata, EmbeddingSource, Entry } from '../embedding-set.ts';
 
 export const about: EmbeddingMetadata = {
   version: 1,
@@ -15,11 +17,20 @@ export const about: EmbeddingMetadata = {
 
 export type Rows = readonly (readonly [Entry, Float32Array])[];
 
-/** `changes` overrides fields of the metadata above. */
-export async function writeEmbeddings(file: string, rows: Rows, changes: object = {}): Promise<void> {
-  const record = { ...about, width: rows[0]?.[1].length ?? 1, ...changes };
-  const writer = await embeddingWriter(file, record, ['id', 'text', 'file', 'offset', 'bytes']);
-  for (const [entry, vector] of rows) writer.add([entry], [vector]);
-  await writer.finish();
-  writer.discard();
+/** `changes` overrides fields of the metadata above, and `source` those that are derived from the rows. */
+export async function writeEmbeddings(
+  file: string,
+  rows: Rows,
+  changes: object = {},
+  source: Partial<EmbeddingSource> = {},
+): Promise<void> {
+  await writeEmbeddingSet(await diskOutput({ target: file, activity: 'writing' }, '.', tmpdir()), {
+    about: { ...about, width: rows[0]?.[1].length ?? 1, ...changes },
+    count: rows.length,
+    fields: ['id', 'text', 'file', 'offset', 'bytes'],
+    unreadable: [],
+    entryAt: (row) => rows[row]![0],
+    vectors: () => rows.map(([, vector]) => [vector]),
+    ...source,
+  });
 }
