@@ -22,11 +22,12 @@ const [length, defaultShards, learningRate] = [400, 4, 0.002];
 const spec = { name: 'kernel', shape: [length], role: 'kernel' } as const;
 const layout = tensorLayout([spec]);
 const adam = { kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-7 } as const;
+const curvatures = Array.from({ length }, (_, i) => 10 ** -(i % 7));
 
 /** The optimum is 0, and a sample's target is mostly noise. The curvatures span six orders of magnitude. */
 function gradientAt(weights: ArrayLike<number>, step: number, shard: number, noise = 20): number[] {
   const { uniform } = philox(step, shard);
-  return Array.from(weights, (weight, i) => 10 ** -(i % 7) * (weight + noise * (uniform() - 0.5)));
+  return curvatures.map((curvature, i) => curvature * ((weights[i] as number) + noise * (uniform() - 0.5)));
 }
 
 interface Options {
