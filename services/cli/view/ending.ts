@@ -234,7 +234,9 @@ function nearDuplicateFacts({ task = 'imageClassification', nearDuplicates, samp
   const [compared, all] = [sumOf(nearDuplicates.compared), sumOf(samples)];
   const coverage = compared < comparedMin * all ? `${compared} of ${plural(all, noun)} compared` : '';
   if (validation + test === 0)
-    return coverage === '' ? [] : [labeledLine('duplicates', `no near-duplicates found, ${coverage}`)];
+    return coverage === ''
+      ? []
+      : [labeledLine('duplicates', compared === 0 ? 'not checked' : `only ${coverage}; no near-duplicates among them`)];
   const { report } = resultFiles(out);
   const found = `${test} test and ${validation} validation ${noun}s have a near-duplicate in another split`;
   return [

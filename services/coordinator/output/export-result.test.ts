@@ -104,7 +104,7 @@ it('the export writes the best weights, the preprocessing and the dataset metada
   };
   const { read } = await exported(context, state, prepared, {
     blobs,
-    duplicateSearch: { conclude: async () => nearDuplicates },
+    duplicateSearch: { found: async () => nearDuplicates },
   });
   const report = await read('report');
   const weights = new Map(plain.weights).set('head/output/bias', { shape: [2], data: Float32Array.of(1, 2) });

@@ -60,7 +60,7 @@ export interface ExportOptions {
   readonly blobs: BlobStore;
   readonly clock: Pick<Clock, 'wall'>;
   /** The near-duplicate search, if enabled. */
-  readonly duplicateSearch?: Pick<Search, 'conclude'>;
+  readonly duplicateSearch?: Pick<Search, 'found'>;
 }
 
 function missingSamples({ missing }: PreparedJob): Pick<Report, 'missingSamples'> {
@@ -116,7 +116,7 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   const { out, prepared, blobs, clock, duplicateSearch } = options;
   const startedAt = clock.wall();
   const weights = foldStandardization(prepared.graph, mergeAdapters(prepared.graph, trained));
-  const nearDuplicates = await duplicateSearch?.conclude();
+  const nearDuplicates = await duplicateSearch?.found();
   const facts = {
     weightsDigest: weightsDigest(weights),
     dataDigest: prepared.manifest.digest,

@@ -7,8 +7,7 @@ import { programFile } from '@thaw/common/system/program-file.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { SplitCheck } from '@thaw/results/report.ts';
 import { comparedSamples, remoteLimits } from './compared-samples.ts';
-import type { SearchRequest } from './main.ts';
-import type { Checked } from './split-check.ts';
+import type { SearchProgress, SearchRequest } from './main.ts';
 import { cacheSplitCheck, readSplitCheck } from './split-check-cache.ts';
 
 export interface SearchOptions {
@@ -22,93 +21,65 @@ export interface SearchOptions {
   readonly failed: (reason: string) => void;
 }
 
-/** A finished job waits for the search only up to this many samples, and at most this long. */
-const [awaitedSamplesMax, waitMillisecondsMax] = [1_000, 120_000];
+/** A search of more samples runs at the lowest priority. A smaller one must keep up with a short job on busy cores. */
+const prioritizedSamplesMax = 1_000;
 
 export interface Search {
-  /**
-   * Returns the complete result for a small dataset, or the partial result for a larger one; null if the search failed.
-   */
-  conclude(): Promise<SplitCheck | null>;
+  /** Returns what the search has found so far, without waiting for more; null if it failed. */
+  found(): Promise<SplitCheck | null>;
   /** Aborts the search, and resolves when its process has exited. */
   close(): Promise<void>;
 }
 
 export function searchInBackground(options: SearchOptions): Search {
   const search = readSplitCheck(options.cacheDirectory, options.manifest).then(
-    (known): Search => (known ? { conclude: async () => known, close: async () => undefined } : startSearch(options)),
+    (known): Search => (known ? { found: async () => known, close: async () => undefined } : startSearch(options)),
   );
   return {
-    conclude: async () => (await search).conclude(),
+    found: async () => (await search).found(),
     close: async () => (await search).close(),
   };
 }
 
-interface StartedSearch extends Search {
-  /** The result of the search; null if it failed or was closed. */
-  readonly result: Promise<SplitCheck | null>;
-}
-
-/**
- * Starts a search. At the lowest priority it can starve on a busy machine, and a process cannot raise its own priority.
- * A job that waits for the result therefore starts a second search with `isUrgent`, and uses whichever finishes first.
- */
-function startSearch(options: SearchOptions, isUrgent = false): StartedSearch {
-  const { task, manifest, dataRoot, remote, cacheDirectory, failed } = options;
+function startSearch({ task, manifest, dataRoot, remote, cacheDirectory, failed }: SearchOptions): Search {
+  const samples = comparedSamples(manifest, remote && remoteLimits(manifest));
   // A detached process has a session of its own, whose priority it can lower.
   const how = { detached: true, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] } satisfies ForkOptions;
-  const child = fork(programFile('lookalikes'), isUrgent ? ['urgent'] : [], how);
-  let urgent: StartedSearch | undefined;
-  // A send fails only if the child has exited, and the exit handler reports the reason.
-  const send = (message: SearchRequest): void => void child.send(message, () => undefined);
-  let isClosed = false;
-  const gone = new Promise<void>((resolve) => {
-    child.once('error', () => resolve());
-    child.once('exit', () => resolve());
+  const child = fork(programFile('lookalikes'), samples.length > prioritizedSamplesMax ? ['idle'] : [], how);
+  let latest: SplitCheck | null = {
+    compared: { train: 0, validation: 0, test: 0 },
+    found: { validation: 0, test: 0 },
+    listed: [],
+  };
+  let caching: Promise<void> | undefined;
+  let isStopped = false;
+  const stop = (failure?: string): void => {
+    if (failure !== undefined && !isStopped) {
+      failed(failure);
+      latest = null;
+    }
+    isStopped = true;
+    child.kill('SIGKILL');
+  };
+  const exited = new Promise<string>((resolve) => {
+    child.on('error', ({ message }) => resolve(message));
+    child.once('exit', (code, signal) => resolve(signal ? `terminated by ${signal}` : `exit code ${code}`));
+  }).then(stop);
+  child.on('message', ({ check, isWhole, isLast }: SearchProgress) => {
+    latest = check;
+    if (isWhole) caching = cacheSplitCheck(cacheDirectory, manifest, check);
+    if (isLast) stop();
   });
-  const result = new Promise<SplitCheck | null>((resolve) => {
-    const fail = (reason: string): void => {
-      if (!isClosed) failed(reason);
-      resolve(null);
-    };
-    child.once('error', ({ message }) => fail(message));
-    child.once('exit', (code, signal) => fail(signal ? `terminated by ${signal}` : `exit code ${code}`));
-    child.once('message', ({ check, isWhole }: Checked) => {
-      isClosed = true;
-      resolve(isWhole ? cacheSplitCheck(cacheDirectory, manifest, check).then(() => check) : check);
-      child.disconnect();
-    });
-  });
-  const samples = comparedSamples(manifest, remote && remoteLimits(manifest));
-  const addressed = remote
-    ? Promise.all(samples.map(async (one) => ({ ...one, path: await remote.addressOf(one.path) })))
-    : Promise.resolve(samples);
-  addressed.then(
-    (found) => send({ kind: 'look', task, samples: found, dataRoot }),
-    ({ message }: Error) => {
-      failed(message);
-      child.disconnect();
-    },
+  Promise.all(samples.map(async (one) => ({ ...one, path: (await remote?.addressOf(one.path)) ?? one.path }))).then(
+    // A send fails only if the child has exited, and the exit handler reports the reason.
+    (addressed) => child.send({ task, samples: addressed, dataRoot } satisfies SearchRequest, () => undefined),
+    ({ message }: Error) => stop(message),
   );
   return {
-    result,
-    async conclude(): Promise<SplitCheck | null> {
-      if (isClosed || isUrgent || samples.length > awaitedSamplesMax) {
-        if (!isClosed) send({ kind: 'conclude' });
-        return result;
-      }
-      urgent = startSearch(options, true);
-      const timer = setTimeout(urgent.conclude, waitMillisecondsMax);
-      const found = await Promise.race([result, urgent.result]);
-      clearTimeout(timer);
-      await this.close();
-      return found;
-    },
+    found: async () => latest,
     async close(): Promise<void> {
-      isClosed = true;
-      child.kill('SIGKILL');
-      await urgent?.close();
-      await gone;
+      stop();
+      await Promise.all([exited, caching]);
     },
   };
 }

@@ -1,6 +1,5 @@
-// The child process of the near-duplicate search. It runs at the lowest priority unless its argument is "urgent",
-// because it takes a minute of one CPU core and the trainers need all cores. It replies once, when it finishes or is
-// asked to conclude, and exits with its parent.
+// The child process of the near-duplicate search. It sends its findings as it goes, and exits with its parent. With the
+// argument "idle" it runs at the lowest priority, because the trainers need all cores.
 
 import { writeFileSync } from 'node:fs';
 import os from 'node:os';
@@ -9,36 +8,39 @@ import { networkEnvironment } from '@thaw/common/network/network-environment.ts'
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { ComparedSample } from './compared-samples.ts';
-import { checkSplits } from './split-check.ts';
+import { type Checked, checkSplits } from './split-check.ts';
 
-export type SearchRequest =
-  | {
-      readonly kind: 'look';
-      readonly task: TaskName;
-      readonly samples: readonly ComparedSample[];
-      readonly dataRoot: string;
-    }
-  | { readonly kind: 'conclude' };
+export interface SearchRequest {
+  readonly task: TaskName;
+  readonly samples: readonly ComparedSample[];
+  readonly dataRoot: string;
+}
 
-let shouldStop = false;
+export interface SearchProgress extends Checked {
+  readonly isLast: boolean;
+}
+
+const progressMilliseconds = 200;
 
 configureNetwork(networkEnvironment(process.env));
 
 // The priority is set before anything is decoded, because threads inherit it from the one that starts them.
-if (!process.argv.includes('urgent')) {
+if (process.argv.includes('idle')) {
   os.setPriority(os.constants.priority.PRIORITY_LOW);
   lowerSessionPriority();
 }
 
 process.on('disconnect', () => process.exit(0));
-process.on('message', async (message: SearchRequest) => {
-  if (message.kind === 'conclude') {
-    shouldStop = true;
-    return;
-  }
-  const { task, samples, dataRoot } = message;
+process.once('message', async ({ task, samples, dataRoot }: SearchRequest) => {
+  const send = (progress: SearchProgress) => process.send?.(progress);
+  let sentAt = Number.NEGATIVE_INFINITY;
+  const onProgress = (found: () => Checked['check']): void => {
+    if (performance.now() < sentAt + progressMilliseconds) return;
+    sentAt = performance.now();
+    send({ check: found(), isWhole: false, isLast: false });
+  };
   const fingerprints = await modalityOf(task).openFingerprints();
-  process.send?.(await checkSplits(samples, { fingerprints, dataRoot, isEnough: () => shouldStop }));
+  send({ ...(await checkSplits(samples, { fingerprints, dataRoot, onProgress })), isLast: true });
 });
 
 /**

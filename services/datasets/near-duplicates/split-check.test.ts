@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -112,35 +115,34 @@ it('an interrupted near-duplicate search has covered all splits evenly', async (
     Array.from({ length: 8 }, (_, i) => written(`${i}.png`, syntheticImage(`${i}`).png())),
   );
   const manifest = manifestOf({ train: names, validation: names.slice(4), test: names.slice(6) });
-  let stamps = 0;
-  const { check, isWhole } = await checkSplits(comparedSamples(manifest), {
+  const compared: object[] = [];
+  await checkSplits(comparedSamples(manifest), {
     ...lookingAt,
-    isEnough: () => stamps++ === 7,
+    onProgress: (found) => compared.push(found().compared),
   });
-  assert.equal(isWhole, false);
-  assert.deepEqual(check.compared, { train: 4, validation: 2, test: 1 });
+  assert.deepEqual(compared[6], { train: 4, validation: 2, test: 1 });
 });
 
-it('the near-duplicate search runs in a child process that can be stopped', async () => {
-  const names = await Promise.all(['p', 'q'].map((name) => written(`${name}.png`, syntheticImage(name).png())));
-  const manifest = manifestOf({ train: names, validation: names, test: [] });
-  const failures: string[] = [];
-  const failed = (reason: string): void => void failures.push(reason);
-  const options = {
+it('a stalled near-duplicate search returns its findings so far, can be stopped, and is not cached', async (context) => {
+  const name = await written('p.png', syntheticImage('p').png());
+  const manifest = { ...manifestOf({ train: [name], validation: ['stalled.png'], test: [] }), digest: 'sha256:cd' };
+  const server = createServer().listen(0, '127.0.0.1');
+  context.after(() => void server.close());
+  await once(server, 'listening');
+  const stalled = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  const cacheDirectory = path.join(folder, 'cache');
+  const search = searchInBackground({
     task: 'imageClassification',
     manifest,
     dataRoot: folder,
-    cacheDirectory: path.join(folder, 'cache'),
-    failed,
-  } as const;
-  const search = searchInBackground(options);
-  const found = await search.conclude();
-  assert.deepEqual(found?.compared, { train: 2, validation: 2, test: 0 });
-  search.close();
-  const stopped = searchInBackground({ ...options, manifest: { ...manifest, digest: 'sha256:cd' } });
-  stopped.close();
-  assert.equal(await stopped.conclude(), null);
-  assert.deepEqual(failures, []);
+    remote: { addressOf: async (file) => (file === name ? file : stalled) },
+    cacheDirectory,
+    failed: (reason) => assert.fail(reason),
+  });
+  while ((await search.found())?.compared.train === 0) await delay(20);
+  await search.close();
+  assert.deepEqual((await search.found())?.compared, { train: 1, validation: 0, test: 0 });
+  assert.equal(await readSplitCheck(cacheDirectory, manifest), null);
 });
 
 it('a completed near-duplicate search is not repeated on the same data', async () => {
@@ -156,9 +158,9 @@ it('a completed near-duplicate search is not repeated on the same data', async (
   const first = searchInBackground({ ...options, dataRoot: folder });
   while (!(await readSplitCheck(cacheDirectory, manifest))) await delay(20);
   const second = searchInBackground({ ...options, dataRoot: 'nowhere' });
-  const found = await second.conclude();
+  const found = await second.found();
   assert.deepEqual(found?.compared, { train: 2, validation: 2, test: 0 });
-  assert.deepEqual(found, await first.conclude());
+  assert.deepEqual(found, await first.found());
 });
 
 /** A sample is a number, and two are the more alike the closer they are. */
