@@ -11,11 +11,11 @@ const output = (entryPoint: string | undefined, inputs: readonly string[], chunk
 });
 
 test('a source change selects the fast tests that import the changed file, directly or indirectly', () => {
-  const tests = ['a.test.ts', 'b.test.ts', 'b.slow.test.ts', 'run.test.ts'].map((name) => ({ in: name }));
+  const tests = ['a.test.ts', 'b.test.ts', 'test/b.slow.test.ts', 'run.test.ts'].map((name) => ({ in: name }));
   const outputs = {
     'a.mjs': output('a.test.ts', ['a.test.ts', 'a.ts'], ['chunk.mjs']),
     'b.mjs': output('b.test.ts', ['b.test.ts', 'b.ts']),
-    'b.slow.mjs': output('b.slow.test.ts', ['b.slow.test.ts', 'b.ts']),
+    'b.slow.mjs': output('test/b.slow.test.ts', ['test/b.slow.test.ts', 'b.ts']),
     'run.mjs': output('run.test.ts', ['run.test.ts', 'test/support/thaw-process.ts'], ['chunk.mjs']),
     'chunk.mjs': output(undefined, ['shared.ts'], ['chunk.mjs']),
   };

@@ -1,4 +1,4 @@
-// Downloads the models that tests need into the cache: those of test/parity/hub.slow.test.ts, the examples and
+// Downloads the models that tests need into the cache: those of test/parity/hub.parity.ts, the examples and
 // test/support/digits-job.ts. Tests run without the CA certificates that a machine may need for the Hub and npm. If a
 // download fails, the exit status is 1 and the affected test reports the missing model.
 

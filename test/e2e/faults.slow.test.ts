@@ -1,5 +1,5 @@
 // A run that is stopped by a signal prints a message and cleans up. The tests print the shutdown time. Killing a child
-// process does not stop a run: see killed-processes.test.ts, and chaos/chaos.slow.test.ts for determinism.
+// process does not stop a run: see killed-processes.slow.test.ts, and chaos/chaos.slow.test.ts for determinism.
 // resume.slow.test.ts covers resuming.
 
 import assert from 'node:assert/strict';

@@ -1,6 +1,6 @@
 // Compares Hub models in Thaw with timm and transformers on twenty images. Prints the logit differences for the same
 // pixels, and for each side's own preprocessing. With UPDATE_GOLDEN=1 and no arguments, it records the reference for
-// test/parity/hub.slow.test.ts.
+// test/parity/hub.parity.ts.
 // Usage: `node --import tsx test/parity/hub.check.ts [IMAGE…]`
 
 import assert from 'node:assert/strict';
