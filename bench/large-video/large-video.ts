@@ -5,6 +5,7 @@ import { mkdtemp } from 'node:fs/promises';
 import path from 'node:path';
 import { type BenchmarkOptions, inFolder, namedCases, type Print, reportFailure } from '../harness/benchmark.ts';
 import { saveResult } from '../harness/result-file.ts';
+import { measureJoin } from './join.ts';
 import {
   everyFault,
   plannedSeconds,
@@ -37,7 +38,7 @@ export type LargeVideoResult = Run['measured'] & {
 
 /** Runs a job, and records it under a name. */
 type Measure = (name: string, setup: Setup, options: RunOptions, planned?: number) => Promise<Run>;
-type Case = (measure: Measure, setup: Setup, options: BenchmarkOptions) => Promise<void>;
+type Case = (measure: Measure, setup: Setup, options: BenchmarkOptions, print: Print) => Promise<void>;
 
 /** One host, which is slowed just enough for two cores to stand in for a GPU node's. */
 const busyCase =
@@ -66,6 +67,9 @@ const cases: Readonly<Record<string, Case>> = {
     const { job, options } = fourBlocks({ ...setup, clips });
     await measure('four equal GPUs', job, options);
     await measure('one slow GPU', { ...job, firstGpu: slowed(setup, 3 * fourBlocksSlowdown).gpu }, options);
+  },
+  async join(_, setup, { images: most = 1280 }, print) {
+    for (const clips of [Math.ceil(most / 4), most]) print(JSON.stringify(await measureJoin({ ...setup, clips })));
   },
   async speedup(measure, setup, { members = [1, 4, 8] }) {
     const slow = { ...setup, gpu: simulatedGpu(750) };
@@ -127,7 +131,7 @@ export function benchLargeVideo(options: BenchmarkOptions, print: Print): Promis
       clipBytes: 1e6,
       latencyMilliseconds: 60,
     };
-    for (const [, run] of namedCases(cases, options.cases)) await run(measure, setup, options);
+    for (const [, run] of namedCases(cases, options.cases)) await run(measure, setup, options, print);
     return [];
   }, options.folder);
 }

@@ -62,16 +62,16 @@ export function unfrozenJob(name: UnfrozenJob, setup: Setup): { setup: Setup; op
 export const fourBlocksSlowdown = 400;
 
 /** Four hosts train the last of four blocks, so slowly that they hardly compete for the cores. */
-export function fourBlocks(setup: Setup): { job: Setup; options: RunOptions } {
+export function fourBlocks(setup: Setup, { localSteps = 64, epochs = 5 } = {}): { job: Setup; options: RunOptions } {
   const model = { ...setup.model, cut: 'block_3_add2', input: { size: 112 }, head: [{ attentivePooling: {} }] };
   const stages = [
     { name: 'head', trainable: ['head/**'], epochs: 1 },
-    { name: 'block', trainable: ['head/**', 'last(1)'], epochs: 5 },
+    { name: 'block', trainable: ['head/**', 'last(1)'], epochs },
   ];
   const fields = {
     defaults: 5,
     data: { source: 's3://data/clips', shards: 32 },
-    train: { microBatch: 2, localSteps: 64, schedule: { stages } },
+    train: { microBatch: 2, localSteps, schedule: { stages } },
   };
   return {
     job: { ...setup, model, gpu: { ...slowed(setup, fourBlocksSlowdown).gpu } },

@@ -15,7 +15,8 @@ import { thaw } from './install/methods.ts';
 import { specs, sweepSpec, trialSpecs } from './upgrade/jobs.ts';
 import { type Release, releaseOf } from './upgrade/release.ts';
 
-const commits = process.argv.length > 2 ? process.argv.slice(2) : ['d6c2b690', 'caf7187', 'f1b0eacd', 'f0e2283d'];
+const commits =
+  process.argv.length > 2 ? process.argv.slice(2) : ['d6c2b690', 'caf7187', 'f1b0eacd', 'f0e2283d', '1f475663b'];
 const namespace = 'proof-upgrade';
 const today = ['--overlay', path.join(repositoryRoot, 'deploy', 'k8s', 'overlays', 'dev')];
 const secondsMax = 600;
