@@ -3,6 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { plural } from '@thaw/common/text/number-text.ts';
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
 import type { ProductsResult } from '../../../bench/engine/products.ts';
 import type { Start } from '../../../bench/engine/start.ts';
@@ -153,7 +154,7 @@ function sourcesText(files: readonly BenchmarkFile[]): string {
 function originText({ version, machine, results }: ResultFile): string {
   const machines = results
     .map((result) => result.measuredOn ?? machine)
-    .map(({ cores, cpu }) => `${cores} cores (${cpu.replace(/\(R\)| Processor/g, '')})`);
+    .map(({ cores, cpu }) => `${plural(cores, 'core')} (${cpu.replace(/\(R\)| Processor/g, '')})`);
   return `${version ? `Thaw ${version} on ` : ''}${[...new Set(machines)].join(' and ')}`;
 }
 

@@ -17,31 +17,37 @@ interface Results {
 }
 
 export function headlineRows({ largeVideo, goodput, quality, timeToResult }: Results): Row[] {
-  const on = (count: number) => found(largeVideo, ({ name, hosts }) => name === 'speedup' && hosts === count);
-  const speedups = [on(4), on(8)].map(({ clips, hosts, seconds: taken }) => [
-    `Speedup of a whole job on ${grouped(clips)} clips, ${hosts} replicas (**simulated** GPUs)`,
-    `${(on(1).seconds / taken).toFixed(1)}×`,
-    '1× (one replica)',
-  ]);
+  const on = (count: number) =>
+    found(largeVideo, ({ name, hosts }) => name === 'default job, speedup' && hosts === count);
+  const { busy } = found(largeVideo, ({ name }) => name === 'default job');
   const faults = found(goodput, () => true);
   const accuracyOf = ({ runs }: QualityResult): number => meanOf(runs.map(({ accuracy }) => Number(accuracy)));
-  const accuracies = datasets
+  const onPhrases = (wanted: string): string =>
+    `${percentage(accuracyOf(found(quality, ({ dataset, method }) => dataset === 'phrases' && method === wanted)))}%`;
+  const small = datasets
     .filter(({ recipe }) => recipe === recipes.videos)
-    .map(({ name, title }) => {
-      const own = quality.filter(({ dataset }) => dataset === name);
-      const thaw = accuracyOf(found(own, ({ method }) => method === 'thaw'));
-      const best = Math.max(...own.filter(({ method }) => method in videoBackbones).map(accuracyOf));
-      return [`Test accuracy, ${title}`, `${percentage(thaw)}%`, `${percentage(best)}% (PyTorch)`];
-    });
+    .map(({ name }) => quality.filter(({ dataset }) => dataset === name));
+  const thaw = small.map((own) => accuracyOf(found(own, ({ method }) => method === 'thaw')));
+  const probes = small.map((own) => Math.max(...own.filter(({ method }) => method in videoBackbones).map(accuracyOf)));
   const images = found(timeToResult, ({ network, size }) => network === 'mobilenetV2' && size === 224);
   return [
-    ...speedups,
+    ['Staged job: test accuracy on lip-reading phrases', onPhrases('thaw'), `${onPhrases('cnn')} (3D CNN in PyTorch)`],
+    [
+      `Staged job: speedup on ${grouped(on(4).clips)} clips with 4 replicas (**simulated** GPUs)`,
+      `${(on(1).seconds / on(4).seconds).toFixed(1)}×`,
+      '1× (one replica)',
+    ],
+    ['Staged job: utilization of a **simulated** GPU in the LoRA stage', percent(Number(busy?.stage)), ''],
+    [
+      `Head only: mean test accuracy on ${small.length} small video datasets`,
+      `${percentage(meanOf(thaw))}%`,
+      `${percentage(meanOf(probes))}% (PyTorch)`,
+    ],
     [
       'Time spent training, one simulated trainer killed every 20 s',
       percent(faults.goodput),
       `${percent(faults.goodputUndisturbed)} (no failures)`,
     ],
-    ...accuracies,
     [
       `Fine-tuning MobileNetV2 on ${images.images} images for 15 epochs`,
       seconds(images.thawSeconds),

@@ -94,7 +94,8 @@ export class DecodingShell {
     this.#shell = spawn('/bin/sh', ['-c', program, 'thaw-decoding', ...scriptArguments], {
       stdio: ['pipe', 'pipe', 'ignore', 'pipe'],
       detached: true,
-      env: { PATH: '/usr/bin:/bin' },
+      // Each thread's malloc arena would reserve 64 MiB of the limited address space, depending on the threads' timing.
+      env: { PATH: '/usr/bin:/bin', MALLOC_ARENA_MAX: '1' },
     });
     const ended = (): void => {
       this.end();
