@@ -8,7 +8,7 @@ export interface TextFile {
   readonly text: string;
 }
 
-const skippedFolders = new Set(['node_modules', '.git', '.cache', 'dist', 'out', 'gen', 'results']);
+const skippedFolders = new Set(['node_modules', '.git', '.cache', 'dist', 'out', 'gen']);
 const endings = /(\.(ts|mts|mjs|js|json|md|yaml|yml|sh|py|proto)|^thaw|\/run|\.npmrc|\.gitignore)$/;
 
 export async function textFiles(root: string, folder = '.'): Promise<TextFile[]> {
@@ -16,7 +16,7 @@ export async function textFiles(root: string, folder = '.'): Promise<TextFile[]>
   for (const entry of await readdir(path.join(root, folder), { withFileTypes: true })) {
     const name = path.posix.join(folder, entry.name);
     if (entry.isDirectory()) {
-      if (!skippedFolders.has(entry.name)) files.push(...(await textFiles(root, name)));
+      if (!skippedFolders.has(entry.name) && name !== 'bench/results') files.push(...(await textFiles(root, name)));
     } else if (entry.isFile() && endings.test(name)) {
       files.push({ name, text: await readFile(path.join(root, name), 'utf8') });
     }
