@@ -9,7 +9,7 @@ import type { MlflowEnvironment } from '@thaw/common/environment/mlflow-environm
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type PackFolder, packFolder } from '@thaw/common/features/pack-folder.ts';
-import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
+import type { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
@@ -106,7 +106,7 @@ export interface RunOptions {
   /** Shows a warning to the user. */
   readonly warn?: (message: string) => void;
   /** Tracks this process's failing requests to a bucket. */
-  readonly bucketPatience?: BucketPatience;
+  readonly bucketDeadline?: RetryDeadline;
   /** Called when all servers listen. */
   readonly ready: (announcement: Announcement) => void;
   /** Receives the shutdown functions before the job starts. Throws if the job has already been cancelled. */
@@ -339,7 +339,7 @@ async function coordinate({
     startedAt: systemClock.monotonic() - 1000 * process.uptime(),
     log,
     warn: options.warn,
-    ownRequests: options.bucketPatience,
+    ownRequests: options.bucketDeadline,
     store: { save: (state) => orFullDisk(out, () => store.save(state)) },
     stream: { append: (event) => orFullDisk(out, () => stream.append(event)), project: stream.project },
     sessions,

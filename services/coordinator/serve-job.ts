@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
+import { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { isRemoteData } from '@thaw/datasets/remote/remote-files.ts';
 import type { PausePoint } from '@thaw/job/job-plan.ts';
@@ -65,7 +65,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const savedJob = resume || takeOver ? await readSavedJob(out) : null;
   const text = options.given ?? (savedJob && { ...savedJob, baseDir: jobFolder(savedJob, out) });
   invariant(text !== null, 'a new run must have a job file');
-  const { s3, onListed, patience, endPreparation } = watchedPreparation(options, text, savedJob);
+  const { s3, onListed, deadline, endPreparation } = watchedPreparation(options, text, savedJob);
   const given = { ...options, ...text, s3, onListed, isFailover: takeOver && !(await wasSuspended(out)) };
   const preparing = savedJob ? prepareAgain(given, savedJob) : prepareJob({ ...given, ...(await servedDefaults(out)) });
   const withServedModel = preparing.then((alone) => withServed(alone, out));
@@ -98,7 +98,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
     uid,
     token,
     log,
-    bucketPatience: patience,
+    bucketDeadline: deadline,
     started(runHandle: ShutdownHandle): void {
       early.check();
       shutdown = runHandle;
@@ -149,11 +149,11 @@ function watchedPreparation(options: ServeOptions, text: JobText, savedJob: Save
   const { metadata, spec } = parseJobFile(text.jobText, text.fileName, text.set).job;
   let [isPreparing, listed] = [true, 0];
   // A running job reports its waits itself.
-  const patience = new BucketPatience((problem) => isPreparing && reportWait(options, problem));
-  if (spec.bucket) patience.retrySeconds = spec.bucket.retrySeconds;
+  const deadline = new RetryDeadline((problem) => isPreparing && reportWait(options, problem));
+  if (spec.bucket) deadline.retrySeconds = spec.bucket.retrySeconds;
   options.metrics.indexing(savedJob?.resolved.name ?? metadata.name, () => ({
     isRemote: isRemoteData(spec.data.source),
-    isWaitingForBucket: patience.problem !== null,
+    isWaitingForBucket: deadline.problem !== null,
     listed: savedJob ? null : listed,
   }));
   const onListed = (files: number): void => {
@@ -162,8 +162,8 @@ function watchedPreparation(options: ServeOptions, text: JobText, savedJob: Save
   const endPreparation = (): void => {
     isPreparing = false;
   };
-  const outages = { patience, isEndpointConfirmed: savedJob !== null };
-  return { s3: { ...options.s3, outages }, onListed, patience, endPreparation };
+  const outages = { deadline, isEndpointConfirmed: savedJob !== null };
+  return { s3: { ...options.s3, outages }, onListed, deadline, endPreparation };
 }
 
 /** Reports a wait for the bucket to the operator or the terminal, before the job has a status of its own. */

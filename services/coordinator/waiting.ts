@@ -1,9 +1,9 @@
 // On a cluster, a coordinator may have to wait for uploads, its bucket or its broker before it can serve the job. It
 // stays alive and reports the reason to the operator at its regular gRPC address.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { ServerWritableStream } from '@grpc/grpc-js';
 import { waitingState } from '@thaw/cluster/names.ts';
+import { retry } from '@thaw/common/errors/retry.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type RunningServer, startServer } from '@thaw/common/wire/server/start-server.ts';
 import type { JobUpdate } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
@@ -63,21 +63,15 @@ export function createWaitReporter({ listen, onWait, ...access }: WaitingOptions
 }
 
 /** Retries `work` at the given interval for as long as it throws NotUploaded. */
-export async function untilUploaded<T>(
-  waiting: WaitReporter,
-  milliseconds: number,
-  work: () => Promise<T>,
-): Promise<T> {
-  for (;;) {
-    try {
-      return await work();
-    } catch (thrown) {
+export function untilUploaded<T>(waiting: WaitReporter, milliseconds: number, work: () => Promise<T>): Promise<T> {
+  return retry(work, {
+    pauseAfter(thrown) {
       const { code, message } = toThawError(thrown);
       if (code !== 'NotUploaded') throw thrown;
       waiting.report({ reason: code, message });
-      await delay(milliseconds);
-    }
-  }
+      return milliseconds;
+    },
+  });
 }
 
 /** Describes the wait for an unreachable broker. */

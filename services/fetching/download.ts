@@ -2,9 +2,10 @@
 // attempts are limited.
 
 import { open, readFile, stat, writeFile } from 'node:fs/promises';
+import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Refusal } from '@thaw/common/network/refusal.ts';
-import { RetriesExhausted, retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
+import { RetriesExhausted, requestRetries, ServerBusy } from '@thaw/common/network/request-retries.ts';
 import { compressionOf } from '@thaw/common/network/stream-range.ts';
 import type { WithDownloadListener } from './download-listener.ts';
 import type { SourceUrl } from './source-url.ts';
@@ -44,12 +45,15 @@ export async function download(address: SourceUrl, options: DownloadOptions): Pr
   const limits = { ...defaultLimits, ...options.limits };
   const { fetching } = options;
   try {
-    return await retryRequest(() => tryOnce(address, { ...options, limits }), {
-      ...limits,
-      ...address.server.retryPolicy,
-      shown: address.shown,
-      fetching,
-    });
+    return await retry(
+      () => tryOnce(address, { ...options, limits }),
+      requestRetries({
+        ...limits,
+        ...address.server.retryPolicy,
+        shown: address.shown,
+        fetching,
+      }),
+    );
   } catch (thrown) {
     throw thrown instanceof RetriesExhausted ? notFetched(address, thrown.message, thrown.cause) : thrown;
   }

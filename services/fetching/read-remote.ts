@@ -1,7 +1,8 @@
 // Reads a file from a web server or bucket: into memory with retries, or as a stream.
 
+import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { RetriesExhausted, retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
+import { RetriesExhausted, requestRetries, ServerBusy } from '@thaw/common/network/request-retries.ts';
 import { extentOf, streamRange, type WantedRange } from '@thaw/common/network/stream-range.ts';
 import type { WithDownloadListener } from './download-listener.ts';
 import type { FileServer } from './file-server.ts';
@@ -42,12 +43,12 @@ export async function readRemote(file: RemoteFile, what: string, options: ReadOp
   const { fetching, isOptional } = options;
   const policy = {
     ...file.server.retryPolicy,
-    ...(isOptional && { patience: undefined }),
+    ...(isOptional && { deadline: undefined }),
     shown: file.shown,
     fetching,
   };
   try {
-    return await retryRequest(() => readOnce(file, what, options), policy);
+    return await retry(() => readOnce(file, what, options), requestRetries(policy));
   } catch (thrown) {
     throw thrown instanceof RetriesExhausted ? notRead(file, what, thrown.message) : thrown;
   }

@@ -142,10 +142,10 @@ async function privateFile(context: TestContext, onPause: () => Promise<unknown>
     else if (authorization) response.writeHead(400).end('<Error><Code>ExpiredToken</Code></Error>');
     else response.writeHead(403).end();
   });
-  const { patience, timing } = instantRetries();
-  patience.retrySeconds = 1;
+  const { deadline, timing } = instantRetries();
+  deadline.retrySeconds = 1;
   const pause = (milliseconds: number) => timing.pause(milliseconds).then(onPause);
-  const outages = { patience, timing: { ...timing, pause }, isEndpointConfirmed: true };
+  const outages = { deadline, timing: { ...timing, pause }, isEndpointConfirmed: true };
   const root = bucketRoot('s3://data', 'data', { endpoint: `http://${host}`, variables: process.env, outages });
   return root.fileAt('a');
 }

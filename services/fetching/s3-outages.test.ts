@@ -23,11 +23,11 @@ for (const [what, fault, when, expected] of [
   ['an expired token that cannot be renewed', refusing(400, 'ExpiredToken'), 'resumed', 'SourceNotFound'],
 ] as const) {
   test(`an S3 read ${expected === 'read' ? 'waits out' : 'does not wait out'} ${what}`, async (context) => {
-    const { patience, timing, seconds } = instantRetries();
+    const { deadline, timing, seconds } = instantRetries();
     const host = await serveHttp(context, (request, response) =>
       request.url === '/data/healthy' || seconds() >= 300 ? response.end('read') : fault(request, response),
     );
-    const outages = { patience, timing, isEndpointConfirmed: when === 'resumed' };
+    const outages = { deadline, timing, isEndpointConfirmed: when === 'resumed' };
     const root = bucketRoot('s3://data', 'data', { endpoint: `http://${host}`, outages });
     const read = (name: string) =>
       readRemote(root.fileAt(name), 'data', { bytesMax: 9, isOptional: when === 'optional' });

@@ -2,11 +2,12 @@
 // request to the wrong region or host is retried at the right one. Secrets never appear in URLs, messages or files.
 
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
+import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { requireSecret } from '@thaw/common/network/header-text.ts';
 import { readErrorResponse, withBufferedBody } from '@thaw/common/network/refusal.ts';
-import { RetriesExhausted, retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
+import { RetriesExhausted, requestRetries, ServerBusy } from '@thaw/common/network/request-retries.ts';
 import { AwsV4Signer } from 'aws4fetch';
 import type { FileServer } from './file-server.ts';
 import {
@@ -80,7 +81,7 @@ interface BucketConnection {
 function serverOf({ first, find, canRenew, outages }: BucketConnection): S3Server {
   const { bucket } = first;
   const retryPolicy = {
-    patience: () => (outages?.isEndpointConfirmed ? outages.patience : undefined),
+    deadline: () => (outages?.isEndpointConfirmed ? outages.deadline : undefined),
     timing: outages?.timing,
   };
   let address = first;
@@ -146,7 +147,7 @@ function serverOf({ first, find, canRenew, outages }: BucketConnection): S3Serve
       isAddressKnown = true;
     };
     try {
-      await retryRequest(attempt, { ...retryPolicy, shown: `s3://${bucket}` });
+      await retry(attempt, requestRetries({ ...retryPolicy, shown: `s3://${bucket}` }));
     } catch (thrown) {
       // The user of the URL reports a server that stays unreachable.
       if (!(thrown instanceof RetriesExhausted)) throw thrown;
@@ -168,7 +169,7 @@ function serverOf({ first, find, canRenew, outages }: BucketConnection): S3Serve
       locating ??= locate(url);
       await locating;
     }
-    const { keys } = await retryRequest(() => signingKeys(url), { ...retryPolicy, shown: `s3://${bucket}` });
+    const { keys } = await retry(() => signingKeys(url), requestRetries({ ...retryPolicy, shown: `s3://${bucket}` }));
     const there = urlAt(address, url);
     return keys ? presignedUrl(there, { method, region: address.region, keys, seconds }) : there;
   };

@@ -1,9 +1,10 @@
 // Writes and deletes objects in a bucket, with retries. An object appears whole or not at all.
 
+import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { readErrorResponse } from '@thaw/common/network/refusal.ts';
-import { RetriesExhausted, retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
+import { RetriesExhausted, requestRetries, ServerBusy } from '@thaw/common/network/request-retries.ts';
 import { findText, parseXml } from '@thaw/common/text/xml.ts';
 import type { BucketRoot } from './remote-root.ts';
 import type { WriteMethod } from './s3-server.ts';
@@ -102,8 +103,8 @@ async function sendRequest(root: BucketRoot, path: string, { method, query = '',
       throw new Error(findText(parseXml(text), 'Code') ?? 'no error code');
     return { text, etag: response.headers.get('etag') };
   };
-  const policy = { ...server.retryPolicy, ...(isDeletion && { patience: undefined }), shown };
-  return retryRequest(attempt, policy).catch((thrown: unknown) => {
+  const policy = { ...server.retryPolicy, ...(isDeletion && { deadline: undefined }), shown };
+  return retry(attempt, requestRetries(policy)).catch((thrown: unknown) => {
     throw thrown instanceof RetriesExhausted ? failed(thrown.message) : thrown;
   });
 }

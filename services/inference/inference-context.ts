@@ -6,7 +6,7 @@ import { hostname, tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
+import { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import { isRunning } from '@thaw/common/system/running-process.ts';
 import { unlessStopped } from '@thaw/terminal/command/unless-stopped.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -36,11 +36,11 @@ export async function withInferenceContext(
   work: (context: InferenceContext) => Promise<void>,
 ): Promise<boolean> {
   const scratch = await claimScratch();
-  const patience = new BucketPatience((problem) => {
+  const deadline = new RetryDeadline((problem) => {
     if (problem !== null) writeText(given.stderr, `waiting for the bucket: ${problem}\n`);
   });
-  patience.remedy = 'check the server and the network';
-  const s3 = { outages: { patience, isEndpointConfirmed: false }, ...given.s3 };
+  deadline.remedy = 'check the server and the network';
+  const s3 = { outages: { deadline, isEndpointConfirmed: false }, ...given.s3 };
   // A copy would open stdin.
   const world: World = Object.assign(Object.create(given), { s3, env: { ...given.env, TMPDIR: scratch } });
   const [buckets, ending] = [new InputBuckets(s3), new AbortController()];

@@ -1,7 +1,7 @@
 // Reads a JSON file from an output folder and validates it against its schema.
 
 import { readFile } from 'node:fs/promises';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { messageOf, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { printPath } from '@thaw/job/parse.ts';
 import { problemsOf } from '@thaw/job/problems.ts';
 import { z } from 'zod';
@@ -45,7 +45,7 @@ async function readJson(file: string): Promise<unknown> {
   try {
     return JSON.parse(new TextDecoder().decode(bytes)) as unknown;
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     throw new ThawError('ModelInvalid', `${file} is truncated or invalid JSON (${bytes.length} bytes): ${reason}`, {
       cause,
     });

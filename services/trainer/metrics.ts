@@ -1,7 +1,7 @@
 // Every metric that a trainer serves.
 
 import { callbackCounters, callbackGauges, labeledCallbackCounter } from '@thaw/common/metrics/callback-metrics.ts';
-import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
+import type { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import { resources } from '@thaw/results/outlook.ts';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Observation } from './comms/messages.ts';
@@ -247,17 +247,17 @@ function sampleMetrics(registers: Registry[]) {
   };
 }
 
-export function bucketMetrics(registry: Registry, patience: Pick<BucketPatience, 'retries' | 'waitSeconds'>): void {
+export function bucketMetrics(registry: Registry, deadline: Pick<RetryDeadline, 'retries' | 'waitSeconds'>): void {
   const counter = callbackCounters(registry);
   counter(
     'thaw_trainer_bucket_retries_total',
     'Requests for samples or features that were retried after a transient error.',
-    () => patience.retries,
+    () => deadline.retries,
   );
   counter(
     'thaw_trainer_bucket_wait_seconds_total',
     'Seconds spent waiting for a bucket that kept failing.',
-    () => patience.waitSeconds,
+    () => deadline.waitSeconds,
   );
 }
 

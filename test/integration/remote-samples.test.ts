@@ -29,7 +29,7 @@ const contentOf = (name: string): string => (name === 'a/1.png' ? 'large'.repeat
 /** `treats` replaces a file's response for trainers. Their URLs have a query, and the coordinator gets the real file. */
 async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not at all', tar?: Buffer) {
   const asked: string[] = [];
-  const { patience, timing, seconds } = instantRetries();
+  const { deadline, timing, seconds } = instantRetries();
   const faults = { outageSeconds: 0, breaks: 0 };
   const web = createServer(({ url = '', headers, socket }, response) => {
     const [name = '', query] = url.slice(1).split('?');
@@ -83,7 +83,7 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
   const said: string[] = [];
   const fetch = sampleFetcher({
     client,
-    bucket: bucketClient(patience, timing),
+    bucket: bucketClient(deadline, timing),
     retryWindow: () => ({}),
     onUnreachable: (reason) => said.push(reason),
     onFetched() {},

@@ -50,7 +50,7 @@ const onDisk = async (context: TestContext, bytes = 1e9) =>
 
 async function inBucket(context: TestContext, environment: S3Environment) {
   const root = bucketRoot('s3://team/features', 'the test', environment);
-  return featureBucket(await served(context, packBucket(root)), bucketClient(instantRetries().patience));
+  return featureBucket(await served(context, packBucket(root)), bucketClient(instantRetries().deadline));
 }
 
 async function inSimulatedBucket(context: TestContext) {

@@ -6,7 +6,7 @@ import { mkdir, open, readFile, rename, rm } from 'node:fs/promises';
 import { type KeyPair, makeAuthority, makeCertificate } from '@thaw/common/certificates/make-certificates.ts';
 import { certificateFiles } from '@thaw/common/certificates/read-certificates.ts';
 import { type Role, roles } from '@thaw/common/certificates/role.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { messageOf, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
 
 export interface CertificatesOptions {
@@ -56,8 +56,9 @@ export async function writeCertificates(
     return { made: created, kept: preserved };
   } catch (thrown) {
     if (thrown instanceof ThawError) throw thrown;
-    const reason = thrown instanceof Error ? thrown.message : String(thrown);
-    throw new ThawError('StorageFailed', `${folder}: cannot create certificates: ${reason}`, { cause: thrown });
+    throw new ThawError('StorageFailed', `${folder}: cannot create certificates: ${messageOf(thrown)}`, {
+      cause: thrown,
+    });
   }
 }
 

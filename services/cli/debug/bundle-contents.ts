@@ -5,6 +5,7 @@
 import { constants } from 'node:fs';
 import { open, readdir, realpath } from 'node:fs/promises';
 import path from 'node:path';
+import { messageOf } from '@thaw/common/errors/thaw-error.ts';
 import { versions } from '@thaw/common/system/version.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -77,7 +78,7 @@ async function add(
   try {
     files.set(name, redact(await read()));
   } catch (thrown) {
-    missing.push({ file: name, why: redact(thrown instanceof Error ? thrown.message : String(thrown)) });
+    missing.push({ file: name, why: redact(messageOf(thrown)) });
   }
 }
 

@@ -1,5 +1,7 @@
 // The result of one `thaw doctor` check, and advice shared by several checks.
 
+import { messageOf } from '@thaw/common/errors/thaw-error.ts';
+
 export interface Check {
   /** Name of the checked component, such as `GPU`. */
   readonly part: string;
@@ -18,6 +20,6 @@ export const fetchAdvice = 'the first run downloads it';
 export const imageAdvice = 'rebuild the images: thaw k8s images build';
 
 export function reasonOf(thrown: unknown): string {
-  const message = thrown instanceof Error ? thrown.message : String(thrown);
+  const message = messageOf(thrown);
   return message.trim().split('\n')[0] ?? 'no reason given';
 }

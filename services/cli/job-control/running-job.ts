@@ -5,6 +5,7 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type CallOptions, status as grpcStatus, type requestCallback, type ServiceError } from '@grpc/grpc-js';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { replyOf } from '@thaw/common/wire/client/calls.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import { isRunAlive, type JobMarker, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
@@ -114,12 +115,8 @@ export async function withRun<T>(world: World, run: FoundRun, work: (job: Runnin
 export function callCoordinator<Reply>(
   call: (options: CallOptions, done: requestCallback<Reply>) => unknown,
 ): Promise<Reply> {
-  return new Promise((resolve, reject) => {
-    call({ deadline: Date.now() + deadlineMilliseconds }, (error, reply) => {
-      if (error) reject(rpcError(error));
-      else resolve(reply as Reply);
-    });
-  });
+  const options = { deadline: Date.now() + deadlineMilliseconds };
+  return replyOf<Reply>((done) => call(options, done)).catch((error: ServiceError) => Promise.reject(rpcError(error)));
 }
 
 function rpcError(error: ServiceError): ThawError {

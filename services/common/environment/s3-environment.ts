@@ -1,8 +1,8 @@
 // Reads the S3 settings from the standard AWS environment variables. Values are validated, and profiles and roles
 // looked up, only if a job has an s3: source.
 
-import type { BucketPatience } from '../network/bucket-patience.ts';
-import type { RetryTiming } from '../network/retry-request.ts';
+import type { RetryTiming } from '../network/request-retries.ts';
+import type { RetryDeadline } from '../network/retry-deadline.ts';
 
 export interface S3Environment {
   readonly accessKeyId?: string | undefined;
@@ -21,7 +21,7 @@ export interface S3Environment {
 }
 
 export interface OutagePolicy {
-  readonly patience: BucketPatience;
+  readonly deadline: RetryDeadline;
   /**
    * Whether the endpoint has ever responded like S3 during this run. The S3 client sets it. Until then, an outage cannot
    * be told from a mistyped endpoint, and is not waited for.

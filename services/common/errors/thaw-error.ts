@@ -55,8 +55,11 @@ export function toThawError(thrown: unknown, code: ErrorCode = 'Internal'): Thaw
   if (thrown instanceof ThawError) return thrown;
   const problem = storageProblem(thrown);
   if (problem !== null) return new ThawError('StorageFailed', problem, { cause: thrown });
-  const message = thrown instanceof Error ? thrown.message : String(thrown);
-  return new ThawError(code, message, { cause: thrown });
+  return new ThawError(code, messageOf(thrown), { cause: thrown });
+}
+
+export function messageOf(thrown: unknown): string {
+  return thrown instanceof Error ? thrown.message : String(thrown);
 }
 
 /** Marks a switch as exhaustive: a missing case is a compile error, and an unexpected value throws. */

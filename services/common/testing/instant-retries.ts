@@ -1,7 +1,7 @@
-// A bucket patience and retry timing whose pauses only advance a fake clock.
+// A retry deadline and timing whose pauses only advance a fake clock.
 
-import { BucketPatience } from '../network/bucket-patience.ts';
-import type { RetryTiming } from '../network/retry-request.ts';
+import type { RetryTiming } from '../network/request-retries.ts';
+import { RetryDeadline } from '../network/retry-deadline.ts';
 
 /** `changes` records each problem that is reported, and null for the end of a wait. */
 export function instantRetries(random = () => 1) {
@@ -9,6 +9,6 @@ export function instantRetries(random = () => 1) {
   const changes: (string | null)[] = [];
   const monotonic = (): number => pauses.reduce((sum, pause) => sum + pause, 0);
   const timing: RetryTiming = { pause: async (milliseconds) => pauses.push(milliseconds), random };
-  const patience = new BucketPatience((problem) => changes.push(problem), { monotonic });
-  return { patience, timing, pauses, changes, seconds: () => monotonic() / 1000 };
+  const deadline = new RetryDeadline((problem) => changes.push(problem), { monotonic });
+  return { deadline, timing, pauses, changes, seconds: () => monotonic() / 1000 };
 }

@@ -1,12 +1,12 @@
 // The connection to nats-server. It counts as lost after being disconnected for longer than brokerTimeoutMilliseconds.
 // The launcher restarts a killed broker, and pending writes are then retried.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import type { Certificates } from '@thaw/common/certificates/read-certificates.ts';
 import { expectRole } from '@thaw/common/certificates/role.ts';
 import { addressOf } from '@thaw/common/environment/address.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { retry } from '@thaw/common/errors/retry.ts';
+import { messageOf, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseServerAddress } from '@thaw/common/wire/client/server-address.ts';
 import { requireLargeMessages } from '@thaw/common/wire/frames/broker-limit.ts';
 
@@ -38,16 +38,14 @@ export async function connectBroker({
   ...options
 }: BrokerOptions): Promise<NatsConnection> {
   const started = performance.now();
-  for (;;) {
-    try {
-      return await connectOnce(options);
-    } catch (thrown) {
+  return retry(() => connectOnce(options), {
+    pauseAfter(thrown) {
       const isFinal = thrown instanceof ThawError && thrown.code === 'SetupMissing';
       if (isFinal || performance.now() - started >= patienceMilliseconds) throw thrown;
       failed?.(thrown as Error);
-      await delay(retryMilliseconds);
-    }
-  }
+      return retryMilliseconds;
+    },
+  });
 }
 
 async function connectOnce({ url, name, certificates }: BrokerOptions): Promise<NatsConnection> {
@@ -71,8 +69,7 @@ async function connectOnce({ url, name, certificates }: BrokerOptions): Promise<
     timeout: connectMilliseconds,
   });
   const connection = await connecting.catch((cause: unknown) => {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new ThawError('BrokerLost', `cannot reach nats-server at ${servers}: ${reason}`, { cause });
+    throw new ThawError('BrokerLost', `cannot reach nats-server at ${servers}: ${messageOf(cause)}`, { cause });
   });
   try {
     requireLargeMessages(connection.info?.max_payload ?? 0, servers);

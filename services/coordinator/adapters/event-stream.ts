@@ -6,7 +6,7 @@ import { open, readFile, truncate } from 'node:fs/promises';
 import { DiscardPolicy, jetstream, jetstreamManager, StorageType } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { messageOf, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { eventLine } from '../core/state/event-log.ts';
 import type { OutboxEvent } from '../core/state/state.ts';
 import type { EventStream } from '../runtime/ports.ts';
@@ -26,8 +26,7 @@ export interface OpenEventStream extends EventStream {
 export async function openEventStream(broker: NatsConnection, uid: string, file: string): Promise<OpenEventStream> {
   const subject = `thaw.${uid}.events`;
   let streamSequence = await openStream(broker, `thaw-events-${uid}`, subject).catch((cause: unknown) => {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new ThawError('BrokerLost', `nats-server refused the job's event stream: ${reason}`, { cause });
+    throw new ThawError('BrokerLost', `nats-server refused the job's event stream: ${messageOf(cause)}`, { cause });
   });
   const client = jetstream(broker, { timeout: requestMilliseconds });
   const lines = await completeLines(file);

@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { jetstream, StorageType } from '@nats-io/jetstream';
 import { type KV, type KvEntry, Kvm } from '@nats-io/kv';
 import type { NatsConnection } from '@nats-io/transport-node';
-import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { messageOf, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobState } from '../core/state/state.ts';
 import { decodeState, encodeState } from '../core/state/stored-form.ts';
 import type { StateStore } from '../runtime/ports.ts';
@@ -48,7 +48,7 @@ export async function openJobKey(broker: NatsConnection, options: JobKeyOptions)
   const kv = await kvm
     .create(`thaw-${uid}`, { history: 1, storage: StorageType.File, description: 'State of one Thaw job' })
     .catch((cause: unknown) => {
-      throw new ThawError('BrokerLost', `nats-server refused the job's bucket: ${reasonOf(cause)}`, { cause });
+      throw new ThawError('BrokerLost', `nats-server refused the job's bucket: ${messageOf(cause)}`, { cause });
     });
   let revision = 0;
 
@@ -66,7 +66,7 @@ export async function openJobKey(broker: NatsConnection, options: JobKeyOptions)
           return;
         }
         if (monotonic() - started >= patienceMilliseconds || (await isFull())) {
-          throw new ThawError('BrokerLost', `the job's state could not be stored: ${reasonOf(cause)}`, { cause });
+          throw new ThawError('BrokerLost', `the job's state could not be stored: ${messageOf(cause)}`, { cause });
         }
         await delay(retryMilliseconds);
       }
@@ -116,7 +116,7 @@ async function waitUntilUnchanged(kv: KV, monotonic: () => number, milliseconds:
   let since = monotonic();
   for (;;) {
     const entry = await kv.get(key).catch((cause: unknown) => {
-      throw new ThawError('BrokerLost', `the job's state could not be read: ${reasonOf(cause)}`, { cause });
+      throw new ThawError('BrokerLost', `the job's state could not be read: ${messageOf(cause)}`, { cause });
     });
     if (!isStored(entry)) return null;
     if (entry.revision !== lastRevision) {
@@ -132,8 +132,4 @@ async function waitUntilUnchanged(kv: KV, monotonic: () => number, milliseconds:
 
 function isStored(entry: KvEntry | null): entry is KvEntry {
   return entry?.operation === 'PUT';
-}
-
-function reasonOf(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause);
 }

@@ -1,8 +1,9 @@
 // Downloads a blob from a trainer into the store. Pulling is faster than an upload: the flow-control window of a Node
 // gRPC server is only 64 KiB per round trip, while a client's is a hundred times larger.
 
+import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { retried } from '@thaw/common/wire/client/blob-client.ts';
+import { callRetries } from '@thaw/common/wire/client/calls.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
 import { withPeer } from '@thaw/common/wire/client/peer-client.ts';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
@@ -32,7 +33,10 @@ export async function pullBlob(
         throw new ThawError('TrainerLost', `cannot download from ${address}: ${toThawError(thrown).message}`);
       });
     };
-    await retried(`downloading from ${address}`, { attempt, received: () => pulled.bytes, patienceSeconds: undefined });
+    await retry(
+      attempt,
+      callRetries(`downloading from ${address}`, {}, () => pulled.bytes),
+    );
   } catch (thrown) {
     await writer.abort();
     throw thrown;

@@ -7,7 +7,7 @@ import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { readSampleFile, readSamplePieces, type SampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { reasonOf } from '@thaw/common/network/fetch-failure.ts';
-import { isPermanent } from '@thaw/common/network/retry-request.ts';
+import { isPermanent } from '@thaw/common/network/request-retries.ts';
 import { errorStatus } from '@thaw/common/wire/server/error-status.ts';
 import { drained } from '@thaw/common/wire/server/send-chunks.ts';
 import { type IsObjectFault, objectFaultCheck } from '@thaw/datasets/remote/object-faults.ts';

@@ -2,7 +2,7 @@
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
-import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
+import type { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
@@ -97,7 +97,7 @@ export interface CoordinatorPorts {
   /** Shows a warning to the user. */
   readonly warn?: ((message: string) => void) | undefined;
   /** The state of this process's requests to a bucket. */
-  readonly ownRequests?: Pick<BucketPatience, 'problem'> | undefined;
+  readonly ownRequests?: Pick<RetryDeadline, 'problem'> | undefined;
   readonly store: StateStore;
   readonly stream: EventStream;
   readonly sessions: Sessions;

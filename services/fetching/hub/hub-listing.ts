@@ -1,8 +1,9 @@
 // Resolves a revision on the Hub to its commit, its files with their digests, and its license.
 // https://huggingface.co/docs/hub/api
 
+import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { RetriesExhausted, retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
+import { RetriesExhausted, requestRetries, ServerBusy } from '@thaw/common/network/request-retries.ts';
 import { z } from 'zod';
 import type { WithDownloadListener } from '../download-listener.ts';
 import { folderOf, type HubName } from './hub-name.ts';
@@ -139,12 +140,15 @@ async function getJson(hub: Hub, route: string, request: HubRequest): Promise<Js
   const { triesMax = 4, milliseconds = 60_000, repository, ...patience } = request;
   try {
     const shown = `the metadata of hf:${repository}`;
-    return await retryRequest(() => getJsonOnce(hub, route, milliseconds), {
-      ...patience,
-      triesMax,
-      pauseMilliseconds,
-      shown,
-    });
+    return await retry(
+      () => getJsonOnce(hub, route, milliseconds),
+      requestRetries({
+        ...patience,
+        triesMax,
+        pauseMilliseconds,
+        shown,
+      }),
+    );
   } catch (thrown) {
     if (!(thrown instanceof RetriesExhausted) || thrown instanceof HubUnreachable) throw thrown;
     throw new HubUnreachable(thrown.message, { cause: thrown.cause });

@@ -1,7 +1,7 @@
 // The whole job file, version v1alpha1. The custom resource definition, the JSON Schema for editors and the reference
 // page are made from this one schema.
 
-import { bucketRetrySecondsDefault } from '@thaw/common/network/bucket-patience.ts';
+import { bucketRetrySecondsDefault } from '@thaw/common/network/retry-deadline.ts';
 import { enumWithAliases, fieldsWithAliases, refuseBothNames, withStoredKeys } from '@thaw/common/schema/aliases.ts';
 import { byteQuantity, fraction, source } from '@thaw/common/schema/fields.ts';
 import { taskNames } from '@thaw/common/task-names.ts';

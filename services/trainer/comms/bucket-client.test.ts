@@ -28,7 +28,7 @@ async function aBucket(context: TestContext, listener: RequestListener) {
   let signature = 0;
   const locate: Locate = async (isRetry) => `http://${host}/a?${isRetry ? ++signature : signature}`;
   const retries = instantRetries();
-  const client = bucketClient(retries.patience, retries.timing);
+  const client = bucketClient(retries.deadline, retries.timing);
   const read = async (from = 2, to = 5) => String(Buffer.from(await client.read(locate, { from, to })));
   return { ...retries, client, locate, read, requests, shown: `http://${host}/a` };
 }
@@ -53,12 +53,12 @@ for (const [name, fault] of Object.entries(transientFaults)) {
 }
 
 test('a failed DNS lookup is retried', async (context) => {
-  const { read, patience } = await aBucket(context, healthy);
+  const { read, deadline } = await aBucket(context, healthy);
   const cause = Object.assign(new Error('getaddrinfo EAI_AGAIN'), { code: 'EAI_AGAIN' });
   context.mock.method(globalThis, 'fetch', () => Promise.reject(new TypeError('fetch failed', { cause })), {
     times: 9,
   });
-  assert.deepEqual([await read(), patience.retries], ['234', 9]);
+  assert.deepEqual([await read(), deadline.retries], ['234', 9]);
 });
 
 test('a bucket read gives up after 15 minutes of errors, and the next read tries again', async (context) => {
@@ -120,7 +120,7 @@ test('bucket reads and writes share the limits on concurrent requests and buffer
     [1, 1 + (requestsMax - 1) / readWeight],
     [bufferedBytesMax / 4, 4],
   ] as const) {
-    const client = bucketClient(instantRetries().patience);
+    const client = bucketClient(instantRetries().deadline);
     const locate = context.mock.fn(() => new Promise<string>(() => undefined));
     void client.write(locate, new Uint8Array(bytes));
     for (let i = 0; i < requestsMax / readWeight; i++) void client.read(locate, { from: 0, to: bytes });

@@ -3,11 +3,17 @@
 // retry, so a throttling bucket receives fewer requests.
 
 import { etagStamp, requireStamp } from '@thaw/common/data/etag-stamp.ts';
+import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { readErrorResponse } from '@thaw/common/network/refusal.ts';
-import { RetriesExhausted, type RetryTiming, retryRequest, ServerBusy } from '@thaw/common/network/retry-request.ts';
+import {
+  RetriesExhausted,
+  type RetryTiming,
+  requestRetries,
+  ServerBusy,
+} from '@thaw/common/network/request-retries.ts';
+import type { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import {
   remainderOf,
   type SendRequest,
@@ -62,7 +68,7 @@ const uploadChunkBytes = 2 ** 16;
 /** Longer than for downloads, because the socket's buffer hides an upload's last megabytes of progress. */
 const uploadStallMilliseconds = 60_000;
 
-export function bucketClient(patience: BucketPatience, timing?: RetryTiming): BucketClient {
+export function bucketClient(deadline: RetryDeadline, timing?: RetryTiming): BucketClient {
   const [withBytes, withRequest] = [semaphore(bufferedBytesMax), semaphore(requestsMax)];
   const transfers = new PendingWork();
 
@@ -74,8 +80,8 @@ export function bucketClient(patience: BucketPatience, timing?: RetryTiming): Bu
     const work = withRequest(weight, async () => {
       const first = new URL(await locate(false));
       const [send, shown] = [sender(first, locate), withoutSignature(first)];
-      const policy = { shown, patience: () => patience, timing };
-      await retryRequest((progressed) => attempt(send, progressed), policy).catch((thrown: unknown) => {
+      const policy = { shown, deadline: () => deadline, timing };
+      await retry((progressed) => attempt(send, progressed), requestRetries(policy)).catch((thrown: unknown) => {
         throw thrown instanceof RetriesExhausted
           ? new ThawError('SettingInvalid', `${shown}: ${thrown.message}`)
           : thrown;

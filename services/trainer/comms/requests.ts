@@ -3,7 +3,8 @@
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PackStore } from '@thaw/common/features/pack-store.ts';
 import { freeBytes } from '@thaw/common/system/free-bytes.ts';
-import { fetchBlob, keepBlob, type RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
+import { fetchBlob, keepBlob } from '@thaw/common/wire/client/blob-client.ts';
+import type { RetryWindow } from '@thaw/common/wire/client/calls.ts';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { TrainerMetrics } from '../metrics.ts';
 import type { BlobExchange } from './blobs/blob-exchange.ts';

@@ -38,9 +38,9 @@ async function samplesAt(context: TestContext, places: readonly SampleAddress[])
   const client = connectSamples(await coordinatorWith(context, { Samples: samples }));
   context.after(() => client.close());
   const unreachable: string[] = [];
-  const { patience, timing } = instantRetries();
-  patience.retrySeconds = 10;
-  const bucket = bucketClient(patience, timing);
+  const { deadline, timing } = instantRetries();
+  deadline.retrySeconds = 10;
+  const bucket = bucketClient(deadline, timing);
   const fetch = sampleFetcher({
     client,
     bucket,

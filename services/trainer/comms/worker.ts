@@ -5,10 +5,10 @@ import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from '
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PackStore } from '@thaw/common/features/pack-store.ts';
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
-import { BucketPatience } from '@thaw/common/network/bucket-patience.ts';
 import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
+import { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
-import type { RetryWindow } from '@thaw/common/wire/client/blob-client.ts';
+import type { RetryWindow } from '@thaw/common/wire/client/calls.ts';
 import { connectBlobs, connectFeatures, connectSamples, connectSession } from '@thaw/common/wire/client/connect.ts';
 import { servedPacks } from '@thaw/common/wire/client/feature-client.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
@@ -51,11 +51,11 @@ const metrics = trainerMetrics(registry, board, () =>
 const ledger = resourceLedger(board);
 resourceMetrics(registry, ledger);
 const blobs = connectBlobs(options.coordinator, options);
-const bucketPatience = new BucketPatience((problem) =>
+const bucketDeadline = new RetryDeadline((problem) =>
   problem === null ? log.info('no longer waiting for the bucket') : log.warn({ problem }, 'waiting for the bucket'),
 );
-bucketMetrics(registry, bucketPatience);
-const transfers = bucketClient(bucketPatience);
+bucketMetrics(registry, bucketDeadline);
+const transfers = bucketClient(bucketDeadline);
 const samples = connectSamples(options.coordinator, options);
 const fetchSample = sampleFetcher({
   client: samples,
@@ -141,7 +141,7 @@ const heartbeats = setInterval(() => {
   const source = awaitedSource();
   const facts = {
     waitingFor: waitingFor || source,
-    bucketProblem: bucketPatience.problem,
+    bucketProblem: bucketDeadline.problem,
     revision: Atomics.load(fence, 0),
     resourceSeconds: ledger.seconds(),
   };
@@ -222,7 +222,7 @@ compute.on('message', (message: ToComms) => {
       downloads.request(message.request);
       return;
     case 'retryBucketFor':
-      bucketPatience.retrySeconds = message.seconds;
+      bucketDeadline.retrySeconds = message.seconds;
       return;
     case 'observe':
       metrics.observe(message.observation);

@@ -10,8 +10,9 @@ import { groupBy } from '@thaw/common/data/group-by.ts';
 import { columnsOf, type DataManifest, fileIdentityOf, type SetName, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, requireOpenable, sampleFile, sampleStamp } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
+import { readRetries } from '@thaw/common/errors/read-retries.ts';
+import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { withRetries } from '@thaw/common/errors/with-retries.ts';
 import type { Content, RowReader } from '@thaw/tasks/modalities/modality.ts';
 import { readConcurrency } from '@thaw/tasks/modalities/read-concurrency.ts';
 import type { InputBlock, LoadBlock } from '../cache/input-level.ts';
@@ -195,11 +196,13 @@ async function loadViews(
     const bytes = await openSample(options, ref, downloaded);
     const fileSeconds = secondsOf && (await lengths?.of(fileIdentityOf(columns, index), () => secondsOf(bytes)));
     const read = ({ view, framing }: SampleRef): Promise<ViewOutcome> =>
-      withRetries(retryOptions, () =>
-        reader.read(
-          { bytes, timeRange, fileSeconds, framing },
-          takesAugmentation({ set, view }) ? viewStream(seed, view, id) : null,
-        ),
+      retry(
+        () =>
+          reader.read(
+            { bytes, timeRange, fileSeconds, framing },
+            takesAugmentation({ set, view }) ? viewStream(seed, view, id) : null,
+          ),
+        readRetries(retryOptions),
       ).catch(async (thrown: unknown) => {
         // ffmpeg cannot tell a download that was deleted from a corrupt video, and only the latter may be skipped.
         if (downloaded !== null) await sampleStamp({ file: downloaded, bytes: undefined, content: undefined });

@@ -12,7 +12,9 @@ import type { FetchRequest__Output } from '@thaw/proto/gen/thaw/v1/FetchRequest.
 import type { StoreChunk__Output } from '@thaw/proto/gen/thaw/v1/StoreChunk.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { digestOf } from '../../data/digest.ts';
-import { blobChunkBytes, fetchBlob, keepBlob, retried, storeBlob } from './blob-client.ts';
+import { retry } from '../../errors/retry.ts';
+import { blobChunkBytes, fetchBlob, keepBlob, storeBlob } from './blob-client.ts';
+import { callRetries } from './calls.ts';
 import { connectBlobs } from './connect.ts';
 
 const closing: (() => void)[] = [];
@@ -233,7 +235,7 @@ it('the blob client retries longer for an unavailable server than for other erro
     let attempts = 0;
     const attempt = () => Promise.reject({ code: failure, details: `attempt ${++attempts}` });
     const received = () => Math.min(attempts, bringingBytes);
-    await assert.rejects(retried('asking', { attempt, received, patienceSeconds }), {
+    await assert.rejects(retry(attempt, callRetries('asking', { patienceSeconds }, received)), {
       code,
       message: `asking: attempt ${expected}`,
     });

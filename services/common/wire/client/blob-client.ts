@@ -2,27 +2,20 @@
 // SHA-256 is verified. An upload is verified against the digest in the server's reply.
 
 import { createHash, type Hash } from 'node:crypto';
-import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
-import { type ServiceError, status } from '@grpc/grpc-js';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { FetchChunk__Output } from '@thaw/proto/gen/thaw/v1/FetchChunk.ts';
+import type { KeepReply__Output } from '@thaw/proto/gen/thaw/v1/KeepReply.ts';
 import type { StoreReply__Output } from '@thaw/proto/gen/thaw/v1/StoreReply.ts';
 import type { Digest } from '../../data/digest.ts';
-import type { ErrorCode } from '../../errors/catalogue.ts';
+import { retry } from '../../errors/retry.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
+import { callRetries, type RetryWindow, replyOf } from './calls.ts';
 
 export const blobChunkBytes = 512 * 1024;
 
-/** Attempts without progress before giving up. */
-const idleAttemptsMax = 5;
-const retryDelayMilliseconds = 200;
 /** Reply timeout. A store that has just started reads the whole blob before it replies. */
 const keepMilliseconds = 60_000;
-
-export interface RetryWindow {
-  /** Seconds to keep retrying an unreachable peer. Default: 1; use more if the peer may restart. */
-  readonly patienceSeconds?: number | undefined;
-}
 
 /**
  * Fetches a blob and checks it. Throws BlobNotFound, BlobCorrupt, AccessDenied, or CoordinatorLost when the peer cannot
@@ -31,14 +24,11 @@ export interface RetryWindow {
 export async function fetchBlob(
   client: BlobsClient,
   digest: string,
-  { patienceSeconds }: RetryWindow = {},
+  retryWindow?: RetryWindow,
 ): Promise<Uint8Array<ArrayBuffer>> {
   const blob: PartialBlob = { bytes: null, received: 0 };
-  await retried(`fetching ${digest}`, {
-    attempt: () => fetchFrom(client, digest, blob),
-    received: () => blob.received,
-    patienceSeconds,
-  });
+  const policy = callRetries(`fetching ${digest}`, retryWindow, () => blob.received);
+  await retry(() => fetchFrom(client, digest, blob), policy);
   const bytes = blob.bytes ?? new Uint8Array(0);
   const { digest: found } = await digestInSlices(bytes);
   if (found !== digest) {
@@ -54,18 +44,15 @@ export async function fetchBlob(
 export async function storeBlob(
   client: BlobsClient,
   bytes: Uint8Array,
-  { patienceSeconds }: RetryWindow = {},
+  retryWindow?: RetryWindow,
 ): Promise<{ readonly digest: Digest; readonly bytes: number }> {
   // Hash while sending, because hashing a large state at once would block this thread.
   const sending = { bytes, hash: createHash('sha256') };
-  const reply = await retried(`storing ${bytes.length} bytes`, {
-    attempt: () => {
-      sending.hash = createHash('sha256');
-      return sendAll(client, sending);
-    },
-    received: () => 0,
-    patienceSeconds,
-  });
+  const attempt = () => {
+    sending.hash = createHash('sha256');
+    return sendAll(client, sending);
+  };
+  const reply = await retry(attempt, callRetries(`storing ${bytes.length} bytes`, retryWindow));
   const digest = digestIn(sending.hash);
   if (reply.digest !== digest) {
     throw new ThawError('BlobCorrupt', `stored ${bytes.length} bytes as ${digest}; the store returned ${reply.digest}`);
@@ -76,19 +63,12 @@ export async function storeBlob(
 /**
  * Whether the store still has a blob; if so, the blob stays as if it had been stored again. Throws as storeBlob does.
  */
-export function keepBlob(client: BlobsClient, digest: string, { patienceSeconds }: RetryWindow = {}): Promise<boolean> {
-  return retried(`keeping ${digest}`, {
-    attempt: () => requestKeep(client, digest),
-    received: () => 0,
-    patienceSeconds,
-  });
-}
-
-function requestKeep(client: BlobsClient, digest: string): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    const deadline = new Date(Date.now() + keepMilliseconds);
-    client.keep({ digest }, { deadline }, (error, reply) => (error ? reject(error) : resolve(reply?.isThere ?? false)));
-  });
+export async function keepBlob(client: BlobsClient, digest: string, retryWindow?: RetryWindow): Promise<boolean> {
+  const attempt = () =>
+    replyOf<KeepReply__Output>((done) =>
+      client.keep({ digest }, { deadline: new Date(Date.now() + keepMilliseconds) }, done),
+    );
+  return (await retry(attempt, callRetries(`keeping ${digest}`, retryWindow))).isThere;
 }
 
 /** Computes a digest in slices, yielding to the event loop between them. */
@@ -103,30 +83,6 @@ async function digestInSlices(bytes: Uint8Array): Promise<{ readonly digest: Dig
 
 function digestIn(hash: Hash): Digest {
   return `sha256:${hash.digest('hex')}`;
-}
-
-interface Attempts<T> {
-  attempt(): Promise<T>;
-  /** Bytes received so far, which later attempts do not request again. */
-  received(): number;
-  readonly patienceSeconds: number | undefined;
-}
-
-/** Retries transient failures: idleAttemptsMax times without progress, or for `patienceSeconds` if the peer is down. */
-export async function retried<T>(what: string, { attempt, received, patienceSeconds = 1 }: Attempts<T>): Promise<T> {
-  const awayAttemptsMax = Math.max(idleAttemptsMax, (patienceSeconds * 1000) / retryDelayMilliseconds);
-  let idleAttempts = 0;
-  for (;;) {
-    const before = received();
-    try {
-      return await attempt();
-    } catch (thrown) {
-      idleAttempts = received() > before ? 0 : idleAttempts + 1;
-      const attemptsMax = isUnavailable(thrown) ? awayAttemptsMax : idleAttemptsMax;
-      if (!isTransient(thrown) || idleAttempts >= attemptsMax) throw asThawError(thrown, what);
-      await delay(retryDelayMilliseconds);
-    }
-  }
 }
 
 interface PartialBlob {
@@ -183,28 +139,4 @@ function sendAll(
     };
     pump();
   });
-}
-
-const codeOfStatus: Partial<Record<status, ErrorCode>> = {
-  [status.NOT_FOUND]: 'BlobNotFound',
-  [status.DATA_LOSS]: 'BlobCorrupt',
-  [status.RESOURCE_EXHAUSTED]: 'StorageFailed',
-  [status.UNAUTHENTICATED]: 'AccessDenied',
-  [status.PERMISSION_DENIED]: 'AccessDenied',
-};
-
-function asThawError(thrown: unknown, what: string): ThawError {
-  if (thrown instanceof ThawError) return thrown;
-  const { code, details, message } = thrown as Partial<ServiceError>;
-  const known = code === undefined ? undefined : codeOfStatus[code];
-  return new ThawError(known ?? 'CoordinatorLost', `${what}: ${details ?? message}`, { cause: thrown });
-}
-
-function isUnavailable(thrown: unknown): boolean {
-  return (thrown as Partial<ServiceError>).code === status.UNAVAILABLE;
-}
-
-function isTransient(thrown: unknown): boolean {
-  const { code } = thrown as Partial<ServiceError>;
-  return isUnavailable(thrown) || code === status.INTERNAL || code === status.CANCELLED;
 }

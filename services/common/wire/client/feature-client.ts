@@ -8,9 +8,10 @@ import type { PackNames__Output } from '@thaw/proto/gen/thaw/v1/PackNames.ts';
 import type { PackRanges__Output } from '@thaw/proto/gen/thaw/v1/PackRanges.ts';
 import type { ReserveReply__Output } from '@thaw/proto/gen/thaw/v1/ReserveReply.ts';
 import type { WritePackReply__Output } from '@thaw/proto/gen/thaw/v1/WritePackReply.ts';
+import { retry } from '../../errors/retry.ts';
 import type { PackStore } from '../../features/pack-store.ts';
 import { messageBytesMax } from '../message-size.ts';
-import { type RetryWindow, retried } from './blob-client.ts';
+import { callRetries, type RetryWindow, replyOf } from './calls.ts';
 
 export interface ServedPacks extends PackStore {
   /** Returns a presigned URL for a pack in the job's bucket, valid for an hour. */
@@ -22,14 +23,10 @@ const pieceBytes = 512 * 1024;
 export const servedRangeBytesMax = messageBytesMax - 4 * 2 ** 20;
 
 export function servedPacks(client: FeaturesClient, retryWindow: () => RetryWindow): ServedPacks {
-  const retry = <T>(what: string, attempt: () => Promise<T>, received = () => 0): Promise<T> =>
-    retried(`${what} shared features`, { attempt, received, patienceSeconds: retryWindow().patienceSeconds });
+  const policy = (what: string, received?: () => number) =>
+    callRetries(`${what} shared features`, retryWindow(), received);
   const call = <Reply>(what: string, start: (done: requestCallback<Reply>) => void): Promise<Reply> =>
-    retry(
-      what,
-      () =>
-        new Promise((resolve, reject) => start((error, reply) => (error ? reject(error) : resolve(reply as Reply)))),
-    );
+    retry(() => replyOf(start), policy(what));
   return {
     list: async (level) => (await call<PackNames__Output>('listing', (done) => client.list(level, done))).names,
     async read(level, ranges) {
@@ -40,7 +37,10 @@ export function servedPacks(client: FeaturesClient, retryWindow: () => RetryWind
           for (const bytes of message.ranges) found.push(bytes.length > 0 ? new Uint8Array(bytes) : null);
         }
       };
-      await retry('reading', attempt, () => found.length);
+      await retry(
+        attempt,
+        policy('reading', () => found.length),
+      );
       return found;
     },
     async write(level, { name, bytes }) {

@@ -4,8 +4,9 @@
 import type { SamplePart__Output } from '@thaw/proto/gen/thaw/v1/SamplePart.ts';
 import type { SamplesClient } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import type { SamplesChunk__Output } from '@thaw/proto/gen/thaw/v1/SamplesChunk.ts';
+import { retry } from '../../errors/retry.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
-import { type RetryWindow, retried } from './blob-client.ts';
+import { callRetries, type RetryWindow } from './calls.ts';
 
 export interface WantedSamples {
   /** Digest of the manifest that the rows belong to. */
@@ -40,17 +41,11 @@ interface Progress {
 }
 
 /** Fetches the samples in order. Throws BlobNotFound for another dataset, AccessDenied, or CoordinatorLost. */
-export function fetchSamples(
-  client: SamplesClient,
-  wanted: WantedSamples,
-  { patienceSeconds }: RetryWindow = {},
-): Promise<void> {
+export function fetchSamples(client: SamplesClient, wanted: WantedSamples, retryWindow?: RetryWindow): Promise<void> {
   const progress: Progress = { ended: 0, offset: wanted.offset ?? 0, totalBytes: null, received: 0 };
-  return retried(`fetching ${wanted.receivers.length} samples of the ${wanted.set} split`, {
-    attempt: () => fetchFrom(client, wanted, progress),
-    received: () => progress.received,
-    patienceSeconds,
-  });
+  const what = `fetching ${wanted.receivers.length} samples of the ${wanted.set} split`;
+  const policy = callRetries(what, retryWindow, () => progress.received);
+  return retry(() => fetchFrom(client, wanted, progress), policy);
 }
 
 async function fetchFrom(client: SamplesClient, wanted: WantedSamples, progress: Progress): Promise<void> {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import timers, { setImmediate as turn } from 'node:timers/promises';
@@ -150,7 +151,12 @@ test('buffered cache entries are written after a minute, even without a flush', 
 test('cache entries become readable again after transient disk errors', async (context) => {
   const { tier, level, store, read, warnings } = await (await aJob(context))();
   const failing = () => Promise.reject(new ThawError('StorageFailed', 'ESTALE'));
-  context.mock.method(timers, 'setTimeout', async () => {});
+  const pause = context.mock.method(timers, 'setTimeout', async () => {});
+  syncBuiltinESMExports();
+  context.after(() => {
+    pause.mock.restore();
+    syncBuiltinESMExports();
+  });
   context.mock.method(tier.store, 'write', failing, { times: 5 });
   context.mock.method(tier.store, 'read', failing, { times: 8 });
   await store(1);

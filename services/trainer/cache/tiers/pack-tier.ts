@@ -2,6 +2,8 @@
 // a trainer's own disk and the job's shared store. A corrupt or missing row is forgotten, and so is recomputed.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
+import { retry } from '@thaw/common/errors/retry.ts';
+import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import {
   decodeIndex,
   decodeRow,
@@ -18,7 +20,6 @@ import type { Level } from '../level.ts';
 import { addTiming, costsOf, rowSeconds } from '../level-costs.ts';
 import { LevelIndex } from './level-index.ts';
 import { readRows } from './read-rows.ts';
-import { retryStorage } from './retry-storage.ts';
 
 export interface PackTierOptions<Store> {
   readonly store: Store;
@@ -232,7 +233,7 @@ export class PackTier<Store extends PackStore = PackStore> {
     const writer = { origin, rowSeconds: rowSeconds(costsOf(counts.costs, level).fromInput) };
     let name = '';
     opened.writing.add(rows);
-    const refusal = await retryStorage(() => {
+    const refusal = await orStorageProblem(() => {
       const pack = encodePack(level, writer, rows);
       name = pack.name;
       return this.store.write(level, pack);
@@ -251,7 +252,7 @@ export class PackTier<Store extends PackStore = PackStore> {
 
   /** Returns null if the read has failed. */
   async #reading<T extends object>(level: Level, read: () => Promise<T>): Promise<T | null> {
-    const found = await retryStorage(read, this.#isUnreadable ? [] : undefined);
+    const found = await orStorageProblem(read, this.#isUnreadable ? [] : undefined);
     if (typeof found === 'string' && !this.#isUnreadable)
       this.#reportProblem(level, `cached features could not be read: ${found}`);
     this.#isUnreadable = typeof found === 'string';
@@ -295,4 +296,19 @@ export class PackTier<Store extends PackStore = PackStore> {
 function unwrittenRow({ buffered, writing }: OpenLevel, sample: string): Uint8Array | undefined {
   for (const rows of writing) if (rows.has(sample)) return rows.get(sample);
   return buffered.get(sample);
+}
+
+/** Together, the pauses are shorter than the time after which a trainer counts as hung. */
+const storagePauseMilliseconds = [1000, 2000, 4000, 8000, 16_000];
+
+/**
+ * Waits out a disk's transient errors, such as those of a network file system, and returns the message of one that does
+ * not end. A bucket's client has its own retries.
+ */
+function orStorageProblem<T>(attempt: () => Promise<T>, pauses = storagePauseMilliseconds): Promise<T | string> {
+  const isOfStorage = (thrown: unknown): boolean => toThawError(thrown).code === 'StorageFailed';
+  const pauseAfter = (thrown: unknown, tries: number) => (isOfStorage(thrown) ? pauses[tries - 1] : undefined);
+  return retry(attempt, { pauseAfter }).catch((thrown: unknown) =>
+    isOfStorage(thrown) ? toThawError(thrown).message : Promise.reject(thrown),
+  );
 }

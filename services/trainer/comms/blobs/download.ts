@@ -2,10 +2,10 @@
 // or is downloading it. A trainer that disconnects or sends corrupt data is not asked again, but its verified pieces
 // are retained. Interrupted transfers from the coordinator are retried.
 
-import type { ServiceError } from '@grpc/grpc-js';
+import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isComplete } from '@thaw/common/wire/blob-pieces.ts';
-import { retried } from '@thaw/common/wire/client/blob-client.ts';
+import { callRetries, replyOf } from '@thaw/common/wire/client/calls.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
 import { fetchPieces } from '@thaw/common/wire/client/fetch-pieces.ts';
 import { withPeer } from '@thaw/common/wire/client/peer-client.ts';
@@ -39,13 +39,10 @@ const failedMax = 8;
 /** Downloads a complete blob. Throws BlobNotFound, BlobCorrupt, StorageFailed and CoordinatorLost. */
 export async function download(digest: string, blob: GrowingBlob, options: DownloadOptions): Promise<void> {
   const failed: string[] = [];
-  await retried(`downloading ${digest}`, {
-    attempt: async () => {
-      while (!(await attempt(digest, blob, { ...options, failed })));
-    },
-    received: () => blob.bytes,
-    patienceSeconds: options.patienceSeconds,
-  });
+  const policy = callRetries(`downloading ${digest}`, options, () => blob.bytes);
+  await retry(async () => {
+    while (!(await attempt(digest, blob, { ...options, failed })));
+  }, policy);
   await blob.finish();
 }
 
@@ -83,13 +80,11 @@ async function attempt(digest: string, blob: GrowingBlob, options: Attempt): Pro
   }
 }
 
-function locate(digest: string, { coordinator, self, failed }: Attempt): Promise<LocateReply__Output> {
-  return new Promise((resolve, reject) => {
-    coordinator.locate({ digest, caller: self, failed }, (error: ServiceError | null, reply?: LocateReply__Output) => {
-      if (error || !reply) return reject(error);
-      if (isComplete(reply.pieceDigests, reply.totalBytes)) return resolve(reply);
-      const found = `found ${reply.pieceDigests.length} bytes of digests for the ${reply.totalBytes} bytes of ${digest}`;
-      reject(new ThawError('ProtocolViolation', `${found}; expected 32 for each mebibyte`));
-    });
-  });
+async function locate(digest: string, { coordinator, self, failed }: Attempt): Promise<LocateReply__Output> {
+  const reply = await replyOf<LocateReply__Output>((done) =>
+    coordinator.locate({ digest, caller: self, failed }, done),
+  );
+  if (isComplete(reply.pieceDigests, reply.totalBytes)) return reply;
+  const found = `found ${reply.pieceDigests.length} bytes of digests for the ${reply.totalBytes} bytes of ${digest}`;
+  throw new ThawError('ProtocolViolation', `${found}; expected 32 for each mebibyte`);
 }

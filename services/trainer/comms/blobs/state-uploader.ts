@@ -5,8 +5,10 @@
 import { createHash } from 'node:crypto';
 import { type ServiceError, status } from '@grpc/grpc-js';
 import type { Digest } from '@thaw/common/data/digest.ts';
+import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { blobChunkBytes, retried, storeBlob } from '@thaw/common/wire/client/blob-client.ts';
+import { blobChunkBytes, storeBlob } from '@thaw/common/wire/client/blob-client.ts';
+import { callRetries, replyOf } from '@thaw/common/wire/client/calls.ts';
 import type { Chunks } from '@thaw/common/wire/server/send-chunks.ts';
 import type { BlobPeer } from '@thaw/proto/gen/thaw/v1/BlobPeer.ts';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
@@ -61,7 +63,7 @@ export function stateUploader({
     offers.set(name, blob.chunks);
     const what = `storing ${bytes.length} bytes`;
     const attempt = () => requestPull(coordinator, self, name);
-    const pendingPull = retried(what, { attempt, received: () => 0, patienceSeconds: patienceSeconds() });
+    const pendingPull = retry(attempt, callRetries(what, { patienceSeconds: patienceSeconds() }));
     const reply = await pendingPull.finally(() => offers.delete(name));
     if ('reason' in reply) return reply;
     const digest = blob.digest();
@@ -89,13 +91,12 @@ function requestPull(
   holder: BlobPeer,
   name: string,
 ): Promise<StoreReply__Output | { readonly reason: string }> {
-  return new Promise((resolve, reject) => {
-    coordinator.pull({ holder, name }, (error: ServiceError | null, reply?: StoreReply__Output) => {
-      if (reply) resolve(reply);
-      else if (error && declined.has(error.code)) resolve({ reason: error.details });
-      else reject(error);
-    });
-  });
+  return replyOf<StoreReply__Output>((done) => coordinator.pull({ holder, name }, done)).catch(
+    (error: ServiceError) => {
+      if (declined.has(error.code)) return { reason: error.details };
+      throw error;
+    },
+  );
 }
 
 /**

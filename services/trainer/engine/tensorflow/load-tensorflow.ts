@@ -8,7 +8,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import { installedImage } from '@thaw/common/environment/installed-image.ts';
 import { missingGpuAdvice } from '@thaw/common/environment/missing-gpu-advice.ts';
 import { tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
-import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { invariant, messageOf, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { engineUnavailableReason } from '../../../setup/engine.mjs';
 import { Device } from '../device/device.ts';
 import type { EngineClass, EngineOptions } from '../engine.ts';
@@ -119,7 +119,7 @@ function openLibrary(gpus: number): Library {
     opened ??= loadLibrary(file);
     return opened;
   } catch (cause) {
-    const reason = (cause instanceof Error ? cause.message : String(cause)).split('\n')[0];
+    const reason = messageOf(cause).split('\n')[0];
     throw new ThawError('SetupMissing', `the TensorFlow engine does not load (${reason}); run \`thaw doctor\``, {
       cause,
     });

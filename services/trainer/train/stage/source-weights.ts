@@ -3,7 +3,7 @@
 // pressure the OS evicts them and reloads them when their layer runs.
 
 import { closeSync, openSync, readFileSync } from 'node:fs';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { messageOf, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { settledStamp } from '@thaw/common/system/file-stamp.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { readAt } from '@thaw/common/system/read-at.ts';
@@ -82,7 +82,7 @@ function bytesOf(file: string, { log, map = mapFile }: Pick<SourceOptions, 'log'
   try {
     return map(file);
   } catch (thrown) {
-    const [reason] = (thrown instanceof Error ? thrown.message : String(thrown)).split('\n');
+    const [reason] = messageOf(thrown).split('\n');
     const instead = 'this trainer loads a private copy, which cannot be shared or evicted under memory pressure';
     log.warn({ file }, `weights cannot be memory-mapped: ${reason}; ${instead}`);
     return readFileSync(file);

@@ -14,7 +14,7 @@ interface FailingRequest {
   readonly shown: string;
 }
 
-export class BucketPatience {
+export class RetryDeadline {
   /** How long a request is retried without progress. */
   retrySeconds = bucketRetrySecondsDefault;
   /** The advice in the error at the time limit. */

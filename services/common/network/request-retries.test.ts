@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { retry } from '../errors/retry.ts';
 import { ThawError } from '../errors/thaw-error.ts';
 import { instantRetries } from '../testing/instant-retries.ts';
 import { withRemedy } from './fetch-failure.ts';
 import { refusalOf } from './refusal.ts';
-import { RetriesExhausted, retryRequest, ServerBusy } from './retry-request.ts';
+import { RetriesExhausted, requestRetries, ServerBusy } from './request-retries.ts';
 
 const busy = (headers: Record<string, string>, status = 429): ServerBusy =>
   new ServerBusy(refusalOf(new Response(null, { status, headers }), `the hub says ${status}`));
@@ -17,13 +18,16 @@ async function meeting(errors: readonly Error[], triesMax = 3) {
     if (next) throw next;
     return 'done';
   };
-  const outcome = await retryRequest(work, {
-    triesMax,
-    pauseMilliseconds: 100,
-    shown: 'the model',
-    fetching: (what) => void said.push(what),
-    timing: { pause: async (milliseconds) => pauses.push(milliseconds), random: () => 1 },
-  }).catch((thrown: unknown) => thrown);
+  const outcome = await retry(
+    work,
+    requestRetries({
+      triesMax,
+      pauseMilliseconds: 100,
+      shown: 'the model',
+      fetching: (what) => void said.push(what),
+      timing: { pause: async (milliseconds) => pauses.push(milliseconds), random: () => 1 },
+    }),
+  ).catch((thrown: unknown) => thrown);
   return { outcome, pauses, said };
 }
 
@@ -69,25 +73,27 @@ test('a Retry-After delay of five minutes is honored, but a delay of zero falls 
 });
 
 /** Retries `attempt` for 30 s, with the shortest pauses that the jitter allows. */
-async function withPatience(attempt: (progressed: () => void) => Promise<unknown>) {
+async function withDeadline(attempt: (progressed: () => void) => Promise<unknown>) {
   const retries = instantRetries(() => 0);
-  const { patience, timing } = retries;
-  patience.retrySeconds = 30;
-  const outcome = await retryRequest(attempt, { shown: 'a', patience: () => patience, timing }).catch((error) => error);
+  const { deadline, timing } = retries;
+  deadline.retrySeconds = 30;
+  const outcome = await retry(attempt, requestRetries({ shown: 'a', deadline: () => deadline, timing })).catch(
+    (error) => error,
+  );
   return { ...retries, outcome };
 }
 
 test('retries use jittered, capped backoff until the retry time limit is reached', async () => {
-  const { outcome, pauses, changes, patience } = await withPatience(() => Promise.reject(new Error('cut')));
+  const { outcome, pauses, changes, deadline } = await withDeadline(() => Promise.reject(new Error('cut')));
   assert.deepEqual(pauses, [125, 250, 500, 1000, 2000, 4000, 5000, 5000, 5000, 5000, 2125]);
   assert.deepEqual([(outcome as ThawError).code, changes], ['BucketUnavailable', ['a: cut', null]]);
-  assert.deepEqual([patience.retries, patience.waitSeconds], [11, 26.125]);
-  assert.deepEqual((await withPatience(() => Promise.reject(busy({ 'retry-after': '20' })))).pauses, [20_000, 10_000]);
+  assert.deepEqual([deadline.retries, deadline.waitSeconds], [11, 26.125]);
+  assert.deepEqual((await withDeadline(() => Promise.reject(busy({ 'retry-after': '20' })))).pauses, [20_000, 10_000]);
 });
 
 test('a request is retried without limit as long as each attempt makes progress', async () => {
   let breaks = 1000;
-  const { outcome, changes } = await withPatience(async (progressed) => {
+  const { outcome, changes } = await withDeadline(async (progressed) => {
     progressed();
     return breaks-- > 0 ? Promise.reject(new Error('cut')) : 'done';
   });
@@ -96,19 +102,19 @@ test('a request is retried without limit as long as each attempt makes progress'
 
 test('a request to a server with an untrusted certificate fails without a long wait for retries', async () => {
   const cause = Object.assign(new Error('self-signed'), { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
-  const { outcome } = await withPatience(() => Promise.reject(withRemedy(new Error('fetch failed', { cause }), [])));
+  const { outcome } = await withDeadline(() => Promise.reject(withRemedy(new Error('fetch failed', { cause }), [])));
   assert.ok(outcome instanceof RetriesExhausted);
 });
 
 test('the retry status shows the latest error of a request that is still failing', () => {
-  const { patience, changes } = instantRetries();
+  const { deadline, changes } = instantRetries();
   const [a, b] = [{ shown: 'a' }, { shown: 'b' }];
   for (const [request, reason] of [
     [a, '503'],
     [b, '503'],
     [b, 'stalled'],
   ] as const)
-    patience.failed(request, reason, 10_000);
-  patience.forget(a);
-  assert.deepEqual([patience.problem, changes], ['b: stalled', ['a: 503']]);
+    deadline.failed(request, reason, 10_000);
+  deadline.forget(a);
+  assert.deepEqual([deadline.problem, changes], ['b: stalled', ['a: 503']]);
 });

@@ -1,8 +1,8 @@
-// Retries an operation that may fail transiently, such as a disk read, and classifies the final error.
+// The retry policy for reading and decoding a sample. It also classifies the final error.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { ErrorCode } from './catalogue.ts';
-import { ThawError } from './thaw-error.ts';
+import type { RetryPolicy } from './retry.ts';
+import { messageOf, ThawError } from './thaw-error.ts';
 
 export interface RetryOptions {
   readonly code: ErrorCode;
@@ -27,23 +27,18 @@ const allocationPhrases = [
 const allocationFailure = new RegExp(`(^|: )(${allocationPhrases.join('|')})($|: | \\(| --)`, 'im');
 
 /**
- * Runs `work` up to three times. The final error has the code of the last ThawError, OutOfMemory for a failed
- * allocation, or else `code`.
+ * Allows three attempts. The final error has the code of the last ThawError, OutOfMemory for a failed allocation, or
+ * else `code`.
  */
-export async function withRetries<T>({ code, what, isFinal }: RetryOptions, work: () => Promise<T>): Promise<T> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await work();
-    } catch (cause) {
+export function readRetries({ code, what, isFinal }: RetryOptions): RetryPolicy {
+  return {
+    pauseAfter(cause, tries) {
       if (isFinal?.(cause)) throw cause;
-      if (attempt < attempts) {
-        await delay(retryMilliseconds * attempt);
-        continue;
-      }
-      const reason = (cause instanceof Error ? cause.message : String(cause)).trim();
+      if (tries < attempts) return retryMilliseconds * tries;
+      const reason = messageOf(cause).trim();
       throw new ThawError(codeOf(cause) ?? code, `${what} (${attempts} attempts): ${reason}`, { cause });
-    }
-  }
+    },
+  };
 }
 
 /** The error code that an error implies, if any. The message counts only if the error has no code of its own. */

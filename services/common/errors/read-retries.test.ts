@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { withoutPauses } from '../../cli/testing/scripted-processes.ts';
+import { readRetries } from './read-retries.ts';
+import { retry } from './retry.ts';
 import { storageFailed } from './storage-failed.ts';
 import { ThawError } from './thaw-error.ts';
-import { withRetries } from './with-retries.ts';
 
-test('withRetries attempts a failing operation three times, then reports the last error', async (context) => {
+test('readRetries attempts a failing operation three times, then reports the last error', async (context) => {
   const pauses = withoutPauses(context);
   let attempts = 0;
   const failing = (error: () => unknown) => async () => {
@@ -16,23 +17,23 @@ test('withRetries attempts a failing operation three times, then reports the las
   const blame = { code: 'SourceNotFound', what: 'a.png cannot be read' } as const;
   let stumbles = 2;
   const [plain, named, full, text, late] = await Promise.all([
-    withRetries(
-      blame,
+    retry(
       failing(() => new Error(' stumbled ')),
+      readRetries(blame),
     ).catch((thrown: ThawError) => thrown),
-    withRetries(
-      blame,
+    retry(
       failing(() => new ThawError('DataInvalid', 'torn')),
+      readRetries(blame),
     ).catch((thrown: ThawError) => thrown),
-    withRetries(
-      blame,
+    retry(
       failing(() => new Error('Cannot allocate memory')),
+      readRetries(blame),
     ).catch((thrown: ThawError) => thrown),
-    withRetries(
-      blame,
+    retry(
       failing(() => 'refused'),
+      readRetries(blame),
     ).catch((thrown: ThawError) => thrown),
-    withRetries(blame, async () => (stumbles-- > 0 ? Promise.reject(new Error('stumbled')) : 'read')),
+    retry(async () => (stumbles-- > 0 ? Promise.reject(new Error('stumbled')) : 'read'), readRetries(blame)),
   ]);
   assert.equal(attempts, 12);
   assert.deepEqual(pauses, [...Array(5).fill(200), ...Array(5).fill(400)]);
@@ -60,9 +61,9 @@ for (const [name, work, code] of [
   ['a failed allocation in libjpeg', throwing(new Error('VipsJpeg: Insufficient memory (case 4)')), 'OutOfMemory'],
   ['a failed allocation in libheif', throwing(new Error('heif: Memory allocation error')), 'OutOfMemory'],
 ] as const) {
-  test(`withRetries classifies ${name} as ${code}`, async (context) => {
+  test(`readRetries classifies ${name} as ${code}`, async (context) => {
     withoutPauses(context);
-    await assert.rejects(withRetries<unknown>({ code: 'SourceNotFound', what: 'a' }, work), { code });
+    await assert.rejects(retry<unknown>(work, readRetries({ code: 'SourceNotFound', what: 'a' })), { code });
   });
 }
 
@@ -74,7 +75,7 @@ test('a permanent error is rethrown immediately', async () => {
     throw thrown;
   };
   const isFinal = (found: unknown): boolean => found === thrown;
-  await assert.rejects(withRetries({ code: 'StorageFailed', what: 'a', isFinal }, work), thrown);
+  await assert.rejects(retry(work, readRetries({ code: 'StorageFailed', what: 'a', isFinal })), thrown);
   assert.equal(attempts, 1);
 });
 

@@ -1,13 +1,13 @@
-// Retries requests with jittered exponential backoff, or after the delay that the server specifies. Permanent errors (a
-// ThawError, RetriesExhausted or a disk error) are thrown immediately.
+// The retry policy for HTTP requests: jittered exponential backoff, or the delay that the server specifies. Permanent
+// errors (a ThawError, RetriesExhausted or a disk error) are thrown immediately.
 
-import { setTimeout as delay } from 'node:timers/promises';
+import type { RetryPolicy } from '../errors/retry.ts';
 import { ThawError } from '../errors/thaw-error.ts';
-import type { BucketPatience } from './bucket-patience.ts';
 import { isMisconfigured, reasonOf } from './fetch-failure.ts';
 import type { Refusal } from './refusal.ts';
+import type { RetryDeadline } from './retry-deadline.ts';
 
-export interface RetryPolicy {
+export interface RequestRetryOptions {
   /** The requested file, for messages. */
   readonly shown: string;
   /** Default: 5. */
@@ -19,7 +19,7 @@ export interface RetryPolicy {
   /** Called during a server-specified wait. */
   readonly fetching?: ((what: string) => void) | undefined;
   /** Replaces `triesMax` and `busySecondsMax` with a time limit. It is read again after each failure. */
-  readonly patience?: (() => BucketPatience | undefined) | undefined;
+  readonly deadline?: (() => RetryDeadline | undefined) | undefined;
   /** Tests replace the timing. */
   readonly timing?: RetryTiming | undefined;
 }
@@ -30,7 +30,6 @@ export interface RetryTiming {
   random(): number;
 }
 
-const systemTiming: RetryTiming = { pause: (milliseconds) => delay(milliseconds), random: Math.random };
 /** Bounds the time that a job stays idle after an outage has ended. */
 const pauseMillisecondsMax = 10_000;
 /** The Hub's rate-limit window. */
@@ -53,51 +52,37 @@ export class RetriesExhausted extends Error {}
  * Throws RetriesExhausted, or BucketUnavailable at the time limit. An attempt calls `progressed` when it has received
  * bytes that later attempts will not request again, which resets all limits.
  */
-export async function retryRequest<T>(
-  attempt: (progressed: () => void) => Promise<T>,
-  policy: RetryPolicy,
-): Promise<T> {
-  const { shown, triesMax = 5, pauseMilliseconds = 250, busySecondsMax = busySecondsMaxDefault } = policy;
-  const { pause, random } = policy.timing ?? systemTiming;
+export function requestRetries(options: RequestRetryOptions): RetryPolicy {
+  const { shown, triesMax = 5, pauseMilliseconds = 250, busySecondsMax = busySecondsMaxDefault } = options;
+  const { pause, random = Math.random } = options.timing ?? {};
   const request = { shown };
   let [tries, busySeconds] = [0, 0];
   const reset = (): void => {
     [tries, busySeconds] = [0, 0];
-    policy.patience?.()?.forget(request);
+    options.deadline?.()?.forget(request);
   };
   const backoff = (): number =>
     Math.min(pauseMillisecondsMax, pauseMilliseconds * 2 ** (tries - 1)) * (0.5 + random() / 2);
 
-  /** Returns the milliseconds until the next try. Throws if there is none. */
   const pauseAfter = (cause: unknown): number => {
     if (isPermanent(cause)) throw cause;
     const reason = reasonOf(cause);
     const afterSeconds = (cause instanceof ServerBusy && cause.afterSeconds) || 0;
-    const patience = isMisconfigured(cause) ? undefined : policy.patience?.();
-    if (!patience && afterSeconds > 0) {
+    const deadline = isMisconfigured(cause) ? undefined : options.deadline?.();
+    if (!deadline && afterSeconds > 0) {
       busySeconds += afterSeconds;
       if (busySeconds > busySecondsMax)
         throw new RetriesExhausted(`${reason}; try again in ${afterSeconds} s`, { cause });
-      policy.fetching?.(`${shown} in ${afterSeconds} s, when the server accepts requests again`);
+      options.fetching?.(`${shown} in ${afterSeconds} s, when the server accepts requests again`);
       return afterSeconds * 1000;
     }
     tries += 1;
-    if (patience) return patience.failed(request, reason, Math.max(backoff(), afterSeconds * 1000));
+    if (deadline) return deadline.failed(request, reason, Math.max(backoff(), afterSeconds * 1000));
     if (tries < triesMax) return backoff();
     throw new RetriesExhausted(`${reason}${tries > 1 ? ` (${tries} tries)` : ''}`, { cause });
   };
 
-  try {
-    for (;;) {
-      try {
-        return await attempt(reset);
-      } catch (thrown) {
-        await pause(pauseAfter(thrown));
-      }
-    }
-  } finally {
-    reset();
-  }
+  return { pauseAfter, reset, pause };
 }
 
 const diskErrors = new Set(['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'EIO']);
