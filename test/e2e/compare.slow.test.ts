@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { cp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import type { Comparison } from '@thaw/cli/comparing/comparison-text.ts';
+import type { Comparison } from '@thaw/cli/model-trial/comparison-text.ts';
 import { reportIn } from '../support/determinism.ts';
 import { writeClipModel } from '../support/fixtures/clip-models.ts';
 import { smallVideo } from '../support/fixtures/small-video.ts';

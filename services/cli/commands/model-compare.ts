@@ -7,9 +7,9 @@ import type { World } from '@thaw/terminal/command/world.ts';
 import { defaultColumns } from '@thaw/terminal/text-columns.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, InvalidArgumentError } from 'commander';
-import { defaultComparisons } from '../comparing/candidates.ts';
-import { compareModels } from '../comparing/compare-models.ts';
-import { comparisonText } from '../comparing/comparison-text.ts';
+import { defaultComparisons } from '../model-trial/candidates.ts';
+import { compareModels } from '../model-trial/compare-models.ts';
+import { comparisonText } from '../model-trial/comparison-text.ts';
 import { jobFileFor } from './job-to-run.ts';
 
 interface CompareOptions {

@@ -2,7 +2,7 @@
 
 import { symlink } from 'node:fs/promises';
 import path from 'node:path';
-import { defaultComparisons } from '@thaw/cli/comparing/candidates.ts';
+import { defaultComparisons } from '@thaw/cli/model-trial/candidates.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';

@@ -1,21 +1,16 @@
 // Compares two frozen backbones by a cross-validated linear probe on a few samples. The features go through the job's own
 // feature cache, so training reuses those of the chosen backbone.
 
-import { systemClock } from '@thaw/common/system/clock.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { isWithin, parseJobFile } from '@thaw/job/parse.ts';
 import { setField } from '@thaw/job/set-fields.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { StatedSampling } from '@thaw/tasks/modalities/clips/settings.ts';
 import { labelRulesOf, modalityOf } from '@thaw/tasks/tasks.ts';
-import { ensureEngine } from '@thaw/terminal/command/ensure-components.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
-import { progressLine } from '@thaw/terminal/progress-line.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { prepareFile } from '../commands/prepare-file.ts';
-import { foldsOfJob } from '../comparing/compare-models.ts';
-import { extractFeatures } from '../comparing/extract-features.ts';
-import type { ModelTrial, NewJob, TrialResult } from './model-trial.ts';
+import { foldsOfJob, type ModelTrial, type NewJob, type TrialResult, trialFeatures } from './model-trial.ts';
 import { probeOf } from './probe-scores.ts';
 
 /**
@@ -50,13 +45,9 @@ async function compare(world: World, job: NewJob, alternative: string): Promise<
   const counted = plural(foldOf.size, noun);
   writeText(world.stderr, `comparing ${guessed.model} with ${alternative} on ${counted}\n`);
   const probe = probeOf(guessed.task);
-  const featuresOf = async (prepared: PreparedJob) => {
-    await ensureEngine(prepared.job.trainers, world.env);
-    const line = progressLine(world.stderr, systemClock);
-    const progress = (done: number, total: number): void => line.show(`${prepared.job.model.source}:`, done, total);
-    const options = { foldOf, points: probe.points, progress, ending: new AbortController().signal };
-    return (await extractFeatures(world, prepared, options).finally(() => line.clear())).samples;
-  };
+  const options = { foldOf, points: probe.points, ending: new AbortController().signal };
+  const featuresOf = async (prepared: PreparedJob) =>
+    (await trialFeatures(world, prepared.job.model.source, prepared, options)).samples;
   const samples = await featuresOf(other);
   const blank = samples.map((sample) => ({ ...sample, features: sample.features.map(() => 0) }));
   const { finding, isBetter } = await verdict({

@@ -19,6 +19,7 @@ import { boxIou } from '@thaw/tasks/objectives/object-detection/fcos.ts';
 import { type Box, iouThresholds } from '@thaw/tasks/objectives/object-detection/match-boxes.ts';
 import { hungarianMatching } from '@thaw/tasks/objectives/object-detection/set-prediction/hungarian.ts';
 import { type Query, queriesOf } from '@thaw/tasks/objectives/object-detection/set-prediction/queries.ts';
+import { meanOf } from '@thaw/tasks/probes/probe-score.ts';
 import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
@@ -130,5 +131,3 @@ function normalizedBoxes({ width, height, boxes }: LabeledImage): Box[] {
     (bottom - top) / height,
   ]);
 }
-
-const meanOf = (values: readonly number[]): number => sumOf(values) / Math.max(1, values.length);

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { spreadOf } from '@thaw/sweep/tested-metrics.ts';
-import { type ComparedMetric, comparedMetric, type FeatureSample, foldMetrics } from './fold-metrics.ts';
+import type { FeatureSample } from './extract-features.ts';
+import { type ComparedMetric, comparedMetric, foldMetrics } from './probe-scores.ts';
 
 interface Made {
   readonly width: number;

@@ -15,7 +15,6 @@ import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import type { SampleRef } from '@thaw/trainer/cache/level.ts';
 import { firstView } from '@thaw/trainer/train/stage/train-refs.ts';
-import type { FeatureSample } from './fold-metrics.ts';
 
 export interface ExtractionOptions {
   /** Maps the id of each compared sample to its fold. */
@@ -27,6 +26,14 @@ export interface ExtractionOptions {
   readonly progress: (done: number, total: number) => void;
   /** Kills the processes. */
   readonly ending: AbortSignal;
+}
+
+export interface FeatureSample {
+  readonly features: Float32Array;
+  /** The class index or regression target. */
+  readonly label: number;
+  /** The sample's fold, from 1. */
+  readonly fold: number;
 }
 
 export interface ExtractedSample extends FeatureSample {

@@ -4,34 +4,27 @@
 import path from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { systemClock } from '@thaw/common/system/clock.ts';
 import { taskNames } from '@thaw/common/task-names.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
-import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
-import { duplicatesIn, findSamples } from '@thaw/datasets/index-dataset.ts';
-import { type FoldOptions, type SelectionFolds, selectionFolds } from '@thaw/datasets/splits/selection-folds.ts';
 import { standardizationOf } from '@thaw/graph/standardization.ts';
 import { parametersOf } from '@thaw/graph/weights/parameters.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
-import { locateDataField, withJobLocation } from '@thaw/plan/error-locations.ts';
 import { metricText, metricTitle } from '@thaw/results/metric-text.ts';
 import { spreadOf } from '@thaw/sweep/tested-metrics.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
-import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
-import { ensureEngine } from '@thaw/terminal/command/ensure-components.ts';
 import { readJobText } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
-import { progressLine } from '@thaw/terminal/progress-line.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { candidatesFor, defaultComparison } from './candidates.ts';
 import type { Comparison } from './comparison-text.ts';
-import { type ExtractedFeatures, type ExtractionOptions, extractFeatures } from './extract-features.ts';
-import { type ComparedMetric, comparedMetric, foldMetrics } from './fold-metrics.ts';
+import type { ExtractedFeatures } from './extract-features.ts';
+import { foldsOfJob, type TrialOptions, trialFeatures } from './model-trial.ts';
 import { type OpenedCandidate, openCandidates, withModelInErrors } from './open-candidates.ts';
+import { type ComparedMetric, comparedMetric, foldMetrics } from './probe-scores.ts';
 import { type MeasuredModel, ranked } from './ranking.ts';
 
-export interface CompareModelsOptions extends Pick<ExtractionOptions, 'processesMax' | 'ending'> {
+export interface CompareModelsOptions extends Pick<TrialOptions, 'processesMax' | 'ending'> {
   readonly sources: readonly string[];
   readonly set: readonly string[];
   readonly folds: number;
@@ -79,23 +72,7 @@ function requireMetric({ job: { spec }, where }: ParsedJob): ComparedMetric {
   throw new ThawError('NotSupported', `${where(['spec', 'task'])}: found ${spec.task}; ${expected}`);
 }
 
-export function foldsOfJob(world: World, parsed: ParsedJob, options: FoldOptions): Promise<SelectionFolds> {
-  const { cwd, cacheDirectory, s3 } = world;
-  const baseDirectory = path.dirname(path.resolve(cwd, parsed.fileName));
-  const spec = dataSpecOf(parsed.job.spec);
-  const assignFolds = async (): Promise<SelectionFolds> => {
-    const { listed, filesOf } = await findSamples(spec, {
-      baseDirectory,
-      cacheDirectory,
-      s3,
-      fetching: downloadReporter(world),
-    });
-    return selectionFolds(listed, { ...spec, duplicates: duplicatesIn(listed, await filesOf(), spec) }, options);
-  };
-  return withJobLocation(parsed, assignFolds, locateDataField);
-}
-
-interface MeasureOptions extends Omit<ExtractionOptions, 'progress'> {
+interface MeasureOptions extends TrialOptions {
   readonly metric: ComparedMetric;
   readonly folds: number;
   readonly warn: (warning: string) => void;
@@ -114,11 +91,7 @@ async function measure(
   const { job, graph, manifest, plan } = prepared;
   for (const warning of plan.warnings ?? []) warn(warning);
   if (!standardizationOf(graph)) warn(otherHeadWarning);
-  await ensureEngine(job.trainers, world.env);
-  ending.throwIfAborted();
-  const line = progressLine(world.stderr, systemClock);
-  const progress = (done: number, total: number): void => line.show(`${source}:`, done, total);
-  const extracted = await extractFeatures(world, prepared, { ...options, progress }).finally(() => line.clear());
+  const extracted = await trialFeatures(world, source, prepared, options);
   const badSamples = foldOf.size - extracted.samples.length;
   const found = badSamplesText(extracted, { badSamples, noun: modalityOf(job.task).noun });
   if (new Set(extracted.samples.map(({ fold }) => fold)).size < folds) {

@@ -7,7 +7,7 @@ import { metricText, metricTitle } from '@thaw/results/metric-text.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { plainText, wrapText } from '@thaw/terminal/display-width.ts';
 import { table } from '@thaw/terminal/text-columns.ts';
-import type { ComparedMetric } from './fold-metrics.ts';
+import type { ComparedMetric } from './probe-scores.ts';
 import type { RankedModel, Ranking } from './ranking.ts';
 
 export interface Comparison extends Ranking {

@@ -1,4 +1,4 @@
-// Scores frozen features by the out-of-fold predictions of a linear probe, for classes, tags and masks.
+// Scores frozen features by the out-of-fold predictions of a linear probe, for classes, numbers, tags and masks.
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
@@ -7,9 +7,12 @@ import { type Annotations, unpackAnnotations } from '@thaw/common/labels/annotat
 import { ignoreIndex } from '@thaw/common/labels/label.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { ImagePoint } from '@thaw/inference/process/messages.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { sparseOfMap } from '@thaw/tasks/evaluation/sparse-counts.ts';
 import { argmax } from '@thaw/tasks/objectives/classification/argmax.ts';
+import { confusionMetrics } from '@thaw/tasks/objectives/classification/metrics.ts';
 import { classIous } from '@thaw/tasks/objectives/semantic-segmentation/mean-iou.ts';
+import { outOfFoldPredictions } from '@thaw/tasks/probes/linear-probe.ts';
 import type { Matrix } from '@thaw/tasks/probes/matrix.ts';
 import {
   canCrossValidate,
@@ -20,8 +23,46 @@ import {
   probeAveragePrecision,
 } from '@thaw/tasks/probes/probe-score.ts';
 import { labelRulesOf } from '@thaw/tasks/tasks.ts';
-import type { ExtractedSample } from '../comparing/extract-features.ts';
+import type { ExtractedSample, FeatureSample } from './extract-features.ts';
 
+export type ComparedMetric = 'accuracy' | 'balancedAccuracy' | 'macroF1' | 'mae';
+
+export interface ScoringOptions {
+  readonly metric: ComparedMetric;
+  /** Number of classes; 0 for regression. */
+  readonly classes: number;
+  readonly folds: number;
+}
+
+/** Returns the metric for comparing models, or null if a linear probe does not support the task. */
+export function comparedMetric({ task, output: { metric } }: Pick<JobSpec, 'task' | 'output'>): ComparedMetric | null {
+  const { stored } = labelRulesOf(task);
+  if (stored === 'number') return 'mae';
+  if (stored !== 'class') return null;
+  return metric === 'balancedAccuracy' || metric === 'macroF1' ? metric : 'accuracy';
+}
+
+/** Returns the metric of each fold. Folds must not be empty. For `pause`, see ProbeOptions. */
+export async function foldMetrics(
+  samples: readonly FeatureSample[],
+  { metric, classes, folds }: ScoringOptions,
+  pause: () => Promise<void>,
+): Promise<number[]> {
+  const targetsOf = (label: number): Float64Array =>
+    metric === 'mae' ? Float64Array.of(label) : new Float64Array(classes).fill(1, label, label + 1);
+  const withTargets = samples.map((sample) => ({ ...sample, targets: targetsOf(sample.label) }));
+  const predicted = withScores(samples, await outOfFoldPredictions(withTargets, { pause }));
+  return Array.from({ length: folds }, (_, i) => {
+    const heldOut = predicted.filter(({ fold }) => fold === i + 1);
+    if (metric === 'mae') return meanOf(heldOut.map(({ label, scores }) => Math.abs((scores[0] as number) - label)));
+    const fitted = samples.filter(({ fold }) => fold !== i + 1);
+    // Balanced accuracy rescales the scores as if the head had been fitted on balanced classes.
+    const divisors = metric === 'balancedAccuracy' ? classCounts(fitted, classes) : new Float64Array(classes).fill(1);
+    return confusionMetrics(confusionOf(heldOut, divisors), classes)[metric];
+  });
+}
+
+/** Scores all folds together, which suits the few samples of `thaw init`. */
 export interface Probe {
   readonly metric: string;
   /** The points of each image whose features are scored; absent if the features are pooled. */
@@ -68,16 +109,10 @@ const pixels = Array.from(
 async function meanIou(samples: readonly ExtractedSample[], manifest: Labels): Promise<number> {
   const examples = samples.flatMap((sample) => labeledPixels(sample, annotationsOf(sample, manifest)));
   const classes = manifest.classes.length;
-  const counts = new Float64Array(classes);
-  for (const { label } of examples) counts[label] = (counts[label] as number) + 1;
-  const confusion = new Map<number, number>();
-  for (const [i, scores] of (await predict(examples, classes)).entries()) {
-    // Least squares would never predict a rare class, which the Dice loss of the real head does learn.
-    const adjusted = scores.map((score, label) => (counts[label] ? score / Math.sqrt(counts[label]) : -Infinity));
-    const cell = (examples[i]?.label ?? 0) * classes + argmax(adjusted);
-    confusion.set(cell, (confusion.get(cell) ?? 0) + 1);
-  }
-  return meanOf(classIous(sparseOfMap(confusion), classes).filter((iou) => iou !== null));
+  // Least squares would never predict a rare class, which the Dice loss of the real head does learn.
+  const divisors = classCounts(examples, classes).map(Math.sqrt);
+  const confusion = confusionOf(withScores(examples, await predict(examples, classes)), divisors);
+  return meanOf(classIous(confusion, classes).filter((iou) => iou !== null));
 }
 
 function labeledPixels({ features, fold }: ExtractedSample, annotations: Annotations | undefined) {
@@ -93,4 +128,25 @@ function labeledPixels({ features, fold }: ExtractedSample, annotations: Annotat
 function annotationsOf({ ref }: ExtractedSample, manifest: Labels): Annotations | undefined {
   const packed = columnsOf(manifest, ref.set).regions?.at(ref.index);
   return packed && unpackAnnotations(packed);
+}
+
+function withScores(samples: readonly FeatureSample[], predictions: Matrix) {
+  return samples.map(({ label, fold }, i) => ({ label, fold, scores: predictions[i] as Float64Array }));
+}
+
+function classCounts(samples: readonly FeatureSample[], classes: number): Float64Array {
+  const counts = new Float64Array(classes);
+  for (const { label } of samples) counts[label] = (counts[label] as number) + 1;
+  return counts;
+}
+
+/** The confusion matrix after each class's score is divided by its divisor. A class with 0 is never predicted. */
+function confusionOf(predicted: ReturnType<typeof withScores>, divisors: Float64Array) {
+  const confusion = new Map<number, number>();
+  for (const { label, scores } of predicted) {
+    const adjusted = scores.map((score, i) => (divisors[i] ? score / divisors[i] : Number.NEGATIVE_INFINITY));
+    const cell = label * divisors.length + argmax(adjusted);
+    confusion.set(cell, (confusion.get(cell) ?? 0) + 1);
+  }
+  return sparseOfMap(confusion);
 }
