@@ -24,7 +24,7 @@ import { exchangeSize, networkBytesPerStep } from '@thaw/plan/stage-exchange.ts'
 import { cachedSamples, stageBytes, type TrainerNeeds, trainerNeeds, viewsUsed } from '@thaw/plan/trainer-needs.ts';
 import { type TrainingMethod, trainingMethods } from '@thaw/plan/training-methods.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
-import { defaultTopology, type Topology } from '@thaw/schedule/scale-estimate.ts';
+import { defaultTopology, type Topology } from '@thaw/schedule/step-time.ts';
 import type { ThroughputUnit } from '@thaw/tasks/modalities/modality.ts';
 import type { TestViews } from '@thaw/tasks/modalities/test-views.ts';
 import { maxJobSeconds } from './core/progress/remaining-time.ts';

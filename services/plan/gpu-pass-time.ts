@@ -8,7 +8,7 @@ import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
 import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { jobCosts } from '@thaw/schedule/cost-constants.ts';
-import { linkSeconds, nodesFor } from '@thaw/schedule/scale-estimate.ts';
+import { linkSeconds, nodesFor } from '@thaw/schedule/step-time.ts';
 import { loaderCoresMax } from '@thaw/tasks/modalities/loader-layout.ts';
 import { workspaceStoreBytes } from './feature-space.ts';
 import { decodeSecondsOf } from './gpu-feeding.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
-import { defaultTopology } from '@thaw/schedule/scale-estimate.ts';
+import { defaultTopology } from '@thaw/schedule/step-time.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { gpuBatches, gpuReserveBytes } from './gpu-batches.ts';

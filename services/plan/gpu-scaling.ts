@@ -9,7 +9,8 @@ import {
   savedShareMin,
 } from '@thaw/schedule/local-steps-advice.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
-import { exchangeSeconds, trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
+import { trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
+import { exchangeSeconds } from '@thaw/schedule/step-time.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { fitsGpu, keepsDefaultBatch, withAdvisedShards, withLocalSteps } from './gpu-batches.ts';
 import { fastest, type GpuGroup, type GpuJobTime, type GpuStageTime, gpuJobTime, stageTimes } from './gpu-job-time.ts';

@@ -2,14 +2,15 @@
 
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
 import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import type { MeasuredStage } from '@thaw/schedule/scale-estimate.ts';
 import {
   defaultTopology,
-  type MeasuredStage,
   type StepCost,
   type StepTime,
+  shardsPerTrainer,
   stepTime,
   type Topology,
-} from '@thaw/schedule/scale-estimate.ts';
+} from '@thaw/schedule/step-time.ts';
 import { expectedSteps } from '@thaw/schedule/steps.ts';
 import type { TargetGpu } from './gpu-batches.ts';
 import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost } from './gpu-times.ts';
@@ -94,7 +95,7 @@ export function slowdownsOf(prepared: PreparedJob, measured: readonly MeasuredSt
 
 /** The share of the samples that belongs to the trainer with the most shards. */
 export function largestShare({ job: { data } }: PreparedJob, gpus: number): number {
-  return Math.ceil(data.shards / gpus) / data.shards;
+  return shardsPerTrainer(data.shards, gpus) / data.shards;
 }
 
 /** Links are assumed to be fast, because the coordinator notices a slow exchange, but not a fast one that it never tries. */

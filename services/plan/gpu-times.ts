@@ -10,7 +10,7 @@ import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
 import { forwardMacs, stepMacs } from '@thaw/models/mac-count.ts';
 import { hostCosts, memoryPasses, referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
-import type { StepCost } from '@thaw/schedule/scale-estimate.ts';
+import type { StepCost } from '@thaw/schedule/step-time.ts';
 import { outputsOf, withLossPositions } from './activation-sizes.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';

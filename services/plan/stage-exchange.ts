@@ -3,10 +3,8 @@
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
-import { exchangesPerStep, networkBytes, type StageSize, type Topology } from '@thaw/schedule/scale-estimate.ts';
+import { type ExchangeSize, exchangesPerStep, networkBytes, type Topology } from '@thaw/schedule/step-time.ts';
 import type { PreparedStage } from './prepared-job.ts';
-
-export type ExchangeSize = Omit<StageSize, 'passes'>;
 
 interface ExchangingStage extends Pick<PreparedStage, 'stage' | 'plan'> {
   readonly trainable: readonly { readonly shape: readonly number[] }[];

@@ -5,13 +5,14 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { adaptersFor, defaultAdaptedLayers } from '@thaw/graph/adapters/adapted-layers.ts';
 import { withAdapters, withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
-import type { Graph, Partition } from '@thaw/graph/graph.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { partitionFor } from '@thaw/graph/stages/partition.ts';
 import { rankableBlocks } from '@thaw/graph/stages/ranked.ts';
 import { allAdapters, selectTrainable } from '@thaw/graph/stages/select.ts';
 import { epochsOf } from '@thaw/job/job-plan.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
-import { defaultTopology, stepTime, type Topology } from '@thaw/schedule/scale-estimate.ts';
+import { estimateStage } from '@thaw/schedule/scale-estimate.ts';
+import { defaultTopology, type Topology } from '@thaw/schedule/step-time.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { exchangeSize, networkBytesPerStep } from './stage-exchange.ts';
 import { estimateForwardSeconds, estimateShardSeconds, hasTypicalSpeed } from './time-estimates.ts';
@@ -98,33 +99,22 @@ function estimateMethod(
   const partition = partitionFor(graph, tensors.map((tensor) => tensor.name)); // biome-ignore format: one call
   const trainableParameters = tensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const size = exchangeSize(job, { ...planned, trainable: tensors });
+  const epochSecondsAt = (speed: number): number => {
+    const { plan } = planned;
+    const shardSeconds = estimateShardSeconds(prepared, { stage, partition, trainable: tensors }) / speed;
+    const frozenSeconds = estimateForwardSeconds(prepared, partition.prefix) / speed;
+    const passes = cachedSamples(prepared, viewsUsed(prepared, plan));
+    const times = { readSeconds: 0, computingShare: 1, stage: { shardSeconds, frozenSeconds } };
+    const estimate = estimateStage({ ...size, passes }, times, job.trainers.replicas, topology);
+    return estimate.epochSeconds + estimate.firstPassSeconds / epochsOf(plan);
+  };
   return {
     name,
     trainableParameters,
     brokerBytesPerStep: networkBytesPerStep(size, job.trainers.replicas, topology),
     memoryBytes: stageBytes(prepared, { ...planned, stage, partition }).memoryBytes,
-    epochSeconds: pace && epochSeconds(prepared, { planned, partition, tensors, pace, topology }),
+    epochSeconds: pace && epochSecondsAt(pace),
   };
-}
-
-interface Timed extends Pick<MethodOptions, 'planned' | 'topology'> {
-  readonly pace: number;
-  readonly partition: Partition;
-  readonly tensors: readonly { readonly name: string; readonly shape: readonly number[] }[];
-}
-
-function epochSeconds(
-  prepared: PreparedJob,
-  { planned: { plan, stage }, partition, tensors, pace, topology }: Timed,
-): number {
-  const { job } = prepared;
-  const { replicas } = job.trainers;
-  const shardSeconds = estimateShardSeconds(prepared, { stage, partition, trainable: tensors }) / pace;
-  const size = exchangeSize(job, { plan, stage, trainable: tensors });
-  const { stepSeconds } = stepTime({ ...size, shardSeconds }, replicas, topology);
-  const pass = estimateForwardSeconds(prepared, partition.prefix) / pace;
-  const firstPass = (cachedSamples(prepared, viewsUsed(prepared, plan)) * pass) / replicas;
-  return plan.stepsPerEpoch * stepSeconds + firstPass / epochsOf(plan);
 }
 
 /** The method with the least memory among those within 10% of the fastest; null if no times are known. */

@@ -4,6 +4,7 @@
 import { plural, roughTimeText } from '@thaw/common/text/number-text.ts';
 import { epochsOf } from '@thaw/job/job-plan.ts';
 import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import { computeSeconds } from '@thaw/schedule/step-time.ts';
 import { engineTimes } from './engine-times.ts';
 import { stageTimes } from './gpu-job-time.ts';
 import { sampleWork } from './gpu-pass-time.ts';
@@ -32,7 +33,11 @@ export function unfreezingCost(prepared: PreparedJob, hardware: Hardware = defau
   });
   if (job.trainers.gpus === 0) {
     const { shardSeconds = 0, validationSeconds = 0 } = engineTimes(prepared).stages[1] ?? {};
-    return cost('typical CPU trainer', Math.ceil(plan.shards / trainers) * shardSeconds, validationSeconds / trainers);
+    return cost(
+      'typical CPU trainer',
+      computeSeconds({ shardSeconds }, plan.shards, trainers),
+      validationSeconds / trainers,
+    );
   }
   const group = { ...hardware, work: sampleWork(prepared, hardware), gpus: trainers, placement: 'nodes' } as const;
   const { fastest, epochEndSeconds } = stageTimes(prepared, 1, group)(trainers);

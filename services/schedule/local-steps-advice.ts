@@ -3,7 +3,7 @@
 
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { localStepsShardsMax } from './rounds.ts';
-import { exchangesPerStep } from './scale-estimate.ts';
+import { exchangesPerStep } from './step-time.ts';
 
 /** The exchange's share of a round that the advice aims for. */
 const exchangeShareMax = 0.05;

@@ -2,17 +2,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { exchangeCosts } from './cost-constants.ts';
-import {
-  bestTrainers,
-  defaultTopology,
-  estimateStage,
-  exchangeSeconds,
-  networkBytes,
-  passSeconds,
-  stepTime,
-  type Topology,
-  trainersToCompare,
-} from './scale-estimate.ts';
+import { bestTrainers, estimateStage, passSeconds, trainersToCompare } from './scale-estimate.ts';
+import { defaultTopology, exchangeSeconds, networkBytes, stepTime, type Topology } from './step-time.ts';
 
 const times = { readSeconds: 0.02, computingShare: 1, stage: { frozenSeconds: 0.03, shardSeconds: 0.1 } };
 

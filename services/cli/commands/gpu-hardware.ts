@@ -2,7 +2,7 @@
 
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
 import type { Hardware } from '@thaw/plan/gpu-step-time.ts';
-import { defaultTopology, type Topology } from '@thaw/schedule/scale-estimate.ts';
+import { defaultTopology, type Topology } from '@thaw/schedule/step-time.ts';
 import type { Gpu } from '../../setup/gpus.mjs';
 
 interface GivenTopology extends Partial<Omit<Topology, 'coresPerTrainer'>> {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gpuScaling } from '@thaw/plan/gpu-scaling.ts';
 import { aLargeGpuJob } from '@thaw/plan/testing/large-gpu-job.ts';
-import { defaultTopology } from '@thaw/schedule/scale-estimate.ts';
+import { defaultTopology } from '@thaw/schedule/step-time.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { goldenFile } from '../../../test/support/golden.ts';

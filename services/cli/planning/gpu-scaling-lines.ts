@@ -7,7 +7,7 @@ import type { PassTimes } from '@thaw/plan/gpu-pass-time.ts';
 import { type AdvisedStageTime, type GpuEstimate, type GpuScaling, gainSecondsMin } from '@thaw/plan/gpu-scaling.ts';
 import type { Placement } from '@thaw/plan/gpu-step-time.ts';
 import { localLearningRateMax } from '@thaw/schedule/local-steps-advice.ts';
-import type { Topology } from '@thaw/schedule/scale-estimate.ts';
+import type { Topology } from '@thaw/schedule/step-time.ts';
 import { wrapText } from '@thaw/terminal/display-width.ts';
 import { defaultColumns, elideEnd } from '@thaw/terminal/text-columns.ts';
 

@@ -1,12 +1,13 @@
 // Formats the scaling estimates of `thaw plan --measure`: first-pass and epoch times by number of trainers, the
 // bottleneck, and the fastest number of trainers.
 
-import { bytesText, durationText, plural, secondsText } from '@thaw/common/text/number-text.ts';
+import { bytesText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { PlanSummary, StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import {
   bestTrainers,
   estimateStage,
   type MeasuredPass,
+  type MeasuredStage,
   type MeasuredTimes,
   passSeconds,
   type StageEstimate,
@@ -14,21 +15,12 @@ import {
 } from '@thaw/schedule/scale-estimate.ts';
 import { elideEnd, widest } from '@thaw/terminal/text-columns.ts';
 
-export interface ScaleSummary {
-  /** Time for one trainer to read and decode a sample. */
-  readonly readSeconds: number;
-  /** Fraction of a trainer's CPU cores that computation takes away from prefetching; 1 without prefetching. */
-  readonly computingShare: number;
-  readonly peakBytes: number;
+export interface ScaleSummary extends MeasuredTimes {
   readonly stages: readonly StageScale[];
 }
 
-export interface StageScale {
+export interface StageScale extends MeasuredStage {
   readonly name: string;
-  /** Time per sample in the frozen prefix. */
-  readonly frozenSeconds: number;
-  /** Time for one micro-batch's forward and backward pass through the trainable layers. */
-  readonly shardSeconds: number;
   readonly estimates: readonly StageEstimate[];
   /** The number of trainers with the shortest epoch. */
   readonly bestTrainers: number;
@@ -74,11 +66,11 @@ export function scaleLines({ readSeconds, computingShare, peakBytes, stages }: S
     { head: 'trainers', cells: trainers.map(String) },
     ...passes.map(({ name, estimates }) => ({
       head: `first pass, ${name}`,
-      cells: estimates.map(({ firstPassSeconds }) => timeText(firstPassSeconds)),
+      cells: estimates.map(({ firstPassSeconds }) => secondsText(firstPassSeconds)),
     })),
     ...stages.map(({ name, estimates }) => ({
       head: `epoch, ${name}`,
-      cells: estimates.map(({ epochSeconds }) => timeText(epochSeconds)),
+      cells: estimates.map(({ epochSeconds }) => secondsText(epochSeconds)),
     })),
   ];
   return [
@@ -108,10 +100,6 @@ function bottleneckText(measured: MeasuredPass): string {
   const [{ readSeconds }, { frozenSeconds }] = [measured, measured.stage];
   const share = Math.round((100 * Math.max(readSeconds, frozenSeconds)) / passSeconds(measured));
   return `${readSeconds > frozenSeconds ? 'reading and decoding' : 'the frozen layers'}: ${share} % of its time`;
-}
-
-function timeText(seconds: number): string {
-  return seconds < 60 ? secondsText(seconds) : durationText(seconds);
 }
 
 function millisecondsText(seconds: number): string {

@@ -2,7 +2,8 @@
 
 import { linkSpeedText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
-import { type StepCost, stepTime, type Topology, trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
+import { trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
+import { type StepCost, stepTime, type Topology } from '@thaw/schedule/step-time.ts';
 import { scaleTable } from './scale-text.ts';
 
 export interface StageStepTimes {

@@ -1,9 +1,9 @@
 // Formats the part of `thaw plan` that compares fine-tuning strategies (last blocks, adapters, all layers) and
 // recommends one.
 
-import { bytesText, durationText, linkSpeedText, plural, secondsText } from '@thaw/common/text/number-text.ts';
+import { bytesText, linkSpeedText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import { recommendedMethod, type TrainingMethod } from '@thaw/plan/training-methods.ts';
-import { defaultTopology } from '@thaw/schedule/scale-estimate.ts';
+import { defaultTopology } from '@thaw/schedule/step-time.ts';
 
 /** Returns lines of at most 80 columns, or none if there is only one strategy. */
 export function strategyLines(
@@ -18,7 +18,7 @@ export function strategyLines(
     name,
     isOneNode ? 'none' : bytesText(brokerBytesPerStep),
     bytesText(memoryBytes),
-    epochSeconds === null ? 'unknown' : `about ${timeText(epochSeconds)}`,
+    epochSeconds === null ? 'unknown' : `about ${secondsText(epochSeconds)}`,
   ]);
   const epoch = isOneNode ? 'epoch time' : `epoch at ${linkSpeedText(topology.linkBitsPerSecond)}`;
   const head = ['strategy', 'traffic per step', 'memory', epoch];
@@ -34,8 +34,4 @@ export function strategyLines(
       ? `recommended for ${plural(trainers, 'trainer')}: ${best.name}; only a run can compare quality`
       : 'run with `--measure` to see which is fastest',
   ];
-}
-
-function timeText(seconds: number): string {
-  return seconds < 60 ? secondsText(seconds) : durationText(seconds);
 }

@@ -6,7 +6,7 @@ import type { StagePlan } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
-import { exchangesPerStep } from '@thaw/schedule/scale-estimate.ts';
+import { exchangesPerStep } from '@thaw/schedule/step-time.ts';
 import { expectedSteps } from '@thaw/schedule/steps.ts';
 import { isGeneration, usefulMembers, wantedMembers, wantedNow } from '../core/membership/choose-members.ts';
 import { fasterGroup } from '../core/membership/fastest-group.ts';

@@ -4,7 +4,7 @@
 
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { Resource } from '@thaw/results/outlook.ts';
-import { defaultTopology, exchangeParts } from '@thaw/schedule/scale-estimate.ts';
+import { fitStep } from '@thaw/schedule/step-time.ts';
 
 export interface ScaleAdvice {
   readonly trainers: number;
@@ -97,41 +97,13 @@ export function stepModel(
   steps: Steps,
   isOneMachine: boolean,
 ): (trainers: number) => number {
-  const [computeSeconds] = stepTimeParts(beats);
-  const secondsPerShard = computeSeconds / Math.ceil(steps.shards / beats.length);
-  const exchangeSecondsFor = exchangeModel(beats, steps, isOneMachine);
-  return (trainers) =>
-    steps.tried.get(trainers) ?? Math.ceil(steps.shards / trainers) * secondsPerShard + exchangeSecondsFor(trainers);
-}
-
-/**
- * Returns the exchange time per step as a function of the number of trainers, calibrated to the measured time. On a
- * cluster, the number of trainers per node is assumed to stay the same.
- */
-function exchangeModel(
-  beats: readonly StepBeat[],
-  { nodes: memberNodes, exchangesPerStep }: Steps,
-  isOneMachine: boolean,
-): (trainers: number) => number {
-  const bytes = Number(beats[0]?.gradientBytes ?? 0);
-  const currentNodes = new Set(beats.map((_, i) => memberNodes[i] ?? (isOneMachine ? '' : i))).size;
-  const modeled = (trainers: number) => {
-    const nodes = isOneMachine ? Math.min(trainers, currentNodes) : Math.ceil((trainers * currentNodes) / beats.length);
-    const trainersPerNode = Math.ceil(trainers / nodes);
-    const topology = { ...defaultTopology, trainersPerNode, sharesMemory: isOneMachine };
-    const { within, between } = exchangeParts(nodes * trainersPerNode, bytes, topology);
-    return { within: exchangesPerStep * within, between: exchangesPerStep * between };
-  };
-  const current = modeled(beats.length);
-  const [, measured] = stepTimeParts(beats);
-  // With several nodes, time beyond the model is attributed to the links. A part that has not run keeps its default.
-  const ratio = measured / (current.within + current.between);
-  const withinFactor = current.within === 0 ? 1 : current.between === 0 ? ratio : Math.min(1, ratio);
-  const betweenFactor = current.between === 0 ? 1 : (measured - withinFactor * current.within) / current.between;
-  return (trainers) => {
-    const { within, between } = modeled(trainers);
-    return withinFactor * within + betweenFactor * between;
-  };
+  const nodes = new Set(beats.map((_, i) => steps.nodes[i] ?? (isOneMachine ? '' : i))).size;
+  const wireBytes = Number(beats[0]?.gradientBytes ?? 0);
+  const modeled = fitStep(
+    { ...steps, trainers: beats.length, nodes, wireBytes, isOneMachine },
+    ...stepTimeParts(beats),
+  );
+  return (trainers) => steps.tried.get(trainers) ?? modeled(trainers);
 }
 
 /**

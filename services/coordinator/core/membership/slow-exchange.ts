@@ -3,7 +3,7 @@
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
 import { adviseLocalSteps, savedShareMin } from '@thaw/schedule/local-steps-advice.ts';
-import { exchangesPerStep } from '@thaw/schedule/scale-estimate.ts';
+import { exchangesPerStep } from '@thaw/schedule/step-time.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
 import { isTerminal, type JobState } from '../state/state.ts';

@@ -4,6 +4,7 @@
 import { sumOf } from '@thaw/common/data/sum.ts';
 import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
 import type { Bottleneck, Operation } from '@thaw/results/outlook.ts';
+import { shardsPerTrainer } from '@thaw/schedule/step-time.ts';
 import { isPassDue } from '../membership/group-size.ts';
 import type { ScalingLimits } from '../membership/scale-advice.ts';
 import type { JobState } from '../state/state.ts';
@@ -107,7 +108,7 @@ function doublingSavedSeconds(
   const trainers = availableTrainers(state);
   const doubled = Math.min(2 * trainers, limits.max);
   if (doubled <= trainers) return 0;
-  const shardShare = Math.ceil(plan.shards / doubled) / Math.ceil(plan.shards / trainers);
+  const shardShare = shardsPerTrainer(plan.shards, doubled) / shardsPerTrainer(plan.shards, trainers);
   // The trainers of one machine share its cores for decoding.
   const speedup = limits.isOneMachine && pace.limit === 'decoding' ? 1 : pace.passDoubling;
   const featureShare = isPassDue(state) ? speedup ** -Math.log2(doubled / trainers) : shardShare;

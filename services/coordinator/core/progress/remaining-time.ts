@@ -4,6 +4,7 @@
 
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { type EstimatedTimes, epochsOf, type JobPlan, type StagePlan, totalSteps } from '@thaw/job/job-plan.ts';
+import { computeSeconds, extrapolateStep } from '@thaw/schedule/step-time.ts';
 import type { JobState, StageRecord } from '../state/state.ts';
 import { likelySteps, type StepsOf } from './likely-end.ts';
 
@@ -59,7 +60,7 @@ export function partTimes(state: TimedState, measured: Measurements, stepsOf: St
   const trainers = availableTrainers(state);
   const step = measuredStep(stages, measured.stepSeconds);
   const { firstStepSeconds: first = 0 } = measured;
-  const modelOf = (known: MeasuredStep | null) => stepModel(state, times, { ...measured, step: known });
+  const modelOf = (known: MeasuredStep | null) => calibrate(state, times, { ...measured, step: known });
   const isFasterThanModeled = first > 0 && first < modelOf(step).stepOf(current);
   const { slowdown, computing, stepOf } = modelOf(isFasterThanModeled ? { stage: current, seconds: first } : step);
   const shared = (seconds = 0): number => (slowdown * seconds) / Math.min(trainers, plan.shards);
@@ -129,24 +130,26 @@ function measuredStep(stages: readonly StageRecord[], stepSeconds: number): Meas
 }
 
 /** Scales the plan's estimates for one typical trainer to the actual trainers. */
-function stepModel(
+function calibrate(
   state: TimedState,
   times: EstimatedTimes,
   { step, computeSecondsPerRow }: { readonly step: MeasuredStep | null; readonly computeSecondsPerRow: number },
 ) {
   const { plan, stages, generation } = state;
-  const shardsOf = (stage: number): number =>
-    Math.ceil(plan.shards / ((stage < stages.length && generation?.members.length) || availableTrainers(state)));
-  const usual = (stage: number): number => shardsOf(stage) * (times.stages[stage]?.shardSeconds ?? 0);
-  const overhead = (stage: number): number => defaultStepSeconds + shardsOf(stage) * (times.shardOverheadSeconds ?? 0);
+  const trainersOf = (stage: number) =>
+    (stage < stages.length && generation?.members.length) || availableTrainers(state);
+  const usual = (stage: number): number =>
+    computeSeconds(times.stages[stage] ?? { shardSeconds: 0 }, plan.shards, trainersOf(stage));
+  const overheadCost = { shardSeconds: times.shardOverheadSeconds ?? 0, fixedSeconds: defaultStepSeconds };
+  const overhead = computeSeconds(overheadCost, plan.shards, trainersOf(0));
   const ofFeatures = computeSecondsPerRow > 0 && times.rowSeconds ? computeSecondsPerRow / times.rowSeconds : 1;
-  const { stage: reference, seconds } = step ?? { stage: 0, seconds: overhead(0) + ofFeatures * usual(0) };
-  // A step that mostly computes shows the machine's speed. Overhead takes the same time in all stages.
+  const { stage: reference, seconds } = step ?? { stage: 0, seconds: overhead + ofFeatures * usual(0) };
+  // A step that mostly computes shows the machine's speed.
   const slowdown = step && ofFeatures * usual(reference) > seconds / 2 ? seconds / usual(reference) : ofFeatures;
   return {
     slowdown,
     computing: (stage: number): number => slowdown * usual(stage),
-    stepOf: (stage: number): number => Math.max(seconds / 2, seconds + slowdown * (usual(stage) - usual(reference))),
+    stepOf: (stage: number): number => extrapolateStep(seconds, slowdown * (usual(stage) - usual(reference))),
   };
 }
 
