@@ -10,3 +10,10 @@ export function storageFailed(thrown: unknown, path: string, doing: string): Tha
   const text = storageProblem(thrown, { path, doing }) ?? `${doing} failed at ${path}: ${message}`;
   return new ThawError('StorageFailed', text, { data: { path, errno: code }, cause: thrown });
 }
+
+/** Returns a handler for `catch` that throws the error of storageFailed. */
+export function failStorage(path: string, doing: string): (thrown: unknown) => never {
+  return (thrown) => {
+    throw storageFailed(thrown, path, doing);
+  };
+}

@@ -155,15 +155,9 @@ it('an interrupted upload leaves no file in the blob store', async (context) => 
 
 it('a cancelled upload is not stored as a complete blob', async (context) => {
   const { store, blobs } = await aService(context);
-  const writer = await store.writer();
   const call = Object.assign(Readable.from([{ data: Buffer.from('half') }]), { cancelled: true });
-  // There is no reply, so only the closing of the writer shows that the service is done.
-  const outcome = await new Promise((resolve) => {
-    const abort = () => writer.abort().then(() => resolve('aborted'));
-    context.mock.method(store, 'writer', async () => ({ ...writer, abort }));
-    blobs.Store(call as never, () => resolve('answered'));
-  });
-  assert.deepEqual([outcome, await store.has(digestOf('half'))], ['aborted', false]);
+  const refusal = await new Promise((resolve) => blobs.Store(call as never, resolve));
+  assert.deepEqual([(refusal as Error).name, await store.has(digestOf('half'))], ['ThawError(Cancelled)', false]);
 });
 
 it("a blob's chunk hashes are cached after the first successful computation", async (context) => {

@@ -139,15 +139,10 @@ async function receive(
   traffic: BlobTraffic,
 ): Promise<void> {
   try {
-    const writer = await store.writer();
-    try {
-      for await (const { data } of call as AsyncIterable<StoreChunk__Output>) await writer.write(data);
-    } catch (thrown) {
-      await writer.abort();
-      throw thrown;
-    }
-    if (call.cancelled) return await writer.abort();
-    const { digest, bytes } = await writer.finish();
+    const { digest, bytes } = await store.write(async (append) => {
+      for await (const { data } of call as AsyncIterable<StoreChunk__Output>) await append(data);
+      if (call.cancelled) throw new ThawError('Cancelled', 'the upload was cancelled');
+    });
     traffic.stored(bytes);
     reply(null, { digest, bytes });
   } catch (thrown) {

@@ -25,13 +25,13 @@ it('the blob store returns a stored blob, whole or from an offset', async () => 
 });
 
 it('the blob writer hashes chunks as they arrive and leaves no temporary file', async () => {
-  const writer = await store.writer();
-  await writer.write(Buffer.from('hello '));
-  await writer.write(Buffer.from('blob'));
-  assert.deepEqual(await writer.finish(), { digest: digestOf('hello blob'), bytes: 10 });
-  const aborted = await store.writer();
-  await aborted.write(Buffer.from('half'));
-  await aborted.abort();
+  const stored = await store.write(async (append) => {
+    await append(Buffer.from('hello '));
+    await append(Buffer.from('blob'));
+  });
+  assert.deepEqual(stored, { digest: digestOf('hello blob'), bytes: 10 });
+  const aborted = store.write((append) => append(Buffer.from('half')).then(() => assert.fail('cut off')));
+  await assert.rejects(aborted, { message: 'cut off' });
   assert.deepEqual(await readdir(path.join(folder, 'blobs')), [digestOf('hello blob').replace(':', '-')]);
 });
 
@@ -57,9 +57,7 @@ it('a pending blob deletion is cancelled if the same blob is stored again', asyn
   const [first, second] = [store.remover(digest), store.remover(digest)];
   await first();
   await assert.rejects(store.verify(digest), { code: 'BlobNotFound' });
-  const writer = await store.writer();
-  await writer.write(Buffer.from('equal states'));
-  await writer.finish();
+  await store.putPieces([Buffer.from('equal states')]);
   await second();
   assert.equal(await store.verify(digest), 12);
   const late = store.remover(digest);
@@ -116,19 +114,23 @@ it('the error for a malformed digest quotes the first 100 characters and the exp
 });
 
 it('deleting unused blobs spares a blob that is still being written', async () => {
-  const writer = await store.writer();
-  await writer.write(Buffer.from('late'));
-  await store.removeOthers(new Set());
-  assert.equal(await store.verify((await writer.finish()).digest), 4);
+  const { digest } = await store.write(async (append) => {
+    await append(Buffer.from('late'));
+    await store.removeOthers(new Set());
+  });
+  assert.equal(await store.verify(digest), 4);
 });
 
 it('a blob that reads back with different bytes after writing is rejected and deleted', async () => {
   const blobs = path.join(folder, 'blobs');
-  const writer = await store.writer();
-  await writer.write(Buffer.from('right'));
-  const temporary = path.join(blobs, ...(await readdir(blobs)));
-  await writeFile(temporary, 'wrong');
-  await assert.rejects(writer.finish(), {
+  let temporary = '';
+  const writing = store.write(async (append) => {
+    await append(Buffer.from('right'));
+    temporary = path.join(blobs, ...(await readdir(blobs)));
+    await writeFile(temporary, 'wrong');
+  });
+  await Promise.allSettled([writing]);
+  await assert.rejects(writing, {
     code: 'BlobCorrupt',
     message: `${temporary} reads back with digest ${digestOf('wrong')}; expected ${digestOf('right')}`,
   });

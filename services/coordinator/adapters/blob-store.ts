@@ -2,24 +2,26 @@
 // fsynced, read back and renamed. Each process verifies a blob before first serving it, and removes and reports a
 // truncated or modified file.
 
-import { createHash, type Hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { createReadStream, rmSync } from 'node:fs';
-import { type FileHandle, mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type Digest, digestOf, fileNameOf } from '@thaw/common/data/digest.ts';
 import { digestOfFile } from '@thaw/common/data/digest-of-file.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage, storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { putInPlace, temporaryName, temporarySuffix } from '@thaw/common/system/write-file.ts';
 
 export interface BlobStore {
   put(bytes: Uint8Array | string): Promise<Digest>;
   /** Stores a blob without holding all of it in memory. */
-  putPieces(pieces: Iterable<Uint8Array>): Promise<Digest>;
+  putPieces(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<Digest>;
   /** Registers a blob with a known digest, to be stored lazily on first use. */
   offer(digest: string, pieces: () => Iterable<Uint8Array>): void;
-  writer(): Promise<BlobWriter>;
+  /** Stores the chunks that `produce` appends. If it throws, nothing is stored. */
+  write(produce: (append: (chunk: Uint8Array) => Promise<void>) => Promise<void>): Promise<StoredBlob>;
   /** Marks a blob as stored again without an upload. Returns false if the blob is missing and must be uploaded. */
   keep(digest: string): Promise<boolean>;
   /** Whether the blob is offered, or stored and intact. */
@@ -40,10 +42,9 @@ export interface BlobStore {
   removeOthers(kept: ReadonlySet<string>): Promise<void>;
 }
 
-export interface BlobWriter {
-  write(chunk: Uint8Array): Promise<void>;
-  finish(): Promise<{ readonly digest: Digest; readonly bytes: number }>;
-  abort(): Promise<void>;
+export interface StoredBlob {
+  readonly digest: Digest;
+  readonly bytes: number;
 }
 
 const streamChunkBytes = 512 * 1024;
@@ -77,22 +78,47 @@ export function diskBlobStore(directory: string): BlobStore {
     return bytes;
   };
 
-  const writer = async (): Promise<BlobWriter> => {
+  const write: BlobStore['write'] = async (produce) => {
     const temporary = temporaryName(path.join(directory, 'incoming'));
+    const handle = await mkdir(directory, { recursive: true })
+      .then(() => open(temporary, 'wx'))
+      .catch(failStorage(directory, 'storing a blob'));
+    const failed = failStorage(temporary, 'storing a blob');
+    const hash = createHash('sha256');
     try {
-      await mkdir(directory, { recursive: true });
-      return fileWriter({ temporary, handle: await open(temporary, 'wx'), fileOf, verified, storing });
+      await produce(async (chunk) => {
+        hash.update(chunk);
+        await handle.writeFile(chunk).catch(failed);
+      });
+      await handle.sync().catch(failed);
+      await handle.close().catch(failed);
+      const digest: Digest = `sha256:${hash.digest('hex')}`;
+      const { found, bytes } = await digestOfFile(temporary).catch(failed);
+      if (found !== digest) {
+        throw new ThawError('BlobCorrupt', `${temporary} reads back with digest ${found}; expected ${digest}`);
+      }
+      storing(digest);
+      await putInPlace(temporary, fileOf(digest)).catch(failed);
+      verified.set(digest, bytes);
+      return { digest, bytes };
     } catch (thrown) {
-      throw storageFailed(thrown, directory, 'storing a blob');
+      await handle.close().catch(() => undefined);
+      await rm(temporary, { force: true }).catch(() => undefined);
+      throw thrown;
     }
   };
 
-  const putPieces = (pieces: Iterable<Uint8Array>): Promise<Digest> => writePieces(writer(), pieces);
+  const putPieces: BlobStore['putPieces'] = async (pieces) => {
+    const { digest } = await write(async (append) => {
+      for await (const piece of pieces) await append(piece);
+    });
+    return digest;
+  };
   const isIntact = (digest: string): Promise<boolean> => verify(digest).then(() => true, () => false); // biome-ignore format: one question
   const offers = blobOffers(putPieces);
 
   return {
-    writer,
+    write,
     verify,
     async file(digest) {
       await verify(digest);
@@ -112,7 +138,7 @@ export function diskBlobStore(directory: string): BlobStore {
       const content = typeof bytes === 'string' ? Buffer.from(bytes) : bytes;
       const digest = digestOf(content);
       storing(digest);
-      if (await existsWithSize(fileOf(digest), content.length)) return digest;
+      if ((await fileSize(fileOf(digest))) === content.length) return digest;
       return putPieces([content]);
     },
     async read(digest) {
@@ -145,17 +171,6 @@ export function diskBlobStore(directory: string): BlobStore {
   };
 }
 
-async function writePieces(opening: Promise<BlobWriter>, pieces: Iterable<Uint8Array>): Promise<Digest> {
-  const file = await opening;
-  try {
-    for (const piece of pieces) await file.write(piece);
-  } catch (thrown) {
-    await file.abort();
-    throw thrown;
-  }
-  return (await file.finish()).digest;
-}
-
 /** Tracks lazily stored blobs. Concurrent requests share one write, and the next request retries a failed write. */
 function blobOffers(put: BlobStore['putPieces']) {
   const offered = new Map<
@@ -175,60 +190,6 @@ function blobOffers(put: BlobStore['putPieces']) {
       if (found !== digest) throw new ThawError('BlobCorrupt', `found a blob of digest ${found}; expected ${digest}`);
     },
   };
-}
-
-interface WriterParts {
-  readonly temporary: string;
-  readonly handle: FileHandle;
-  readonly fileOf: (digest: string) => string;
-  readonly verified: Map<string, number>;
-  /** Called before the blob is renamed to its final path. */
-  readonly storing: (digest: string) => void;
-}
-
-function fileWriter({ temporary, handle, fileOf, verified, storing }: WriterParts): BlobWriter {
-  const hash: Hash = createHash('sha256');
-  let bytes = 0;
-  const abort = async (): Promise<void> => {
-    await handle.close().catch(() => undefined);
-    await rm(temporary, { force: true }).catch(() => undefined);
-  };
-  const guarded = async <T>(work: () => Promise<T>): Promise<T> => {
-    try {
-      return await work();
-    } catch (thrown) {
-      await abort();
-      throw storageFailed(thrown, temporary, 'storing a blob');
-    }
-  };
-  return {
-    abort,
-    write: (chunk) =>
-      guarded(async () => {
-        hash.update(chunk);
-        bytes += chunk.length;
-        await handle.writeFile(chunk);
-      }),
-    finish: () =>
-      guarded(async () => {
-        await handle.sync();
-        await handle.close();
-        const digest: Digest = `sha256:${hash.digest('hex')}`;
-        const { found } = await digestOfFile(temporary);
-        if (found !== digest) {
-          throw new ThawError('BlobCorrupt', `${temporary} reads back with digest ${found}; expected ${digest}`);
-        }
-        storing(digest);
-        await putInPlace(temporary, fileOf(digest));
-        verified.set(digest, bytes);
-        return { digest, bytes };
-      }),
-  };
-}
-
-async function existsWithSize(file: string, bytes: number): Promise<boolean> {
-  const found = await stat(file).catch(() => null);
-  return found?.size === bytes;
 }
 
 function readFailure(thrown: unknown, digest: string, file: string): ThawError {

@@ -4,13 +4,13 @@
 import { createHash, type Hash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
-import type { FetchChunk__Output } from '@thaw/proto/gen/thaw/v1/FetchChunk.ts';
 import type { KeepReply__Output } from '@thaw/proto/gen/thaw/v1/KeepReply.ts';
 import type { StoreReply__Output } from '@thaw/proto/gen/thaw/v1/StoreReply.ts';
 import type { Digest } from '../../data/digest.ts';
 import { retry } from '../../errors/retry.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import { callRetries, type RetryWindow, replyOf } from './calls.ts';
+import { fetchChunks } from './fetch-pieces.ts';
 
 export const blobChunkBytes = 512 * 1024;
 
@@ -91,22 +91,10 @@ interface PartialBlob {
 }
 
 async function fetchFrom(client: BlobsClient, digest: string, blob: PartialBlob): Promise<void> {
-  const call = client.fetch({ digest, offset: blob.received });
-  for await (const chunk of call as AsyncIterable<FetchChunk__Output>) {
+  for await (const chunk of fetchChunks(client, { digest, offset: blob.received }, blob.bytes?.length)) {
     blob.bytes ??= new Uint8Array(chunk.totalBytes);
-    const end = blob.received + chunk.data.length;
-    if (chunk.offset !== blob.received || end > blob.bytes.length) {
-      call.cancel();
-      throw new ThawError(
-        'ProtocolViolation',
-        `${digest}: a chunk of ${chunk.data.length} bytes at ${chunk.offset}; expected ${blob.received} of ${blob.bytes.length}`,
-      );
-    }
     blob.bytes.set(chunk.data, blob.received);
-    blob.received = end;
-  }
-  if (blob.bytes && blob.received < blob.bytes.length) {
-    throw new ThawError('BlobCorrupt', `${digest}: ended after ${blob.received} of ${blob.bytes.length} bytes`);
+    blob.received += chunk.data.length;
   }
 }
 

@@ -25,38 +25,49 @@ export async function fetchPieces(
   const { digest, totalBytes, pieceDigests, offset } = wanted;
   const piece = Buffer.allocUnsafe(Math.min(pieceBytes, totalBytes));
   let [at, filled] = [offset, 0];
+  for await (const chunk of fetchChunks(client, { digest, offset }, totalBytes)) {
+    for (let used = 0; used < chunk.data.length; ) {
+      const length = Math.min(pieceBytes, totalBytes - at);
+      const part = chunk.data.subarray(used, used + length - filled);
+      piece.set(part, filled);
+      used += part.length;
+      filled += part.length;
+      if (filled < length) continue;
+      const whole = piece.subarray(0, length);
+      if (!isPiece(pieceDigests, at / pieceBytes, whole)) {
+        throw new ThawError('BlobCorrupt', `${digest}: the ${length} bytes at ${at} do not match their digest`);
+      }
+      await take(whole);
+      at += length;
+      filled = 0;
+    }
+  }
+}
+
+/**
+ * Yields a blob's chunks from `offset` on. Its length is `knownBytes`, or else the one in the first chunk. Throws
+ * ProtocolViolation for a chunk that does not fit, and BlobCorrupt if the stream ends early.
+ */
+export async function* fetchChunks(
+  client: BlobsClient,
+  { digest, offset }: Pick<WantedPieces, 'digest' | 'offset'>,
+  knownBytes?: number,
+): AsyncGenerator<FetchChunk__Output> {
   const call = client.fetch({ digest, offset });
+  let at = offset;
+  let totalBytes = knownBytes;
   try {
     for await (const chunk of call as AsyncIterable<FetchChunk__Output>) {
-      checkOffset(chunk, { digest, at: at + filled, totalBytes });
-      for (let used = 0; used < chunk.data.length; ) {
-        const length = Math.min(pieceBytes, totalBytes - at);
-        const part = chunk.data.subarray(used, used + length - filled);
-        piece.set(part, filled);
-        used += part.length;
-        filled += part.length;
-        if (filled < length) continue;
-        const whole = piece.subarray(0, length);
-        if (!isPiece(pieceDigests, at / pieceBytes, whole)) {
-          throw new ThawError('BlobCorrupt', `${digest}: the ${length} bytes at ${at} do not match their digest`);
-        }
-        await take(whole);
-        at += length;
-        filled = 0;
+      totalBytes ??= chunk.totalBytes;
+      if (chunk.offset !== at || at + chunk.data.length > totalBytes) {
+        const found = `a chunk of ${chunk.data.length} bytes at ${chunk.offset}`;
+        throw new ThawError('ProtocolViolation', `${digest}: ${found}; expected ${at} of ${totalBytes}`);
       }
+      yield chunk;
+      at += chunk.data.length;
     }
   } finally {
     call.cancel();
   }
-  if (at < totalBytes) throw new ThawError('BlobCorrupt', `${digest}: ended after ${at} of ${totalBytes} bytes`);
-}
-
-function checkOffset(
-  chunk: FetchChunk__Output,
-  { digest, at, totalBytes }: { readonly digest: string; readonly at: number; readonly totalBytes: number },
-): void {
-  const end = chunk.offset + chunk.data.length;
-  if (chunk.offset === at && end <= totalBytes) return;
-  const found = `a chunk of ${chunk.data.length} bytes at ${chunk.offset}`;
-  throw new ThawError('ProtocolViolation', `${digest}: ${found}; expected ${at} of ${totalBytes}`);
+  if (at < (totalBytes ?? 0)) throw new ThawError('BlobCorrupt', `${digest}: ended after ${at} of ${totalBytes} bytes`);
 }

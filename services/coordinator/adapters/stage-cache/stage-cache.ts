@@ -162,18 +162,7 @@ async function sizeOf(blobs: BlobStore, digests: readonly string[]): Promise<num
 
 /** Copies a blob unless the target has it already, intact. Throws BlobNotFound, BlobCorrupt or StorageFailed. */
 async function copyBlob(digest: string, from: BlobStore, to: BlobStore): Promise<void> {
-  const isThere = await to.verify(digest).then(
-    () => true,
-    () => false,
-  );
-  if (isThere) return;
+  if (await to.keep(digest)) return;
   await from.verify(digest);
-  const writer = await to.writer();
-  try {
-    for await (const chunk of from.stream(digest, 0)) await writer.write(chunk);
-  } catch (thrown) {
-    await writer.abort();
-    throw thrown;
-  }
-  await writer.finish();
+  await to.putPieces(from.stream(digest, 0));
 }

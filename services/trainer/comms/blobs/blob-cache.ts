@@ -2,13 +2,14 @@
 // counts as missing. Downloads go to a unique temporary name and are then renamed, so trainers can fill the folder
 // concurrently. A large blob is rehashed only if its file stamp has changed since it was verified.
 
-import { randomBytes } from 'node:crypto';
-import { access, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { fileNameOf } from '@thaw/common/data/digest.ts';
 import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { cachedDigestOf } from '@thaw/common/data/digest-of-file.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { pathExists } from '@thaw/common/system/path-exists.ts';
+import { temporaryName } from '@thaw/common/system/write-file.ts';
 
 export interface BlobCache {
   /** Whether the blob's file exists and matches the digest. */
@@ -24,12 +25,8 @@ export function blobCache(directory: string, digestCache: DigestCache | null = n
   const fileOf = (digest: string) => path.join(directory, fileNameOf(digest));
   return {
     fileOf,
-    partOf: (digest) => `${fileOf(digest)}.${randomBytes(6).toString('hex')}.part`,
-    has: (digest) =>
-      access(fileOf(digest)).then(
-        () => true,
-        () => false,
-      ),
+    partOf: (digest) => temporaryName(fileOf(digest)),
+    has: (digest) => pathExists(fileOf(digest)),
     async verify(digest) {
       const file = fileOf(digest);
       const found = await cachedDigestOf(file, digestCache).catch(nullIfMissing);
