@@ -5,7 +5,7 @@ import { mkdir } from 'node:fs/promises';
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { piecesAsStored } from '@thaw/common/tensors/safetensors.ts';
 import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
 import { weightsCacheKey } from '@thaw/common/tensors/weight-digests.ts';
@@ -65,9 +65,7 @@ async function storeWeights(weights: Weights, { blobs, findings, offers = false 
 }
 
 async function ensureFolder(folder: string): Promise<string> {
-  await mkdir(folder, { recursive: true }).catch((thrown: unknown) => {
-    throw storageFailed(thrown, folder, 'creating the folder of trainers.cache.shared');
-  });
+  await mkdir(folder, { recursive: true }).catch(failStorage(folder, 'creating the folder of trainers.cache.shared'));
   return folder;
 }
 

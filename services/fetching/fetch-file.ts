@@ -2,14 +2,13 @@
 // resumes if the server's copy is unchanged (ETag, If-Range). A URL that ends in `#sha256=…` is verified and requested
 // only once; any other is revalidated each time.
 
-import { createHash, randomBytes } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { readFile, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
+import { digestOfFile } from '@thaw/common/data/digest-of-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { makeFolder, temporarySuffix, writeFileAtomic } from '@thaw/common/system/write-file.ts';
+import { makeFolder, temporaryName, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { z } from 'zod';
 import { type DownloadLimits, download, etagFile } from './download.ts';
 import type { WithDownloadListener } from './download-listener.ts';
@@ -51,7 +50,7 @@ export async function fetchFile(address: SourceUrl, options: FetchOptions): Prom
   const recordFile = path.join(folder, 'addresses', `${addressKey}.json`);
   const leftover = path.join(folder, 'addresses', addressKey);
   const known = await readRecord(recordFile, cachePath);
-  const part = `${leftover}.${randomBytes(6).toString('hex')}${temporarySuffix}`;
+  const part = temporaryName(leftover);
   try {
     await makeFolder(path.dirname(part));
     await movePart(leftover, part);
@@ -116,9 +115,7 @@ async function readRecord(file: string, cachePath: (sha256: string) => string): 
 /** The file's sha256 in hexadecimal; null if there is no such file. */
 export async function hashOf(file: string): Promise<string | null> {
   if ((await stat(file).catch(() => null)) === null) return null;
-  const hash = createHash('sha256');
-  for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer);
-  return hash.digest('hex');
+  return (await digestOfFile(file)).found.slice('sha256:'.length);
 }
 
 function requireDigest({ shown, sha256: expected }: SourceUrl, found: string): void {

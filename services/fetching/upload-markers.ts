@@ -1,9 +1,10 @@
 // Marker files for uploads in progress, so that a job never starts on a partially uploaded source. The marker of an
 // interrupted upload remains until the upload is completed.
 
-import { rm, stat } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
+import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { makeFolder, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 
 /** Path of the marker. `source`: the normalized path from the workspace root. */
@@ -22,8 +23,5 @@ export async function markUploadComplete(cacheDirectory: string, source: string)
 }
 
 export async function isUploading(cacheDirectory: string, source: string): Promise<boolean> {
-  return stat(markerOf(cacheDirectory, source)).then(
-    () => true,
-    () => false,
-  );
+  return pathExists(markerOf(cacheDirectory, source));
 }

@@ -1,13 +1,13 @@
 // Writes the folder of `thaw certs`: creates missing certificates and keeps existing ones. Private keys are created
 // with owner-only permissions.
 
-import { randomBytes } from 'node:crypto';
-import { mkdir, open, readFile, rename, rm } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { type KeyPair, makeAuthority, makeCertificate } from '@thaw/common/certificates/make-certificates.ts';
 import { certificateFiles } from '@thaw/common/certificates/read-certificates.ts';
 import { type Role, roles } from '@thaw/common/certificates/role.ts';
 import { messageOf, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
+import { writeAtomicWith } from '@thaw/common/system/write-file.ts';
 
 export interface CertificatesOptions {
   /** UID of the job that the roles are bound to, or null for any job. */
@@ -79,17 +79,8 @@ async function writePair(folder: string, role: Role | 'ca', pair: KeyPair): Prom
   await writeAtomically(files.cert, pair.cert, publicMode);
 }
 
-async function writeAtomically(file: string, text: string, mode: number): Promise<void> {
-  const temporary = `${file}.${randomBytes(6).toString('hex')}.part`;
-  const handle = await open(temporary, 'wx', mode);
-  try {
-    await handle.writeFile(text);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-  await rename(temporary, file).catch(async (thrown: unknown) => {
-    await rm(temporary, { force: true });
-    throw thrown;
-  });
+function writeAtomically(file: string, text: string, mode: number): Promise<void> {
+  return writeAtomicWith(file, 'writing a certificate', (temporary) =>
+    writeFile(temporary, text, { flag: 'wx', mode }),
+  );
 }

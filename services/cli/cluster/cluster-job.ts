@@ -1,10 +1,10 @@
 // Finds a FineTuneJob or FineTuneSweep on the cluster by name or by file, and reads it from the API server.
 
-import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type Condition, conditionOf, type FineTuneJob, type WithConditions } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
 import { jobKind } from '@thaw/job/schema/job.ts';
@@ -38,10 +38,7 @@ export interface ObjectRef {
  * SourceNotFound or JobInvalid.
  */
 export async function nameOnCluster(world: World, job: string, target: ClusterTarget): Promise<ObjectRef> {
-  const isFile = await stat(path.resolve(world.cwd, job)).then(
-    (found) => found.isFile(),
-    () => false,
-  );
+  const isFile = (await fileSize(path.resolve(world.cwd, job))) !== null;
   if (isFile) {
     const text = await readJobText(path.resolve(world.cwd, job));
     if (!isSweepFile(text)) return nameInFile(world, parseJobFile(text, job), target);

@@ -1,13 +1,11 @@
 // Prints the pod logs of a job or sweep, merged by time. After a job's pods are deleted, its logs are read from the
 // workspace.
 
-import { mkdtemp, rm } from 'node:fs/promises';
-import os from 'node:os';
-import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { defaultClaim, resultFolder } from '@thaw/cluster/names.ts';
 import { claimOf } from '@thaw/cluster/result-location.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { withTemporaryFolder } from '@thaw/common/system/write-file.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import type { Stopping } from '@thaw/terminal/command/signals.ts';
 import { unlessStopped } from '@thaw/terminal/command/unless-stopped.ts';
@@ -85,8 +83,7 @@ async function storedLogs(
   claim: string,
   trainer?: string,
 ): Promise<TimedLine[]> {
-  const folder = await mkdtemp(path.join(os.tmpdir(), 'thaw-logs-'));
-  try {
+  return withTemporaryFolder('logs', async (folder) => {
     await withWorkspace(world, kubectl, { claim }, async (workspace) => {
       const { logs } = resultFiles(resultFolder(workspace.namespace, name));
       await workspace
@@ -97,7 +94,5 @@ async function storedLogs(
     });
     if (trainer !== undefined) requireLog(await processesIn(folder), trainer);
     return await openLogFiles(folder, trainer ?? null).read();
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }

@@ -2,7 +2,6 @@
 // an essential process is lost and the coordinator does not react in time. The status stream can break at any time, so
 // the outcome comes from the coordinator's last message, and the final events come from the event log.
 
-import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Metadata } from '@grpc/grpc-js';
 import { type ErrorCode, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
@@ -13,6 +12,7 @@ import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import type { ReportExitRequest } from '@thaw/proto/gen/thaw/v1/ReportExitRequest.ts';
 import { newEvents } from '@thaw/results/job-event.ts';
 import { isTerminalPhase, type JobEnd } from '@thaw/results/phase.ts';
+import { readEventLines } from '@thaw/results/run-files.ts';
 import type { Stopping } from '@thaw/terminal/command/signals.ts';
 import { watchJob } from '../job-control/watch-job.ts';
 import { createAutoscaler } from '../processes/autoscaler.ts';
@@ -133,7 +133,7 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
     await Promise.race([coordinator.gone, loss, cancelled]);
     if (coordinator.isGone) {
       await watching.ended;
-      view.update({ status: null, events: await readCompleteLines(eventsFile) });
+      view.update({ status: null, events: await readEventLines(eventsFile) });
       const { child, how } = await coordinator.gone;
       if (!local.jobEnd()) lost ??= { child, ...processLostError(child.exit, 'CoordinatorLost', how) };
     }
@@ -164,12 +164,6 @@ const realTime: Pick<TrainersOptions, 'monotonic' | 'after'> = {
     return () => clearTimeout(timer);
   },
 };
-
-/** Returns the complete lines of a file, or none if the file does not exist. */
-async function readCompleteLines(file: string): Promise<string[]> {
-  const text = await readFile(file, 'utf8').catch(() => '');
-  return text.split('\n').slice(0, -1);
-}
 
 /**
  * Tracks the trainers that the coordinator rejected, from the job's events. The rejection explains why such a trainer

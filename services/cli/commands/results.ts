@@ -1,7 +1,7 @@
 // The command `thaw results`, which lists, deletes or downloads job outputs on a cluster. A downloaded output folder
 // works with `thaw predict` and other commands like that of a local run. The FineTuneJob need not exist any more.
 
-import { readFile, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
@@ -12,8 +12,8 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { claimOutput, type JobMarker, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { mainMetric, metricText } from '@thaw/results/metric-text.ts';
-import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readReport } from '@thaw/results/run-files.ts';
 import { inferenceCommand } from '@thaw/tasks/tasks.ts';
 import { shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -156,7 +156,7 @@ async function download(world: World, job: string, options: ResultsOptions): Pro
   if (options.json) return void writeText(world.stdout, `${JSON.stringify({ out, ...stopped }, null, 2)}\n`);
   const next =
     stopped.state === 'Succeeded'
-      ? `${world.command} ${inferenceCommand(typedPath(world, out), (await reportIn(out)).task)}`
+      ? `${world.command} ${inferenceCommand(typedPath(world, out), (await readReport(out)).task)}`
       : `\`${world.command} run JOB --kube --overwrite\` restarts the job, reusing cached stages`;
   const words = { output: shownPath(world, out), next: [next] };
   writeLines(world.stdout, statusLines({ out, running: false, ...stopped }, words));
@@ -179,10 +179,6 @@ async function bestTrial({ command }: World, named: ObjectRef): Promise<string |
   if (best !== undefined) return best;
   const how = `\`${command} status ${name} --kube${kubectl.flags}\` shows the status of its trials`;
   throw new ThawError('SourceNotFound', `the sweep ${name} has no trained model; ${how}`);
-}
-
-async function reportIn(out: string): Promise<Report> {
-  return JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
 }
 
 interface Copy {

@@ -1,7 +1,6 @@
 // Determines a run's outcome from the coordinator's last message, the lost processes and the output folder.
 
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
@@ -9,6 +8,7 @@ import { jobOfRun } from '@thaw/job/run-names.ts';
 import { epochsField } from '@thaw/job/set-fields.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readReport } from '@thaw/results/run-files.ts';
 import { inferenceCommand } from '@thaw/tasks/tasks.ts';
 import { fieldOverrides, readJobText } from '@thaw/terminal/command/options.ts';
 import { resumeHint, shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
@@ -57,7 +57,7 @@ export async function successOf(
   world: World,
   out: string,
 ): Promise<Extract<RunEnding, { readonly kind: 'succeeded' }>> {
-  const report = JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
+  const report = await readReport(out);
   const served = report.serving && jobOfRun(out);
   const predictCommand = `${world.command} ${inferenceCommand(typedPath(world, served ?? out), report.task)}`;
   return { kind: 'succeeded', out: shownPath(world, out), report, predictCommand };

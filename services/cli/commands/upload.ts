@@ -2,8 +2,6 @@
 // so that one job file works locally and on the cluster. It also copies Hub models and examples. Only missing files are
 // sent, and an interrupted upload resumes.
 
-import { mkdtemp, rm } from 'node:fs/promises';
-import os from 'node:os';
 import path from 'node:path';
 import { conditionOf } from '@thaw/cluster/fine-tune-job.ts';
 import { fileSources, isInClusterFolder } from '@thaw/cluster/job-sources.ts';
@@ -12,6 +10,7 @@ import { claimOf } from '@thaw/cluster/result-location.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
+import { withTemporaryFolder } from '@thaw/common/system/write-file.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { InputLedger } from '@thaw/datasets/formats/accounting/input-ledger.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
@@ -60,18 +59,14 @@ async function upload(world: World, job: string, options: UploadOptions): Promis
   const named = nameInFile(world, parsed, options);
   const { kubectl, name } = named;
   const claim = claimOf(parsed.job);
-  const scratch = await mkdtemp(path.join(os.tmpdir(), 'thaw-upload-'));
-  let uploaded: readonly Uploaded[] = [];
-  try {
+  const uploaded = await withTemporaryFolder('upload', async (scratch) => {
     const prepared = [
       ...(await filesOf(world, parsed, baseDirectory)),
       ...(await modelOf(world, parsed, scratch)),
       ...(await exampleFiles(world, parsed)),
     ];
-    if (prepared.length > 0) uploaded = await sendAll(world, prepared, { ...options, kubectl, claim });
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
-  }
+    return prepared.length > 0 ? sendAll(world, prepared, { ...options, kubectl, claim }) : [];
+  });
   const hasStarted = uploaded.length > 0 && (await wakeJob(named));
   if (options.json) writeText(world.stdout, `${JSON.stringify({ name, claim, sources: uploaded }, null, 2)}\n`);
   else writeText(world.stdout, uploadedText({ name, claim, hasStarted }, uploaded));

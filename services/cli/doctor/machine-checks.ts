@@ -6,6 +6,7 @@ import { access, statfs } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { cgroupCpuLimit } from '@thaw/common/system/cpu-cores.ts';
+import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import type { Check } from './check.ts';
 
@@ -69,10 +70,7 @@ async function checkDiskSpace({ part, found, low, directory }: DiskSpaceCheck): 
 
 async function nearestExisting(directory: string): Promise<string> {
   for (let folder = directory; ; folder = path.dirname(folder)) {
-    const exists = await access(folder).then(
-      () => true,
-      () => false,
-    );
+    const exists = await pathExists(folder);
     if (exists || folder === path.dirname(folder)) return folder;
   }
 }

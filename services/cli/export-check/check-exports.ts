@@ -3,10 +3,8 @@
 // a time.
 
 import { existsSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { withTemporaryFolder } from '@thaw/common/system/write-file.ts';
 import type { Format } from '@thaw/graph/export-formats.ts';
 import { contextLengthOf } from '@thaw/graph/sequence-length.ts';
 import { chosenEngine, type EngineChoice } from '@thaw/inference/model/engine-choice.ts';
@@ -99,16 +97,13 @@ type RuntimeOutcome = RuntimeOutputs | ExportCheck;
 
 async function runPrompts(program: ExportRuntime, request: Omit<RuntimeRequest, 'folder'>): Promise<RuntimeOutcome> {
   const about = { format: program.format, program: program.name };
-  const folder = await mkdtemp(path.join(tmpdir(), 'thaw-check-'));
   try {
-    const outputs = await program.generate({ ...request, folder });
+    const outputs = await withTemporaryFolder('check', (folder) => program.generate({ ...request, folder }));
     return outputs ? { ...about, outputs } : { ...about, outcome: 'unchecked', reason: `found no ${program.needs}` };
   } catch (thrown) {
     const { code, message: reason } = toThawError(thrown);
     if (code !== 'ExportDiffers' && code !== 'OutOfMemory') throw thrown;
     return { ...about, outcome: code === 'OutOfMemory' ? 'unchecked' : 'failed', reason };
-  } finally {
-    await rm(folder, { recursive: true, force: true });
   }
 }
 

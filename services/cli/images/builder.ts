@@ -1,10 +1,10 @@
 // Builds and pushes container images with docker, podman or buildah, whichever works. Only this file knows their
 // options.
 
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { withTemporaryFolder } from '@thaw/common/system/write-file.ts';
 import { run } from '../../setup/run.mjs';
 
 export const builderNames = ['docker', 'podman', 'buildah'] as const;
@@ -109,17 +109,14 @@ interface Push {
 }
 
 async function pushWithoutDaemon(name: BuilderName, { image, target, env }: Push): Promise<string> {
-  const folder = await mkdtemp(path.join(tmpdir(), 'thaw-push-'));
-  const digestFile = path.join(folder, 'digest');
-  // As with docker, a local registry may use plain HTTP.
-  const isLocal = /^(localhost|127\.[\d.]+)[:/]/.test(target);
-  const options = ['--digestfile', digestFile, ...(isLocal ? ['--tls-verify=false'] : [])];
-  try {
+  return withTemporaryFolder('push', async (folder) => {
+    const digestFile = path.join(folder, 'digest');
+    // As with docker, a local registry may use plain HTTP.
+    const isLocal = /^(localhost|127\.[\d.]+)[:/]/.test(target);
+    const options = ['--digestfile', digestFile, ...(isLocal ? ['--tls-verify=false'] : [])];
     await run(name, ['push', ...options, image, `docker://${target}`], { env });
     return (await readFile(digestFile, 'utf8')).trim();
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 /** The last line of a failed program's message. */

@@ -3,12 +3,12 @@
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { withTemporaryFolder } from '@thaw/common/system/write-file.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import { packSnapshot } from '@thaw/fetching/hub/pack-snapshot.ts';
 import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
@@ -141,14 +141,11 @@ async function writePackages(image: ImageContents, env: NodeJS.ProcessEnv, targe
 
 /** Copies the example model in its cache layout, for pods that cannot reach the hub. */
 async function writeExampleModel(target: string, env: NodeJS.ProcessEnv): Promise<void> {
-  const scratch = await mkdtemp(path.join(tmpdir(), 'thaw-image-'));
-  try {
+  return withTemporaryFolder('image', async (scratch) => {
     const options = { cacheDirectory: cacheDirectory(env), hub: hubEnvironment(env), names: hubModelFiles, scratch };
     for (const file of await packSnapshot(exampleModelSource, options))
       await copyOne(file.localPath, path.join(target, file.path));
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
-  }
+  });
 }
 
 /** Prefers the pinned nats-server that setup downloaded. */

@@ -1,12 +1,11 @@
 // Reads the outcome of a stopped run from its output folder: from the report if it succeeded, otherwise from the last
 // event.
 
-import { readFile } from 'node:fs/promises';
 import type { JobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
 import { metricsIn } from '@thaw/results/metric-text.ts';
-import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readEventLines, readReport } from '@thaw/results/run-files.ts';
 import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 
 export interface StoppedRun {
@@ -25,7 +24,7 @@ export interface StoppedRun {
 export async function readStoppedRun(out: string, mark: JobMarker): Promise<StoppedRun> {
   const { name, jobDigest } = mark;
   if (mark.state === 'Succeeded') {
-    const report = JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
+    const report = await readReport(out);
     const { weightsDigest } = report;
     const test = metricsIn(report.test);
     return { name, state: 'Succeeded', jobDigest, weightsDigest, test, seconds: report.seconds.total };
@@ -41,11 +40,6 @@ export async function readStoppedRun(out: string, mark: JobMarker): Promise<Stop
 
 /** Returns the last event of a run, or null. Ignores an incomplete last line. */
 async function lastEvent(out: string): Promise<JobEvent | null> {
-  const text = await readFile(resultFiles(out).events, 'utf8').catch(() => '');
-  const line =
-    text
-      .slice(0, Math.max(0, text.lastIndexOf('\n')))
-      .split('\n')
-      .at(-1) ?? '';
+  const line = (await readEventLines(resultFiles(out).events)).at(-1) ?? '';
   return line === '' ? null : (JSON.parse(line) as JobEvent);
 }

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process';
 import { open, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { makeFolder } from '@thaw/common/system/write-file.ts';
 import { watchSignals } from '@thaw/terminal/command/signals.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -21,9 +21,7 @@ export type Detached =
  */
 export async function startDetached({ argv, cwd, env }: World, log: string): Promise<Detached> {
   await makeFolder(path.dirname(log));
-  const file = await open(log, 'a+').catch((thrown: unknown) => {
-    throw storageFailed(thrown, log, "writing the run's log");
-  });
+  const file = await open(log, 'a+').catch(failStorage(log, "writing the run's log"));
   const { size } = await file.stat();
   const child = spawn(
     process.execPath,

@@ -9,6 +9,7 @@ import { decisiveFields } from '@thaw/job/job-digest.ts';
 import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readEventLines } from '@thaw/results/run-files.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { validatedEpoch } from '@thaw/results/validated-epoch.ts';
 import { ranked, type Trial } from '@thaw/sweep/compare-trials.ts';
@@ -74,8 +75,7 @@ export function differences(runs: readonly StoredRun[]): readonly Settings[] {
 }
 
 async function eventsIn(folder: string): Promise<readonly JobEvent[]> {
-  const text = await readFile(resultFiles(folder).events, 'utf8').catch(() => '');
-  return newEvents(text.split('\n').slice(0, -1), 0).map(({ event }) => event);
+  return newEvents(await readEventLines(resultFiles(folder).events), 0).map(({ event }) => event);
 }
 
 /** Prepares runs for comparison, best first. `page` is the folder that the page will be written to. */

@@ -2,13 +2,13 @@
 // resumes when promoted.
 
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { readSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
 import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readEventLines } from '@thaw/results/run-files.ts';
 import { type ValidatedEpoch, validatedEpoch } from '@thaw/results/validated-epoch.ts';
 import type { SweepShape } from '@thaw/sweep/cost.ts';
 import type { TrialProgress } from '@thaw/sweep/trial-progress.ts';
@@ -51,8 +51,7 @@ export async function runTrial(trial: TrialRun): Promise<TrialOutcome> {
     const { code, message } = toThawError(thrown);
     return { kind: 'failed', code, message, kept: '', logLines: [] };
   });
-  const text = await readFile(resultFiles(out).events, 'utf8').catch(() => '');
-  const events = newEvents(text.split('\n').slice(0, -1), 0).map(({ event }) => event);
+  const events = newEvents(await readEventLines(resultFiles(out).events), 0).map(({ event }) => event);
   return { ending, ...trialProgress(events, shape) };
 }
 

@@ -1,10 +1,10 @@
 // A sweep's output folder: its original definition, the trials with their results, and a job file and output folder per
 // trial. A stopped sweep resumes from here.
 
-import { readFile, rm, symlink } from 'node:fs/promises';
+import { rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
+import { readRecord } from '@thaw/results/run-files.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import type { PooledTest } from '@thaw/results/tested-fold.ts';
 import type { Trial } from '@thaw/sweep/compare-trials.ts';
@@ -34,17 +34,8 @@ export interface SweepRecord extends GivenSweep {
 export type ReadSweep = GivenSweep & Pick<SweepRecord, 'baseDir'>;
 
 /** The record of a sweep; null if the folder holds none. */
-export async function readSweepRecord(out: string): Promise<SweepRecord | null> {
-  const { record: file } = sweepFiles(out);
-  const text = await readFile(file, 'utf8').catch((thrown: NodeJS.ErrnoException) => {
-    if (thrown.code === 'ENOENT' || thrown.code === 'ENOTDIR') return null;
-    throw thrown;
-  });
-  if (text === null) return null;
-  const record = JSON.parse(text) as SweepRecord;
-  if (record.version === sweepRecordVersion) return record;
-  const found = `${file} has version ${record.version}`;
-  throw new ThawError('VersionUnknown', `${found}; this version of Thaw supports version ${sweepRecordVersion}`);
+export function readSweepRecord(out: string): Promise<SweepRecord | null> {
+  return readRecord(sweepFiles(out).record, sweepRecordVersion, "reading the sweep's progress");
 }
 
 export async function writeSweepRecord(out: string, record: Omit<SweepRecord, 'version'>): Promise<void> {

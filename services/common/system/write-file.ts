@@ -1,9 +1,11 @@
 // Writes files atomically: temporary name, fsync, rename, fsync of the folder.
 
 import { randomBytes } from 'node:crypto';
-import { mkdir, open, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, open, rename, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { storageFailed } from '../errors/storage-failed.ts';
+import { pathExists } from './path-exists.ts';
 
 /** Suffix of temporary files, which identifies the leftovers of a killed process. */
 export const temporarySuffix = '.part';
@@ -70,9 +72,24 @@ export async function makeFolder(folder: string): Promise<void> {
 
 async function firstMissing(folder: string): Promise<string> {
   const parent = path.dirname(folder);
-  const parentIsThere = await stat(parent).then(
-    () => true,
-    () => false,
-  );
+  const parentIsThere = await pathExists(parent);
   return parentIsThere || parent === folder ? folder : firstMissing(parent);
+}
+
+/** Creates a file unless it exists, and returns whether it did. Throws StorageFailed. */
+export async function createExclusive(file: string, text: string, doing: string): Promise<boolean> {
+  try {
+    await mkdir(path.dirname(file), { recursive: true });
+    await writeFile(file, text, { flag: 'wx' });
+    return true;
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    throw storageFailed(thrown, file, doing);
+  }
+}
+
+/** Runs `work` with a new temporary folder, and removes the folder afterwards. */
+export async function withTemporaryFolder<T>(name: string, work: (folder: string) => Promise<T>): Promise<T> {
+  const folder = await mkdtemp(path.join(tmpdir(), `thaw-${name}-`));
+  return work(folder).finally(() => rm(folder, { recursive: true, force: true }));
 }

@@ -5,7 +5,7 @@
 import { open, readFile, truncate } from 'node:fs/promises';
 import { DiscardPolicy, jetstream, jetstreamManager, StorageType } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { messageOf, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { eventLine } from '../core/state/event-log.ts';
 import type { OutboxEvent } from '../core/state/state.ts';
@@ -34,9 +34,7 @@ export async function openEventStream(broker: NatsConnection, uid: string, file:
   let written = initialFileSequence;
   const project = async (event: OutboxEvent): Promise<void> => {
     if (event.sequence <= written) return;
-    await appendSynced(file, `${eventLine(event)}\n`).catch((thrown: unknown) => {
-      throw storageFailed(thrown, file, 'writing the event log');
-    });
+    await appendSynced(file, `${eventLine(event)}\n`).catch(failStorage(file, 'writing the event log'));
     written = event.sequence;
   };
   return {

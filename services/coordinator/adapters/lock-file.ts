@@ -4,11 +4,11 @@
 // the dead owner, and is broken the same way if its process dies.
 
 import { randomBytes } from 'node:crypto';
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isRunning, processIdentity } from '@thaw/common/system/running-process.ts';
+import { createExclusive } from '@thaw/common/system/write-file.ts';
 
 /** Maximum number of reads of an empty lock file. A lock is briefly empty between its creation and the write. */
 const writeAttemptsMax = 10;
@@ -43,7 +43,7 @@ async function asOwner<T>(work: (owner: string) => Promise<T>): Promise<T> {
 
 async function acquire(file: string, owner: string): Promise<void> {
   for (let attempt = 0; attempt < takeAttemptsMax; attempt++) {
-    if (await create(file, owner)) return;
+    if (await createExclusive(file, owner, 'locking the output folder')) return;
     const found = await ownerOf(file);
     if (found === null) continue;
     if (isAlive(found)) throw inUse(file, found);
@@ -56,7 +56,7 @@ async function acquire(file: string, owner: string): Promise<void> {
 async function breakLock(file: string, dead: string): Promise<void> {
   const breaking = breakingFile(file, dead);
   await asOwner(async (owner) => {
-    if (!(await create(breaking, owner))) return waitForOtherBreaker(breaking);
+    if (!(await createExclusive(breaking, owner, 'locking the output folder'))) return waitForOtherBreaker(breaking);
     try {
       if ((await ownerOf(file)) === dead) await rm(file, { force: true });
     } finally {
@@ -74,17 +74,6 @@ async function waitForOtherBreaker(breaking: string): Promise<void> {
 /** Path of the `.break` file. The name includes the owner, so a leftover from an earlier lock blocks nothing. */
 export function breakingFile(file: string, owner: string): string {
   return `${file}.${owner.replace(/[^0-9a-f]+/g, '-').slice(0, 40)}.break`;
-}
-
-/** Creates a file with this text. Returns false if it exists already. */
-async function create(file: string, text: string): Promise<boolean> {
-  try {
-    await writeFile(file, text, { flag: 'wx' });
-    return true;
-  } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code === 'EEXIST') return false;
-    throw storageFailed(thrown, file, 'locking the output folder');
-  }
 }
 
 /**

@@ -2,7 +2,7 @@
 // or takes it over. The output of an earlier job with the same name is renamed, never removed.
 
 import { rename } from 'node:fs/promises';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage, storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readJobMarker } from './output-folder.ts';
@@ -24,9 +24,7 @@ export async function setAside(out: string): Promise<void> {
   for (let number = 1; number < earlierMax; number++) {
     const target = `${out}.${number}`;
     if (await pathExists(target)) continue;
-    await rename(out, target).catch((thrown: unknown) => {
-      throw storageFailed(thrown, out, "renaming an earlier job's output folder");
-    });
+    await rename(out, target).catch(failStorage(out, "renaming an earlier job's output folder"));
     return;
   }
   throw storageFailed(

@@ -2,10 +2,10 @@
 // owner, and does not change during the run.
 
 import { randomBytes } from 'node:crypto';
-import { chmod, readFile, writeFile } from 'node:fs/promises';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { chmod, writeFile } from 'node:fs/promises';
 import { writeAtomicWith } from '@thaw/common/system/write-file.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readOptional } from '@thaw/results/run-files.ts';
 
 const tokenBytes = 32;
 const secretMode = 0o600;
@@ -30,9 +30,6 @@ export async function openToken(out: string, given: string | null = null): Promi
  */
 export async function readToken(out: string): Promise<string | null> {
   const { token: file } = resultFiles(out);
-  const text = await readFile(file, 'utf8').catch((thrown: NodeJS.ErrnoException) => {
-    if (thrown.code === 'ENOENT' || thrown.code === 'ENOTDIR') return null;
-    throw storageFailed(thrown, file, "reading the job's token");
-  });
+  const text = await readOptional(file, "reading the job's token");
   return text === null || text.trim() === '' ? null : text.trim();
 }

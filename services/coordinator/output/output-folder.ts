@@ -1,14 +1,16 @@
 // A job claims its output folder with a marker file before writing to it. A folder in use by a running job is never
 // touched. A folder with another job, a finished run or a stopped run is reused only to resume or with --overwrite.
 
-import { readdir, readFile, rm, stat } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage, storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { isRunning, processIdentity } from '@thaw/common/system/running-process.ts';
 import { makeFolder, temporarySuffix, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readRecord } from '@thaw/results/run-files.ts';
 import { ownSweepFiles } from '@thaw/results/sweep-files.ts';
 import { withLockFile } from '../adapters/lock-file.ts';
 
@@ -43,9 +45,7 @@ export async function claimOutput(out: string, claim: ClaimOptions): Promise<voi
   const folder = path.dirname(jobMark);
   // Check before writing anything: not even a lock file belongs in an unrelated folder.
   if ((await readJobMarker(jobMark)) === null) await refuseForeign(out, path.basename(folder));
-  await makeFolder(folder).catch((thrown: unknown) => {
-    throw storageFailed(thrown, out, 'preparing the output folder');
-  });
+  await makeFolder(folder).catch(failStorage(out, 'preparing the output folder'));
   await withLockFile(path.join(folder, 'claim'), () => claimLocked(out, claim));
 }
 
@@ -63,9 +63,7 @@ export async function reclaimOutput(out: string): Promise<JobMarker> {
         `the run of "${name}" (${jobDigest}) in ${out} is finished, so there is nothing to resume; see ${files.report}`,
       );
     }
-    await removeTemporary(files.blobs).catch((thrown: unknown) => {
-      throw storageFailed(thrown, out, 'preparing the output folder');
-    });
+    await removeTemporary(files.blobs).catch(failStorage(out, 'preparing the output folder'));
     const { uid, name, jobDigest } = mark;
     await writeJobMarker(out, { uid, name, jobDigest, pid: process.pid, state: 'Running' });
     return mark;
@@ -133,21 +131,8 @@ export async function writeJobMarker(out: string, mark: Omit<JobMarker, 'version
   await writeJsonAtomic(resultFiles(out).jobMark, versioned, 'claiming the output folder');
 }
 
-export async function readJobMarker(file: string): Promise<JobMarker | null> {
-  let text: string;
-  try {
-    text = await readFile(file, 'utf8');
-  } catch (thrown) {
-    const { code } = thrown as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ENOTDIR') return null;
-    throw storageFailed(thrown, file, "reading the output folder's job marker");
-  }
-  const mark = JSON.parse(text) as JobMarker;
-  if (mark.version === markVersion) return mark;
-  throw new ThawError(
-    'VersionUnknown',
-    `${file} has version ${mark.version}; this Thaw supports version ${markVersion}`,
-  );
+export function readJobMarker(file: string): Promise<JobMarker | null> {
+  return readRecord(file, markVersion, "reading the output folder's job marker");
 }
 
 /** Rejects a folder with unrelated files, even with --overwrite. */
@@ -226,8 +211,5 @@ async function refuseConflict(out: string, existingMarker: JobMarker, claim: Cla
 /** Whether a run has logged any event; one that has not has nothing that could be lost. */
 async function hasStarted(out: string): Promise<boolean> {
   const { events } = resultFiles(out);
-  return stat(events).then(
-    ({ size }) => size > 0,
-    () => false,
-  );
+  return ((await fileSize(events)) ?? 0) > 0;
 }

@@ -1,11 +1,10 @@
 // Records the coordinator's address in the output folder, for commands that control a running job. A killed coordinator
 // leaves the file behind, so readers must verify which job responds.
 
-import { readFile, rm } from 'node:fs/promises';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { rm } from 'node:fs/promises';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readRecord } from '@thaw/results/run-files.ts';
 
 const addressVersion = 1;
 
@@ -30,19 +29,8 @@ export async function writeRunAddress(out: string, where: Omit<RunAddress, 'vers
 }
 
 /** Reads the address; null if there is none. Throws StorageFailed or VersionUnknown. */
-export async function readRunAddress(out: string): Promise<RunAddress | null> {
-  const file = resultFiles(out).coordinator;
-  const text = await readFile(file, 'utf8').catch((thrown: NodeJS.ErrnoException) => {
-    if (thrown.code === 'ENOENT' || thrown.code === 'ENOTDIR') return null;
-    throw storageFailed(thrown, file, 'looking for the run in the output folder');
-  });
-  if (text === null) return null;
-  const found = JSON.parse(text) as RunAddress;
-  if (found.version === addressVersion) return found;
-  throw new ThawError(
-    'VersionUnknown',
-    `${file} has version ${found.version}; this Thaw supports version ${addressVersion}`,
-  );
+export function readRunAddress(out: string): Promise<RunAddress | null> {
+  return readRecord(resultFiles(out).coordinator, addressVersion, 'looking for the run in the output folder');
 }
 
 /** Removes the address that this process has written; another coordinator may have taken the folder since. */

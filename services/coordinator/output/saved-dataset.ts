@@ -1,20 +1,19 @@
 // Stores how a run read its dataset, so that a resumed run has the same samples, labels and splits even if the dataset
 // has grown or a newer Thaw reads it differently. The manifest itself is the blob that trainers download.
 
-import { constants, copyFile, link, open, readdir, readFile, stat } from 'node:fs/promises';
+import { constants, copyFile, link, open, readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { textColumn } from '@thaw/common/data/columns.ts';
 import { digestOfFileName } from '@thaw/common/data/digest.ts';
 import { type DataManifest, type SampleColumns, splitNames } from '@thaw/common/data/manifest.ts';
 import { manifestPrefix, readManifest } from '@thaw/common/data/manifest-file.ts';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { cutFolder } from '@thaw/datasets/chunking/chunk-cache.ts';
 import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { DatasetFacts } from '@thaw/plan/stored-dataset.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readRecord } from '@thaw/results/run-files.ts';
 import { diskBlobStore } from '../adapters/blob-store.ts';
 
 const savedDatasetVersion = 1;
@@ -54,16 +53,11 @@ export async function saveDataset(out: string, prepared: PreparedJob): Promise<v
 
 /** Returns null if the run's release stored only the manifest. Throws StorageFailed or VersionUnknown. */
 export async function readSavedDataset(out: string): Promise<SavedDataset | null> {
-  const file = factsFile(out);
-  const text = await readFile(file, 'utf8').catch((thrown: NodeJS.ErrnoException) => {
-    if (thrown.code === 'ENOENT') return null;
-    throw storageFailed(thrown, file, 'reading the dataset summary in the output folder');
-  });
-  if (text === null) return null;
-  const { version, ...saved } = JSON.parse(text) as SavedDataset & { readonly version: number };
-  if (version === savedDatasetVersion) return saved;
-  const supported = `this Thaw supports version ${savedDatasetVersion}`;
-  throw new ThawError('VersionUnknown', `${file} has version ${version}; ${supported}`);
+  const doing = 'reading the dataset summary in the output folder';
+  const record = await readRecord<SavedDataset & { version: number }>(factsFile(out), savedDatasetVersion, doing);
+  if (!record) return null;
+  const { version: _, ...saved } = record;
+  return saved;
 }
 
 /** Returns the run's manifest with this data digest; null if the run stopped before it stored one. */

@@ -1,13 +1,13 @@
 // Saves the job file in the output folder, so that a run can resume without the original. Also saves the resolved job,
 // so that a changed job can be rejected with the name of the changed field.
 
-import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { digestedFields } from '@thaw/job/job-digest.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readRecord } from '@thaw/results/run-files.ts';
 
 const savedJobVersion = 1;
 
@@ -51,15 +51,9 @@ export async function writeSavedJob(out: string, text: JobText, prepared: Prepar
 /** Reads the job file of an earlier run. Throws OutputConflict when the folder holds none that could be resumed. */
 export async function readSavedJob(out: string): Promise<SavedJob> {
   const file = resultFiles(out).givenJob;
-  const text = await readFile(file, 'utf8').catch((cause: unknown) => {
-    throw new ThawError('OutputConflict', `${out} contains no run to resume: ${file} does not exist`, { cause });
-  });
-  const saved = JSON.parse(text) as SavedJob;
-  if (saved.version === savedJobVersion) return saved;
-  throw new ThawError(
-    'VersionUnknown',
-    `${file} has version ${saved.version}; this Thaw supports version ${savedJobVersion}`,
-  );
+  const saved = await readRecord<SavedJob>(file, savedJobVersion, 'reading the job file in the output folder');
+  if (saved) return saved;
+  throw new ThawError('OutputConflict', `${out} contains no run to resume: ${file} does not exist`);
 }
 
 /** Throws OutputConflict, naming what has changed, unless the job is the same as before. */

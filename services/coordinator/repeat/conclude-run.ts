@@ -1,13 +1,13 @@
 // Finalizes a run of a recurring job: promotes its model if the report approves it, and removes old runs. Both steps
 // are idempotent, because a coordinator can take over a finished run.
 
-import { readdir, readFile, rename, rm } from 'node:fs/promises';
+import { readdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { jobOfRun, runsToRemove } from '@thaw/job/run-names.ts';
-import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readReport } from '@thaw/results/run-files.ts';
 import { isRunAlive, readJobMarker } from '../output/output-folder.ts';
 import { readSavedJob } from '../output/saved-job.ts';
 import { servedRun, serveRun } from './served-link.ts';
@@ -28,7 +28,7 @@ export async function concludeRun(out: string, { job: { repeat }, hasSucceeded, 
   const link = jobOfRun(out);
   if (!repeat || link === null) return;
   if (hasSucceeded) {
-    const { serving } = JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
+    const { serving } = await readReport(out);
     // A run replaces only the model that it was compared with.
     const isCompared = (await servedRun(link)) === (serving?.before?.run ?? null);
     if (serving?.isServed && isCompared) await serveRun(link, path.basename(out));

@@ -4,7 +4,7 @@
 
 import { lstat, readlink, rename, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage, storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { makeFolder, temporaryName } from '@thaw/common/system/write-file.ts';
 import { jobOfRun } from '@thaw/job/run-names.ts';
@@ -35,9 +35,7 @@ export async function requireLinkPath(link: string): Promise<void> {
 export async function serveRun(link: string, run: string): Promise<void> {
   const temporary = await temporaryLink(link, run);
   if (await isTaken(link)) await setAside(link);
-  await rename(temporary, link).catch((thrown: unknown) => {
-    throw storageFailed(thrown, link, 'replacing the link to the served run');
-  });
+  await rename(temporary, link).catch(failStorage(link, 'replacing the link to the served run'));
 }
 
 async function temporaryLink(link: string, target: string): Promise<string> {

@@ -3,12 +3,13 @@
 
 import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { constants, copyFile, rename, rm, stat } from 'node:fs/promises';
+import { constants, copyFile, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { cachedDigestOf, rememberDigestOf } from '@thaw/common/data/digest-of-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { makeFolder, temporarySuffix } from '@thaw/common/system/write-file.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { type DownloadLimits, download, etagFile } from '../download.ts';
@@ -64,7 +65,7 @@ export async function fetchHubFile(listed: ListedFile, options: HubFileOptions):
     await makeFolder(path.dirname(file));
     // Of two processes that try, one gets the partial download.
     await rename(leftover, part).catch(() => undefined);
-    if (!(await copyLocalFile(listed, part, options)) && (await sizeOnDisk(part)) !== bytes)
+    if (!(await copyLocalFile(listed, part, options)) && (await fileSize(part)) !== bytes)
       await downloadFromHub(listed, part, options);
     const found = await verifiedDigest(part, listed);
     if (found === null) {
@@ -107,7 +108,7 @@ function cachedFilePath(cacheDirectory: string, { name, sha256, blob }: ListedFi
 
 async function downloadFromHub({ name, bytes }: ListedFile, part: string, options: HubFileOptions): Promise<void> {
   const { hub, repository, commit, limits, fetching } = options;
-  if (((await sizeOnDisk(part)) ?? 0) > bytes) await rm(part);
+  if (((await fileSize(part)) ?? 0) > bytes) await rm(part);
   const url = new URL(
     `${hub.endpoint}/${repository}/resolve/${commit}/${name.split('/').map(encodeURIComponent).join('/')}`,
   );
@@ -123,7 +124,7 @@ async function verifiedDigest(
   { bytes, sha256, blob }: ListedFile,
   digestCache: DigestCache | null = null,
 ): Promise<string | null> {
-  if ((await sizeOnDisk(file)) !== bytes) return null;
+  if ((await fileSize(file)) !== bytes) return null;
   if (sha256 !== null) return (await cachedDigestOf(file, digestCache)) === `sha256:${sha256}` ? sha256 : null;
   const contentHash = createHash('sha256');
   const gitHash = createHash('sha1').update(`blob ${bytes}\0`);
@@ -132,11 +133,4 @@ async function verifiedDigest(
     gitHash.update(chunk as Buffer);
   }
   return gitHash.digest('hex') === blob ? contentHash.digest('hex') : null;
-}
-
-async function sizeOnDisk(file: string): Promise<number | null> {
-  return stat(file).then(
-    ({ size }) => size,
-    () => null,
-  );
 }

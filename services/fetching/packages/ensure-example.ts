@@ -1,12 +1,12 @@
 // Finds the folder of a finished example: in the container image if it has one, otherwise in the cache folder.
 
-import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { workspaceCache } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
+import { temporaryName } from '@thaw/common/system/write-file.ts';
 import { isUploading } from '../upload-markers.ts';
 import { shippedFolder } from './shipped.ts';
 
@@ -30,7 +30,7 @@ export async function ensureExample(
  */
 export async function buildOnce(folder: string, make: (work: string) => Promise<void>): Promise<string> {
   if (await pathExists(folder)) return folder;
-  const work = `${folder}.${randomBytes(6).toString('hex')}.part`;
+  const work = temporaryName(folder);
   try {
     await mkdir(work, { recursive: true });
     await make(work);

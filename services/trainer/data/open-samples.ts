@@ -1,12 +1,12 @@
 // Decides where a trainer reads the job's samples. Splits whose files are on this machine are read locally. Other
 // splits are downloaded by the comms thread.
 
-import { access } from 'node:fs/promises';
 import { downloadBudget, fileSizes } from '@thaw/common/data/download-budget.ts';
 import { type SampleColumns, type SetName, setNames } from '@thaw/common/data/manifest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { sampleBytesMax, sampleFile } from '@thaw/common/data/sample-file.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { diskBudget } from '../cache/open-store.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
@@ -65,10 +65,7 @@ async function remoteSplits({ manifest, dataRoot }: Pick<JobContext, 'manifest' 
   for (const set of setNames) {
     if (!manifest.sets[set]?.ids.length || !hasContentIds(manifest.sets[set])) continue;
     const { file } = sampleFile(manifest, dataRoot, { set, index: 0 });
-    const isHere = await access(file).then(
-      () => true,
-      () => false,
-    );
+    const isHere = await pathExists(file);
     if (!isHere) remote.push(set);
   }
   return remote;

@@ -15,7 +15,7 @@ import {
 } from '@thaw/common/data/manifest.ts';
 import { readManifest } from '@thaw/common/data/manifest-file.ts';
 import { requireDigest, type SamplePosition, sampleFile } from '@thaw/common/data/sample-file.ts';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { isRunning } from '@thaw/common/system/running-process.ts';
@@ -168,9 +168,7 @@ async function writeHashed(
   let [bytes, written] = [0, 0];
   const flush = async (): Promise<void> => {
     await appendFile(file, Buffer.concat(chunks.splice(0)), { flag: written === 0 ? 'w' : 'a' }).catch(
-      (thrown: unknown) => {
-        throw storageFailed(thrown, file, 'downloading a sample');
-      },
+      failStorage(file, 'downloading a sample'),
     );
     written = bytes;
   };
@@ -192,9 +190,7 @@ async function claimScratchFolder(parent: string): Promise<string> {
     if (name === nameOf(pid) && (pid === process.pid || !isRunning(pid))) await removeFolder(path.join(parent, name));
   }
   const folder = path.resolve(parent, nameOf(process.pid));
-  await mkdir(folder, { recursive: true }).catch((thrown: unknown) => {
-    throw storageFailed(thrown, folder, 'creating the folder for downloaded samples');
-  });
+  await mkdir(folder, { recursive: true }).catch(failStorage(folder, 'creating the folder for downloaded samples'));
   return folder;
 }
 

@@ -1,9 +1,9 @@
 // Computes file digests for a transfer. Shares the digest cache of `thaw validate` and `thaw run`, so only changed
 // files are reread.
 
-import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { systemClock } from '@thaw/common/system/clock.ts';
+import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { digestFiles, type FileDigest } from '@thaw/datasets/digests/digest-files.ts';
 import type { OfferedFile } from './send-files.ts';
 
@@ -30,12 +30,7 @@ export async function digestsOfExisting(
 ): Promise<(string | null)[]> {
   const paths = offered.map((file) => path.join(root, file.path));
   const hasSameSize = await Promise.all(
-    offered.map(({ bytes }, i) =>
-      stat(paths[i] as string).then(
-        (found) => found.isFile() && found.size === bytes,
-        () => false,
-      ),
-    ),
+    offered.map(async ({ bytes }, i) => (await fileSize(paths[i] as string)) === bytes),
   );
   const sameSizePaths = paths.filter((_, i) => hasSameSize[i]);
   const digests = (await localDigests(sameSizePaths, source, cacheDirectory)).values();

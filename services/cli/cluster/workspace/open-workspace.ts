@@ -1,5 +1,6 @@
 // Workspace client: sends requests to `thaw workspace serve` in a pod over a single `kubectl exec`.
 
+import { buffer } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -58,9 +59,7 @@ export async function openWorkspace(kubectl: Kubectl, namespace: string, exec: r
         (async () => {
           await sendRequest({ do: 'read', path: file });
           const { bytes } = await channel.receive<{ readonly bytes: number }>();
-          const chunks: Buffer[] = [];
-          for await (const chunk of channel.bytes(bytes)) chunks.push(chunk);
-          return Buffer.concat(chunks).toString('utf8');
+          return (await buffer(channel.bytes(bytes))).toString('utf8');
         })(),
       ),
     upload: (source, files, progress) =>

@@ -3,10 +3,12 @@
 
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { open, rm, stat } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
 import path from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { makeFolder, putInPlace, temporarySuffix, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import type { Channel } from './channel.ts';
 import type { OfferedFile, Progress, RangeRequest, TransferTotals } from './send-files.ts';
@@ -45,7 +47,7 @@ export async function receiveFiles(channel: Channel, receiver: Receiver): Promis
       await receiveLarge(file, request.from, { receiver, chunks: readBytes(lengthOf(request)) });
       continue;
     }
-    const bytes = await readAll(readBytes(file.bytes));
+    const bytes = await buffer(readBytes(file.bytes));
     const written = receiveSmall(file, bytes, receiver).then(() => void writing.delete(written));
     written.catch(() => undefined); // the promise stays in the set, and the next race throws its error
     writing.add(written);
@@ -63,7 +65,7 @@ async function missingRanges(
   const requests: RangeRequest[] = [];
   for (const [index, file] of offered.entries()) {
     if (found[index] === file.sha256) continue;
-    const receivedBytes = file.bytes > smallBytesMax ? await lengthOfFile(partialFilePath(unfinished, file)) : 0;
+    const receivedBytes = file.bytes > smallBytesMax ? ((await fileSize(partialFilePath(unfinished, file))) ?? 0) : 0;
     requests.push({ index, from: receivedBytes > file.bytes ? 0 : receivedBytes });
   }
   return requests;
@@ -81,13 +83,6 @@ function partialFilePath(unfinished: string, { sha256 }: OfferedFile): string {
   throw new ThawError('ProtocolViolation', `found the digest ${JSON.stringify(sha256)}; expected SHA-256 in hex`);
 }
 
-async function lengthOfFile(file: string): Promise<number> {
-  return stat(file).then(
-    ({ size }) => size,
-    () => 0,
-  );
-}
-
 function readerWithProgress(
   channel: Channel,
   total: number,
@@ -101,12 +96,6 @@ function readerWithProgress(
       yield chunk;
     }
   };
-}
-
-async function readAll(chunks: AsyncIterable<Buffer>): Promise<Buffer> {
-  const all: Buffer[] = [];
-  for await (const chunk of chunks) all.push(chunk);
-  return Buffer.concat(all);
 }
 
 async function receiveSmall(file: OfferedFile, bytes: Buffer, { root }: Receiver): Promise<void> {

@@ -3,7 +3,7 @@
 
 import { lstat, readdir, readFile, readlink, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage, storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
@@ -142,9 +142,7 @@ async function leftoverSamples(root: string, source: string, expected: ReadonlyS
 }
 
 async function remove(file: string): Promise<void> {
-  await rm(file).catch((thrown: unknown) => {
-    throw storageFailed(thrown, file, 'removing a sample');
-  });
+  await rm(file).catch(failStorage(file, 'removing a sample'));
 }
 
 /** Run-internal files that are not downloaded. The token is secret, and blobs are as large as the model. */

@@ -1,11 +1,12 @@
 // Renders Thaw's Kubernetes objects with kustomize, from the base folder or an overlay, and separates the shared
 // cluster-wide objects from those of one operator.
 
-import { mkdtemp, readFile, realpath, rm, stat, writeFile } from 'node:fs/promises';
-import os from 'node:os';
+import { readFile, realpath, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { managerName } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { pathExists } from '@thaw/common/system/path-exists.ts';
+import { withTemporaryFolder } from '@thaw/common/system/write-file.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { parse, parseAllDocuments } from 'yaml';
 import { repositoryRoot } from '../../../setup/locations.mjs';
@@ -132,10 +133,7 @@ async function chosenFolder(world: World, overlay: string | undefined): Promise<
 }
 
 function hasKustomization(folder: string): Promise<boolean> {
-  return stat(path.join(folder, 'kustomization.yaml')).then(
-    () => true,
-    () => false,
-  );
+  return pathExists(path.join(folder, 'kustomization.yaml'));
 }
 
 async function objectsOf(kubectl: Kubectl, folder: string): Promise<readonly ClusterObject[]> {
@@ -159,16 +157,14 @@ async function inNamespace<T>(
   work: (folder: string) => Promise<T>,
 ): Promise<T> {
   if (namespace === undefined) return work(folder);
-  const wrapper = await realpath(await mkdtemp(path.join(os.tmpdir(), 'thaw-k8s-')));
-  try {
+  return withTemporaryFolder('k8s', async (temporary) => {
+    const wrapper = await realpath(temporary);
     const resources = [path.relative(wrapper, await realpath(folder))];
     const transformers = [JSON.stringify(namespaceTransformer(namespace))];
     // JSON is valid YAML.
     await writeFile(path.join(wrapper, 'kustomization.yaml'), JSON.stringify({ resources, transformers }));
-    return await work(wrapper);
-  } finally {
-    await rm(wrapper, { recursive: true, force: true });
-  }
+    return work(wrapper);
+  });
 }
 
 /**

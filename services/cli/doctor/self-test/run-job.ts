@@ -9,6 +9,7 @@ import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import type { RunUnfinished } from '@thaw/results/run-ended.ts';
+import { readReport } from '@thaw/results/run-files.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { describeExit, startChild } from '../../processes/child.ts';
 import { reasonOf } from '../check.ts';
@@ -108,7 +109,7 @@ async function execute(args: readonly string[], env: NodeJS.ProcessEnv, { progra
 }
 
 async function readTrained(out: string): Promise<Trained> {
-  const { engineClass, weightsDigest, stages } = JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
+  const { engineClass, weightsDigest, stages } = await readReport(out);
   const { graph, weights } = await openTrainedModel(out);
   const updates = [...initialWeights(graph.layers, seed)].map(([name, initial]) => {
     const final = weights.get(name)?.data;

@@ -5,7 +5,7 @@ import { access, constants, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import { versions } from '@thaw/common/system/version.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
@@ -39,9 +39,7 @@ export const reportName = 'thaw-gpu-report.json';
 export async function selfTest(world: World, options: SelfTestOptions): Promise<number> {
   const { env, cwd, stdout, stderr } = world;
   const file = path.join(cwd, reportName);
-  await access(cwd, constants.W_OK).catch((thrown: unknown) => {
-    throw storageFailed(thrown, file, 'writing the report');
-  });
+  await access(cwd, constants.W_OK).catch(failStorage(file, 'writing the report'));
   await ensureComponents([...engineComponents('tensorflow', options.gpuIds.length), 'natsServer'], env);
   const redact = withoutSecrets(secretValues(env));
   const print = (line: string): void => writeText(options.json ? stderr : stdout, `${line}\n`);
@@ -68,9 +66,9 @@ export async function selfTest(world: World, options: SelfTestOptions): Promise<
 async function runChecks({ env, cacheDirectory }: World, options: SelfTestOptions, print: (line: string) => void) {
   const { gpuIds, workloads = [cnn(), transformer()] } = options;
   const program = options.program ?? [...process.execArgv, fileURLToPath(programFile('cli'))];
-  const scratch = await mkdtemp(path.join(tmpdir(), 'thaw-gpu-')).catch((thrown: unknown) => {
-    throw storageFailed(thrown, tmpdir(), 'creating a temporary folder');
-  });
+  const scratch = await mkdtemp(path.join(tmpdir(), 'thaw-gpu-')).catch(
+    failStorage(tmpdir(), 'creating a temporary folder'),
+  );
   const stopping = watchSignals(env);
   const aborter = new AbortController();
   void stopping.requested.then(() => aborter.abort());

@@ -2,10 +2,10 @@
 // verified on read. Read, verification and write errors are logged and ignored, because retraining a stage is always
 // safe.
 
-import { readFile } from 'node:fs/promises';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
+import { readOptional } from '@thaw/results/run-files.ts';
 import { statesAfter, statesOf } from '../../core/state/cached-stage.ts';
 import type { StageResult } from '../../core/state/state.ts';
 import type { StageCache, StageKeys } from '../../runtime/ports.ts';
@@ -114,10 +114,7 @@ async function readResult(
   { since, log }: Pick<StageCacheOptions, 'since' | 'log'>,
 ): Promise<StageFile | null> {
   const file = resultFile(folder, key);
-  const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return null;
-    throw error;
-  });
+  const text = await readOptional(file, 'reading a cached stage');
   if (text === null) return null;
   const read = decodeStageFile(text, key);
   if (read.kind === 'read') return (read.file.result.record.endedAt ?? 0) < since ? null : read.file;

@@ -3,7 +3,7 @@
 
 import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage, storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { blobChunkBytes } from '@thaw/common/wire/client/blob-client.ts';
 
@@ -57,22 +57,14 @@ class GrowingFile implements GrowingBlob {
   }
 
   async append(piece: Uint8Array): Promise<void> {
-    try {
-      await writeAll(this.#handle, piece, this.#bytes);
-    } catch (thrown) {
-      throw storageFailed(thrown, this.#paths.part, writing);
-    }
+    await writeAll(this.#handle, piece, this.#bytes).catch(failStorage(this.#paths.part, writing));
     this.#bytes += piece.length;
     this.#wake();
   }
 
   async finish(): Promise<void> {
     const { part, file } = this.#paths;
-    try {
-      await rename(part, file);
-    } catch (thrown) {
-      throw storageFailed(thrown, file, writing);
-    }
+    await rename(part, file).catch(failStorage(file, writing));
     await this.#close();
   }
 

@@ -2,10 +2,9 @@
 // periodically, so a dead owner's lock goes stale. This also works across containers that cannot see each other's
 // processes. The lock is only an optimization: if two trainers both think they own it, they download to separate files.
 
-import { mkdir, rm, stat, utimes, writeFile } from 'node:fs/promises';
-import path from 'node:path';
+import { rm, stat, utimes } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { createExclusive } from '@thaw/common/system/write-file.ts';
 
 export interface LockTiming {
   readonly pollMilliseconds: number;
@@ -37,7 +36,7 @@ export async function onePerHost(
   const pollsMax = timing.staleMilliseconds / timing.pollMilliseconds;
   let lastTouch = { modified: Number.NaN, polls: 0 };
   while (!(await isDone())) {
-    if (await create(file)) {
+    if (await createExclusive(file, '', 'starting a blob download')) {
       await asOwner(file, timing, async () => {
         if (!(await isDone())) await work();
       });
@@ -60,17 +59,5 @@ async function asOwner(file: string, { staleMilliseconds }: LockTiming, work: ()
   } finally {
     clearInterval(touchTimer);
     await rm(file, { force: true });
-  }
-}
-
-/** Creates the lock file. Returns false if it already exists. */
-async function create(file: string): Promise<boolean> {
-  try {
-    await mkdir(path.dirname(file), { recursive: true });
-    await writeFile(file, '', { flag: 'wx' });
-    return true;
-  } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code === 'EEXIST') return false;
-    throw storageFailed(thrown, file, 'starting a blob download');
   }
 }

@@ -1,0 +1,33 @@
+// Reads the files in which a run records its state and outcome.
+
+import { readFile } from 'node:fs/promises';
+import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Report } from './report.ts';
+import { resultFiles } from './result-files.ts';
+
+/** Returns null if the file does not exist. Throws StorageFailed. */
+export function readOptional(file: string, doing: string): Promise<string | null> {
+  return readFile(file, 'utf8').catch((thrown: NodeJS.ErrnoException) => {
+    if (thrown.code === 'ENOENT' || thrown.code === 'ENOTDIR') return null;
+    throw storageFailed(thrown, file, doing);
+  });
+}
+
+/** Reads a JSON file that has a `version`; null if it does not exist. Throws StorageFailed or VersionUnknown. */
+export async function readRecord<T>(file: string, version: number, doing: string): Promise<T | null> {
+  const text = await readOptional(file, doing);
+  if (text === null) return null;
+  const record = JSON.parse(text) as T & { readonly version: number };
+  if (record.version === version) return record;
+  throw new ThawError('VersionUnknown', `${file} has version ${record.version}; this Thaw supports version ${version}`);
+}
+
+export async function readReport(out: string): Promise<Report> {
+  return JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
+}
+
+/** The lines of an event log, without a last one that is only partly written. */
+export async function readEventLines(file: string): Promise<string[]> {
+  return (await readFile(file, 'utf8').catch(() => '')).split('\n').slice(0, -1);
+}
