@@ -144,3 +144,8 @@ function notStarted(cause: NodeJS.ErrnoException): ThawError {
   const remedy = 'expected it in PATH; to install it, see kubernetes.io/docs/tasks/tools';
   return new ThawError('SetupMissing', `${found}; ${remedy}`, { cause });
 }
+
+/** Lists objects with `kubectl get`. */
+export async function listObjects<T>(kubectl: Kubectl, kind: string, ...flags: string[]): Promise<T[]> {
+  return (JSON.parse(await kubectl.run(['get', kind, ...flags, '--output=json'])) as { items: T[] }).items;
+}

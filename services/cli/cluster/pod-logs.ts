@@ -9,7 +9,7 @@ import type { Pod } from '@thaw/operator/objects/kubernetes.ts';
 import { matchesProcess, type TimedLine } from '../logs/log-files.ts';
 import { readLogLine } from '../logs/log-line.ts';
 import { type ClusterObject, isSweep } from './cluster-job.ts';
-import type { Kubectl } from './kubectl.ts';
+import { type Kubectl, listObjects } from './kubectl.ts';
 
 export interface LoggedPod {
   readonly pod: string;
@@ -21,8 +21,7 @@ export interface LoggedPod {
 }
 
 export async function readPods(kubectl: Kubectl, selector: string): Promise<readonly Pod[]> {
-  const text = await kubectl.run(['get', 'pods', `--selector=${selector}`, '--output=json']);
-  return (JSON.parse(text) as { readonly items: readonly Pod[] }).items;
+  return listObjects(kubectl, 'pods', `--selector=${selector}`);
 }
 
 /**

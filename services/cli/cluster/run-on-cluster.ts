@@ -1,14 +1,14 @@
 // Implements `thaw run JOB --kube`: trains on the cluster and shows progress like a local run. Closing the view does
 // not stop the job.
 
-import path from 'node:path';
 import { type FineTuneJob, isRepeating } from '@thaw/cluster/fine-tune-job.ts';
 import { fileSources } from '@thaw/cluster/job-sources.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
-import { type FieldOptions, fieldOverrides, readJobText } from '@thaw/terminal/command/options.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
+import type { FieldOptions } from '@thaw/terminal/command/options.ts';
 import { type Stopping, watchSignals } from '@thaw/terminal/command/signals.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
+import { parseFile } from '../commands/prepare-file.ts';
 import { refused } from '../commands/run-ending.ts';
 import { withCommandName } from '../error-text.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
@@ -28,7 +28,7 @@ export async function trainOnCluster(
 ): Promise<RunEnding> {
   const stopping = watchSignals(world.env);
   try {
-    const parsed = parseJobFile(await readJobText(path.resolve(world.cwd, job)), job, fieldOverrides(options));
+    const parsed = await parseFile(world, job, options);
     const named = nameInFile(world, parsed, options);
     // Rejects sources that cannot exist in a workspace.
     fileSources(parsed);

@@ -17,6 +17,7 @@ import type { Stopping } from '@thaw/terminal/command/signals.ts';
 import { watchJob } from '../job-control/watch-job.ts';
 import { createAutoscaler } from '../processes/autoscaler.ts';
 import { processLostError } from '../processes/child.ts';
+import type { Reason } from '../processes/exit-reason.ts';
 import type { LocalRun, LostProcess } from '../processes/local-run.ts';
 import { superviseProcess } from '../processes/supervise-process.ts';
 import { superviseTrainers, type TrainersOptions } from '../processes/trainers.ts';
@@ -47,16 +48,11 @@ const stopMilliseconds = 20_000;
 /** Deadline for reporting a process exit. If the report fails, the coordinator detects the loss itself. */
 const reportMilliseconds = 30_000;
 
-interface Refused {
-  readonly code: ErrorCode;
-  readonly message: string;
-}
-
 interface Refusals {
   /** Processes new event lines. */
   note(lines: readonly string[]): void;
   /** Resolves when the named trainer is rejected, or immediately if it already was. */
-  of(trainer: string): Promise<Refused>;
+  of(trainer: string): Promise<Reason>;
 }
 
 export async function followJob(local: LocalRun, options: FollowOptions): Promise<FollowOutcome> {
@@ -170,7 +166,7 @@ const realTime: Pick<TrainersOptions, 'monotonic' | 'after'> = {
  * exited better than its exit status does.
  */
 export function trackRefusals(): Refusals {
-  const refused = new Map<string, Refused>();
+  const refused = new Map<string, Reason>();
   const waiting: (() => void)[] = [];
   return {
     note(lines) {

@@ -16,6 +16,7 @@ import {
 } from '@thaw/schedule/range-test.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { ensureEngine } from '@thaw/terminal/command/ensure-components.ts';
+import { integerBetween } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { progressLine } from '@thaw/terminal/progress-line.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
@@ -96,8 +97,4 @@ function positiveNumber(text: string): number {
   throw new InvalidArgumentError(`found "${text}"; expected a positive number, such as 1e-7`);
 }
 
-function stepCount(text: string): number {
-  const value = Number(text);
-  if (/^\d+$/.test(text) && value >= rangeStepsMin && value <= rangeStepsMax) return value;
-  throw new InvalidArgumentError(`found "${text}"; expected an integer from ${rangeStepsMin} to ${rangeStepsMax}`);
-}
+const stepCount = integerBetween(rangeStepsMin, rangeStepsMax);

@@ -1,12 +1,12 @@
 // The command `thaw model compare JOB [SOURCE...]`, which ranks pretrained backbones on the job's dataset without
 // fine-tuning them. Their frozen features are cached for the following run.
 
-import { positiveInteger, setOption } from '@thaw/terminal/command/options.ts';
+import { integerBetween, positiveInteger, setOption } from '@thaw/terminal/command/options.ts';
 import { unlessStopped } from '@thaw/terminal/command/unless-stopped.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { defaultColumns } from '@thaw/terminal/text-columns.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
-import { Command, InvalidArgumentError } from 'commander';
+import { Command } from 'commander';
 import { defaultComparisons } from '../model-trial/candidates.ts';
 import { compareModels } from '../model-trial/compare-models.ts';
 import { comparisonText } from '../model-trial/comparison-text.ts';
@@ -64,8 +64,4 @@ export function compareCommand(world: World): Command {
     });
 }
 
-function foldCount(text: string): number {
-  const value = Number(text);
-  if (/^\d+$/.test(text) && value >= foldsMin && value <= foldsMax) return value;
-  throw new InvalidArgumentError(`found "${text}"; expected an integer from ${foldsMin} to ${foldsMax}`);
-}
+const foldCount = integerBetween(foldsMin, foldsMax);

@@ -2,10 +2,11 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
-import { readJobText } from '@thaw/terminal/command/options.ts';
+import { type FieldOptions, fieldOverrides, readJobText } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
@@ -41,4 +42,9 @@ export function requireLocalData(job: string, { remote, dataRoot }: PreparedJob,
   if (!remote) return;
   const expected = `expected local files, because ${purpose} on this machine`;
   throw new ThawError('NotSupported', `${job}: spec.data.source: found ${dataRoot}; ${expected}`);
+}
+
+/** Reads and parses a job file with the command's overrides, without opening its model or dataset. */
+export async function parseFile({ cwd }: World, job: string, options: FieldOptions): Promise<ParsedJob> {
+  return parseJobFile(await readJobText(path.resolve(cwd, job)), job, fieldOverrides(options));
 }

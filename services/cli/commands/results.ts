@@ -32,7 +32,7 @@ import {
   terminalCondition,
 } from '../cluster/cluster-job.ts';
 import { addClusterTargetOptions } from '../cluster/cluster-options.ts';
-import { type ClusterTarget, createKubectl, type Kubectl } from '../cluster/kubectl.ts';
+import { type ClusterTarget, createKubectl, type Kubectl, listObjects } from '../cluster/kubectl.ts';
 import { servedName } from '../cluster/serving-objects.ts';
 import { digestsOfExisting } from '../cluster/workspace/local-digests.ts';
 import type { Workspace } from '../cluster/workspace/open-workspace.ts';
@@ -91,10 +91,8 @@ async function list(world: World, { pvc = defaultClaim, image, json, ...target }
 
 /** Returns the names of unfinished jobs, or null if jobs cannot be listed, for example without the CRD. */
 async function activeJobNames(kubectl: Kubectl): Promise<readonly string[] | null> {
-  const text = await kubectl.run(['get', resource, '--output=json']).catch(() => null);
-  if (text === null) return null;
-  const { items } = JSON.parse(text) as { readonly items: readonly FineTuneJob[] };
-  return items.filter((job) => terminalCondition(job) === null).map(({ metadata }) => metadata.name);
+  const jobs = await listObjects<FineTuneJob>(kubectl, resource).catch(() => null);
+  return jobs?.filter((job) => terminalCondition(job) === null).map(({ metadata }) => metadata.name) ?? null;
 }
 
 function resultText(result: StoredResult, nameWidth: number): string {

@@ -43,13 +43,7 @@ export async function endingOf(run: Run, { jobEnd, lost }: FollowOutcome): Promi
     return { kind: 'failed', code, message: `${message}${cause}`, kept: savedAndRemedy, logLines };
   }
   if (lost) return { kind: 'failed', ...lossReason(lost), kept: savedText, logLines: lost.child.lastLines() };
-  return {
-    kind: 'failed',
-    code: 'CoordinatorLost',
-    message: 'the coordinator does not respond',
-    kept: savedText,
-    logLines: [],
-  };
+  return refused({ code: 'CoordinatorLost', message: 'the coordinator does not respond' }, savedText);
 }
 
 /** Reads the outcome of a successful run from its output folder. */

@@ -1,17 +1,16 @@
 // The command `thaw validate JOB`, which runs all pre-training checks and prints the digest of a valid job. It starts
 // no run and writes no output folder. Errors include the file, line and column.
 
-import path from 'node:path';
 import { type ClassCounts, classCounts, classSummary } from '@thaw/common/data/class-counts.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
+import type { ParsedJob } from '@thaw/job/parse.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
 import { nounOf } from '@thaw/tasks/tasks.ts';
-import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '@thaw/terminal/command/options.ts';
+import { addFieldOptions, type FieldOptions, fieldOverrides } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
@@ -20,7 +19,7 @@ import { planSweep } from '../sweep/plan-sweep.ts';
 import { readSweepFile } from '../sweep/read-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
 import { readingText } from '../view/reading-text.ts';
-import { prepareFile } from './prepare-file.ts';
+import { parseFile, prepareFile } from './prepare-file.ts';
 
 interface ValidateOptions extends FieldOptions {
   readonly syntax: boolean;
@@ -55,7 +54,7 @@ export function validateCommand(world: World): Command {
         return void writeText(world.stdout, `${output}\n`);
       }
       const summary = options.syntax
-        ? syntaxSummary(parseJobFile(await readJobText(path.resolve(world.cwd, job)), job, fieldOverrides(options)))
+        ? syntaxSummary(await parseFile(world, job, options))
         : fullSummary(await prepareFile(world, job, { set: fieldOverrides(options) }));
       const json = { file: job, valid: true, ...summary };
       writeText(

@@ -20,6 +20,7 @@ import {
   terminalCondition,
 } from '../cluster/cluster-job.ts';
 import { jobFacts, pageOfJob, sweepFacts } from '../cluster/job-facts.ts';
+import { listObjects } from '../cluster/kubectl.ts';
 import { printPodLogs } from '../cluster/logs-on-cluster.ts';
 import { lastRunOf } from '../cluster/repeated-runs.ts';
 import { untilObject } from '../cluster/watch-object.ts';
@@ -167,8 +168,7 @@ async function untilSweepEnded(named: ObjectRef): Promise<FineTuneSweep> {
 }
 
 async function areTrialsOver({ name, kubectl }: ObjectRef): Promise<boolean> {
-  const text = await kubectl.run(['get', resource, `--selector=${labels.sweep}=${name}`, '--output=json']);
-  const { items } = JSON.parse(text) as { readonly items: readonly FineTuneJob[] };
+  const items = await listObjects<FineTuneJob>(kubectl, resource, `--selector=${labels.sweep}=${name}`);
   return items.every((job) => terminalCondition(job) !== null);
 }
 

@@ -10,7 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { addressOf, isLoopback, localDialAddress } from '@thaw/common/environment/address.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type BrokerUser, brokerConfig, type JobAccount, userName } from '@thaw/common/network/broker-config.ts';
-import { parseServerAddress } from '@thaw/common/wire/client/server-address.ts';
+import { parseServerAddress, type ServerAddress } from '@thaw/common/wire/client/server-address.ts';
 import { natsServerPath } from '../../setup/locations.mjs';
 import { type Child, type ChildOptions, describeExit, processLostError } from './child.ts';
 
@@ -117,13 +117,10 @@ async function openPasswords(file: string): Promise<JobAccount['passwords']> {
   return passwords;
 }
 
-interface BrokerEndpoint {
-  readonly host: string;
-  readonly port: number;
-  readonly isSecured: boolean;
-}
-
-function urlsOf({ uid, passwords }: JobAccount, { host, port, isSecured }: BrokerEndpoint): Broker['urls'] {
+function urlsOf(
+  { uid, passwords }: JobAccount,
+  { host, port, isSecured }: Omit<ServerAddress, 'credentials'>,
+): Broker['urls'] {
   const url = (user: BrokerUser, at: string): string =>
     `${isSecured ? 'tls' : 'nats'}://${userName(uid, user)}:${passwords[user]}@${at}`;
   // The coordinator is on the same machine as the broker.

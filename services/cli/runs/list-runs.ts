@@ -13,13 +13,7 @@ import { testedMetrics } from '@thaw/sweep/tested-metrics.ts';
 import { readSweepRecord, type SweepRecord } from '../sweep/sweep-folder.ts';
 import { differences, readRun, type StoredRun } from './read-runs.ts';
 
-export interface ListedRun {
-  readonly folder: string;
-  readonly name: string;
-  /** Running, Succeeded, Failed, Cancelled or Stopped. */
-  readonly state: string;
-  /** Start time in milliseconds since 1970. */
-  readonly begunAt: number;
+export interface ListedRun extends Pick<StoredRun, 'folder' | 'name' | 'state' | 'begunAt'> {
   /** Test metrics of a finished run. For a sweep, those of the best trial, or the mean if all trials are tested. */
   readonly test: Report['test'] | null;
   /** The run's values of the fields that differ between the listed runs. For a sweep, the best trial's settings. */

@@ -14,17 +14,14 @@ import type { SweepShape } from '@thaw/sweep/cost.ts';
 import type { TrialProgress } from '@thaw/sweep/trial-progress.ts';
 import { progressOf } from '@thaw/sweep/trial-progress.ts';
 import { readJobText } from '@thaw/terminal/command/options.ts';
-import type { Stopping } from '@thaw/terminal/command/signals.ts';
-import type { World } from '@thaw/terminal/command/world.ts';
 import { hasExplicitReplicas } from '../commands/job-to-run.ts';
-import { successOf } from '../commands/run-ending.ts';
+import { refused, successOf } from '../commands/run-ending.ts';
 import type { Run, RunOptions } from '../commands/run-options.ts';
 import { train } from '../commands/train-run.ts';
 import type { Child } from '../processes/child.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
 
-export interface TrialRun {
-  readonly world: World;
+export interface TrialRun extends Pick<Run, 'world' | 'stopping'> {
   readonly jobFile: string;
   readonly out: string;
   readonly shape: SweepShape;
@@ -36,7 +33,6 @@ export interface TrialRun {
   /** Whether no other trial trains during a stage, so that this one may use more than one trainer. */
   readonly isAlone: (stage: number) => boolean;
   readonly view: Pick<RunView, 'update' | 'warn' | 'stopping'>;
-  readonly stopping: Stopping;
   /** Collects the started processes, so that they can be stopped on interrupt. */
   readonly children: Child[];
 }
@@ -47,10 +43,7 @@ export interface TrialOutcome extends TrialProgress {
 
 export async function runTrial(trial: TrialRun): Promise<TrialOutcome> {
   const { out, shape } = trial;
-  const ending = await startOrResume(trial).catch((thrown: unknown): RunEnding => {
-    const { code, message } = toThawError(thrown);
-    return { kind: 'failed', code, message, kept: '', logLines: [] };
-  });
+  const ending = await startOrResume(trial).catch((thrown: unknown) => refused(toThawError(thrown), ''));
   const events = newEvents(await readEventLines(resultFiles(out).events), 0).map(({ event }) => event);
   return { ending, ...trialProgress(events, shape) };
 }

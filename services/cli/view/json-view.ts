@@ -8,14 +8,9 @@ import { resultFiles } from '@thaw/results/result-files.ts';
 import type { RunEnded, RunUnfinished } from '@thaw/results/run-ended.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import type { RunEnding } from './ending.ts';
-import type { RunView } from './run-view.ts';
+import type { RunView, ViewOptions } from './run-view.ts';
 
-export interface JsonViewOptions {
-  readonly stdout: NodeJS.WriteStream;
-  readonly stderr: NodeJS.WriteStream;
-}
-
-export function createJsonView({ stdout, stderr }: JsonViewOptions): RunView {
+export function createJsonView({ stdout, stderr }: Pick<ViewOptions, 'stdout' | 'stderr'>): RunView {
   let sequence = 0;
   let ended = false;
   let page: string | null = null;

@@ -1,7 +1,6 @@
 // The interactive terminal view: history above and a live block below, both on stderr. The summary of a successful run
 // goes to stdout. Lines are buffered until the next frame, which limits terminal writes to ten per second.
 
-import type { Clock } from '@thaw/common/system/clock.ts';
 import { plainText, wrapText } from '@thaw/terminal/display-width.ts';
 import { type Line, line, paint, span } from '@thaw/terminal/styled-line.ts';
 import { supportsColor } from '@thaw/terminal/view-mode.ts';
@@ -12,17 +11,9 @@ import { historyLines } from './history.ts';
 import { createLiveArea } from './live-area.ts';
 import { liveBlock } from './live-block.ts';
 import { pageLines } from './live-page-link.ts';
-import type { RunView } from './run-view.ts';
+import type { RunView, ViewOptions } from './run-view.ts';
 import { guardTerminal } from './terminal-guard.ts';
 import { elapsedSeconds, initialViewState } from './view-state.ts';
-
-export interface LiveViewOptions {
-  readonly stdout: NodeJS.WriteStream;
-  readonly stderr: NodeJS.WriteStream;
-  readonly clock: Clock;
-  /** Calls `frame` ten times a second, without keeping the process alive, until it is stopped. */
-  readonly frames: (frame: () => void) => () => void;
-}
 
 const frameMilliseconds = 100;
 const columnsDefault = 80;
@@ -34,7 +25,7 @@ export function everyFrame(frame: () => void): () => void {
   return () => clearInterval(timer);
 }
 
-export function createLiveView({ stdout, stderr, clock, frames }: LiveViewOptions): RunView {
+export function createLiveView({ stdout, stderr, clock, frames }: ViewOptions): RunView {
   const area = createLiveArea(stderr);
   const color = supportsColor(stderr);
   let state = initialViewState({ monotonic: clock.monotonic(), wall: clock.wall() });

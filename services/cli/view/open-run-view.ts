@@ -1,20 +1,14 @@
 // Opens the view of a run: live on a terminal, line by line elsewhere, or as JSON.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
-import type { Clock } from '@thaw/common/system/clock.ts';
 import type { ViewMode } from '@thaw/terminal/view-mode.ts';
 import { createJsonView } from './json-view.ts';
 import { createLiveView, everyFrame } from './live-view.ts';
 import { createPlainView } from './plain-view.ts';
-import type { RunView } from './run-view.ts';
+import type { RunView, ViewOptions } from './run-view.ts';
 
-export interface RunViewOptions {
+export interface RunViewOptions extends Omit<ViewOptions, 'frames'> {
   readonly mode: ViewMode;
-  /** Stream for the summary of a successful run. */
-  readonly stdout: NodeJS.WriteStream;
-  /** Stream for progress, warnings and errors. */
-  readonly stderr: NodeJS.WriteStream;
-  readonly clock: Clock;
 }
 
 export function createRunView({ mode, stdout, stderr, clock }: RunViewOptions): RunView {

@@ -1,28 +1,19 @@
 // The non-interactive view: one line per event on stderr, without escape codes, and a progress line after ten seconds
 // without output. The summary of a successful run goes to stdout.
 
-import type { Clock } from '@thaw/common/system/clock.ts';
 import { type Line, line, paint } from '@thaw/terminal/styled-line.ts';
 import { writeEnding } from './ending.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
 import { pageLines } from './live-page-link.ts';
 import { progressText } from './progress-text.ts';
-import type { RunView } from './run-view.ts';
+import type { RunView, ViewOptions } from './run-view.ts';
 import { elapsedSeconds, initialViewState } from './view-state.ts';
-
-export interface PlainViewOptions {
-  readonly stdout: NodeJS.WriteStream;
-  readonly stderr: NodeJS.WriteStream;
-  readonly clock: Clock;
-  /** Calls `frame` regularly until it is stopped. A coordinator sends no updates while its status stays the same. */
-  readonly frames: (frame: () => void) => () => void;
-}
 
 const progressMilliseconds = 10_000;
 const endedStates: ReadonlySet<string> = new Set(['Succeeded', 'Failed', 'Cancelled']);
 
-export function createPlainView({ stdout, stderr, clock, frames }: PlainViewOptions): RunView {
+export function createPlainView({ stdout, stderr, clock, frames }: ViewOptions): RunView {
   let state = initialViewState({ monotonic: clock.monotonic(), wall: clock.wall() });
   let writtenAt = clock.monotonic();
   let ended = false;

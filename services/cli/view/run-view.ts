@@ -1,6 +1,7 @@
 // The interface for displaying `thaw run`. A view is created once per run, receives all updates in order, and is ended
 // exactly once on every exit path.
 
+import type { Clock } from '@thaw/common/system/clock.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import type { RunEnding } from './ending.ts';
 import type { LivePageLink } from './live-page-link.ts';
@@ -24,4 +25,14 @@ export interface RunView {
   stopping(how: string): void;
   /** Removes the live block, restores the terminal and prints the summary. Later calls are ignored. */
   end(ending: RunEnding): void;
+}
+
+export interface ViewOptions {
+  /** Stream for the summary of a successful run. */
+  readonly stdout: NodeJS.WriteStream;
+  /** Stream for progress, warnings and errors. */
+  readonly stderr: NodeJS.WriteStream;
+  readonly clock: Clock;
+  /** Calls `frame` regularly until it is stopped. A coordinator sends no updates while its status stays the same. */
+  readonly frames: (frame: () => void) => () => void;
 }

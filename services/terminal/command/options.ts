@@ -120,3 +120,11 @@ export function origins(text: string, before: readonly string[]): readonly strin
   const expected = 'https://example.com or http://localhost:3000, without a path; "null" for a page opened from disk';
   throw new InvalidArgumentError(`found "${text}"; expected an origin such as ${expected}; or "*" for all`);
 }
+
+/** Returns a parser for an integer option from `min` to `max`. */
+export function integerBetween(min: number, max: number): (text: string) => number {
+  return (text) => {
+    if (/^\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text);
+    throw new InvalidArgumentError(`found "${text}"; expected an integer from ${min} to ${max}`);
+  };
+}

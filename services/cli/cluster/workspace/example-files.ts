@@ -10,10 +10,10 @@ import { exampleWeights } from '@thaw/models/sources/example-weights.ts';
 import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { filesBelow } from './files-below.ts';
-import { localDigests } from './local-digests.ts';
+import { offeredFiles } from './local-digests.ts';
 import type { FileToSend } from './send-files.ts';
 
-export interface ExampleFiles {
+export interface CachedFiles {
   /** The source string in the job file. */
   readonly source: string;
   /** The example's folder, relative to the workspace root. */
@@ -25,11 +25,11 @@ export interface ExampleFiles {
  * Builds the examples that are not cached yet. The container images already include the digits dataset and the example
  * model. Throws SourceNotFound.
  */
-export async function examplesOf(world: World, { job }: ParsedJob): Promise<ExampleFiles[]> {
+export async function examplesOf(world: World, { job }: ParsedJob): Promise<CachedFiles[]> {
   const { cacheDirectory } = world;
   const { data, model, retention } = job.spec;
   const fetching = downloadReporter(world);
-  const found: ExampleFiles[] = [];
+  const found: CachedFiles[] = [];
   const datasets = [data.source, retention?.source ?? '', ...Object.values(data.split.folders ?? {})].flatMap(nameOf);
   for (const name of new Set(datasets)) {
     if (name === shippedData) continue;
@@ -48,15 +48,12 @@ function nameOf(source: string): string[] {
 }
 
 /** Lists an example's files with their digests. `location` is the example's folder, or a file in it. */
-async function filesOf(name: string, location: string, cacheDirectory: string): Promise<ExampleFiles> {
+async function filesOf(name: string, location: string, cacheDirectory: string): Promise<CachedFiles> {
   const exampleFolder = (await stat(location)).isDirectory() ? location : path.dirname(location);
   const names = await filesBelow(exampleFolder, { withHidden: true });
   const paths = names.map((name) => path.join(exampleFolder, name));
-  const digests = await localDigests(paths, exampleFolder, cacheDirectory);
   const folder = path.posix.join(workspaceCache, ...path.relative(cacheDirectory, exampleFolder).split(path.sep));
-  const files = paths.map((file, i) => {
-    const { bytes, sha256 } = digests[i] as (typeof digests)[number];
-    return { path: `${folder}/${names[i]}`, localPath: file, bytes, sha256 };
-  });
+  const remotePath = (file: string): string => `${folder}/${path.relative(exampleFolder, file)}`;
+  const files = await offeredFiles(paths, { source: exampleFolder, cacheDirectory }, remotePath);
   return { source: `example:${name}`, folder, files };
 }

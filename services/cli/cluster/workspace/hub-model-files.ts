@@ -9,21 +9,13 @@ import { hubModelFiles, shardedModelFiles } from '@thaw/models/hub/hub-model.ts'
 import { hubOnnxFiles } from '@thaw/models/hub/hub-onnx.ts';
 import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
-import type { FileToSend } from './send-files.ts';
-
-export interface HubModelFiles {
-  /** The source string in the job file. */
-  readonly source: string;
-  /** The common parent folder of the files. */
-  readonly folder: string;
-  readonly files: readonly FileToSend[];
-}
+import type { CachedFiles } from './example-files.ts';
 
 /**
  * Downloads the files that are not cached yet. Returns null if the model is not from a hub. `scratch` is an empty
  * folder that must exist until the files are sent. Throws the hub's errors.
  */
-export async function hubModelOf(world: World, { job }: ParsedJob, scratch: string): Promise<HubModelFiles | null> {
+export async function hubModelOf(world: World, { job }: ParsedJob, scratch: string): Promise<CachedFiles | null> {
   const { source } = job.spec.model;
   if (!isHubSource(source)) return null;
   const { hub, cacheDirectory } = world;

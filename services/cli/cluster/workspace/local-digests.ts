@@ -5,7 +5,7 @@ import path from 'node:path';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { digestFiles, type FileDigest } from '@thaw/datasets/digests/digest-files.ts';
-import type { OfferedFile } from './send-files.ts';
+import type { FileToSend, OfferedFile } from './send-files.ts';
 
 interface DigestLocation {
   readonly root: string;
@@ -15,11 +15,7 @@ interface DigestLocation {
 }
 
 /** Returns the digests of files. `source` is the absolute path of the folder or table that they belong to. */
-export async function localDigests(
-  files: readonly string[],
-  source: string,
-  cacheDirectory: string,
-): Promise<FileDigest[]> {
+async function localDigests(files: readonly string[], source: string, cacheDirectory: string): Promise<FileDigest[]> {
   return [...(await digestFiles(files, { source, cacheDirectory, now: systemClock.wall() }))];
 }
 
@@ -35,4 +31,14 @@ export async function digestsOfExisting(
   const sameSizePaths = paths.filter((_, i) => hasSameSize[i]);
   const digests = (await localDigests(sameSizePaths, source, cacheDirectory)).values();
   return hasSameSize.map((isSameSize) => (isSameSize ? (digests.next().value as FileDigest).sha256 : null));
+}
+
+/** Hashes the files of a source. `nameOf` returns the path under which the receiver stores each. */
+export async function offeredFiles(
+  files: readonly string[],
+  { source, cacheDirectory }: Omit<DigestLocation, 'root'>,
+  nameOf: (file: string) => string,
+): Promise<FileToSend[]> {
+  const digests = await localDigests(files, source, cacheDirectory);
+  return files.map((file, i) => ({ ...(digests[i] as FileDigest), path: nameOf(file), localPath: file }));
 }

@@ -14,7 +14,7 @@ import { resultFiles } from '@thaw/results/result-files.ts';
 import { modalities } from '@thaw/tasks/tasks.ts';
 import type { Channel } from './channel.ts';
 import { filesBelow } from './files-below.ts';
-import { digestsOfExisting, localDigests } from './local-digests.ts';
+import { digestsOfExisting, offeredFiles } from './local-digests.ts';
 import { receiveFiles } from './receive-files.ts';
 import { sendFiles, type TransferTotals } from './send-files.ts';
 
@@ -161,15 +161,8 @@ async function send(
   const report = path.relative(location, resultFiles(location).report);
   const ordered = [...names.filter((name) => name !== report), ...names.filter((name) => name === report)];
   const paths = ordered.map((name) => path.join(location, name));
-  const fileDigests = await localDigests(paths, location, cacheDirectory);
-  await sendFiles(
-    channel,
-    ordered.map((name, i) => ({
-      path: name,
-      localPath: paths[i] as string,
-      ...(fileDigests[i] as (typeof fileDigests)[number]),
-    })),
-  );
+  const nameOf = (file: string): string => path.relative(location, file);
+  await sendFiles(channel, await offeredFiles(paths, { source: location, cacheDirectory }, nameOf));
 }
 
 /** Lists the output folders in a folder, newest first. */

@@ -15,7 +15,7 @@ import { isOnnxSource, onnxFilesAt } from '@thaw/models/onnx/reading/onnx-source
 import { peftFileNames } from '@thaw/models/peft/peft-adapters.ts';
 import { folderFiles } from '@thaw/models/sources/open-folder.ts';
 import { anySample } from '@thaw/tasks/tasks.ts';
-import { localDigests } from './local-digests.ts';
+import { offeredFiles } from './local-digests.ts';
 import type { FileToSend } from './send-files.ts';
 
 export interface SourceFiles {
@@ -46,11 +46,8 @@ export async function sourceFiles(
   const isFolder = source.kind === 'data' && found?.isDirectory() === true;
   const resolved = found ? new DataPath(main, { field, isFile: found.isFile() }) : await DataPath.at(main, field);
   const paths = [...(await filesToSend(source, resolved, { of, ...options }))];
-  const digests = await localDigests(paths, main, cacheDirectory);
-  const files = paths.map((resolved, i) => {
-    const { bytes, sha256 } = digests[i] as (typeof digests)[number];
-    return { path: remotePath(resolved, { baseDirectory, main }), localPath: resolved, bytes, sha256 };
-  });
+  const nameOf = (file: string): string => remotePath(file, { baseDirectory, main });
+  const files = await offeredFiles(paths, { source: main, cacheDirectory }, nameOf);
   return { isFolder, files };
 }
 

@@ -9,7 +9,7 @@ import type { ObjectMeta, Quantities } from '@thaw/operator/objects/kubernetes.t
 import type { SettingsData } from '@thaw/operator/objects/settings.ts';
 import { gpuTolerations } from '@thaw/operator/objects/trainer-size.ts';
 import { podCoresMax, podDiskBytesMax } from '@thaw/schedule/cost-constants.ts';
-import type { Kubectl } from '../../cluster/kubectl.ts';
+import { type Kubectl, listObjects } from '../../cluster/kubectl.ts';
 
 interface Named {
   readonly metadata: Pick<ObjectMeta, 'name' | 'annotations'>;
@@ -40,14 +40,11 @@ const videoTrainerBytes = 11 * 2 ** 30;
 export async function checkCluster(kubectl: Kubectl, settings: SettingsData): Promise<string[]> {
   const failures: string[] = [];
   const list = <T>(resource: string): Promise<readonly T[] | null> =>
-    kubectl.run(['get', resource, '--output=json']).then(
-      (text) => (JSON.parse(text) as { readonly items: readonly T[] }).items,
-      (thrown: unknown) => {
-        const { code, message } = toThawError(thrown);
-        if (code !== 'AccessDenied') failures.push(`warning: could not check the cluster's ${resource}: ${message}`);
-        return null;
-      },
-    );
+    listObjects<T>(kubectl, resource).catch((thrown: unknown) => {
+      const { code, message } = toThawError(thrown);
+      if (code !== 'AccessDenied') failures.push(`warning: could not check the cluster's ${resource}: ${message}`);
+      return null;
+    });
   const classes = await list<StorageClass>('storageclasses');
   const drivers = classes?.some(isEbs) ? await list<Named>('csidrivers') : null;
   const nodes = await list<ClusterNode>('nodes');

@@ -1,13 +1,12 @@
 // The `thaw k8s` commands, which install Thaw on a cluster. Each subcommand has its own file.
 
-import path from 'node:path';
 import { fileSources } from '@thaw/cluster/job-sources.ts';
-import { parseJobFile } from '@thaw/job/parse.ts';
-import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '@thaw/terminal/command/options.ts';
+import { addFieldOptions, type FieldOptions } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { stringify } from 'yaml';
+import { parseFile } from '../prepare-file.ts';
 import { imagesCommand } from './images.ts';
 import { installCommand } from './install.ts';
 import { uninstallCommand } from './uninstall.ts';
@@ -30,7 +29,7 @@ function manifestCommand(world: World): Command {
     .description('print a job as a full manifest, for kubectl apply and GitOps')
     .argument('<job>', 'job file (YAML)')
     .action(async (job: string, options: FieldOptions) => {
-      const parsed = parseJobFile(await readJobText(path.resolve(world.cwd, job)), job, fieldOverrides(options));
+      const parsed = await parseFile(world, job, options);
       // Rejects sources that cannot be stored in a workspace.
       fileSources(parsed);
       // kubectl reads YAML 1.1, in which words such as `no` and `on` have to be quoted.

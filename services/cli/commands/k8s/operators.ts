@@ -3,7 +3,7 @@
 
 import { managerName } from '@thaw/cluster/names.ts';
 import { nameLabel, watchedNamespacesOf } from '@thaw/cluster/watched-namespaces.ts';
-import type { Kubectl } from '../../cluster/kubectl.ts';
+import { type Kubectl, listObjects } from '../../cluster/kubectl.ts';
 import type { ClusterObject } from './manifests.ts';
 
 interface Container {
@@ -30,6 +30,5 @@ export function servesAll(operator: OperatorDeployment): boolean {
 /** Lists the operators in all namespaces. */
 export async function listOperators(kubectl: Kubectl): Promise<readonly OperatorDeployment[]> {
   const selector = `--selector=${nameLabel}=${managerName}`;
-  const text = await kubectl.run(['get', 'deployments', '--all-namespaces', selector, '--output=json']);
-  return (JSON.parse(text) as { readonly items: readonly OperatorDeployment[] }).items;
+  return listObjects(kubectl, 'deployments', '--all-namespaces', selector);
 }

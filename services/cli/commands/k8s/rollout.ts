@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { deploymentFacts, podFacts } from '@thaw/operator/core/pod-facts.ts';
 import type { Deployment, Pod } from '@thaw/operator/objects/kubernetes.ts';
-import type { Kubectl } from '../../cluster/kubectl.ts';
+import { type Kubectl, listObjects } from '../../cluster/kubectl.ts';
 
 interface RollingDeployment extends Deployment {
   readonly metadata: Deployment['metadata'] & { readonly generation: number };
@@ -76,10 +76,8 @@ async function problemOf(kubectl: Kubectl, deployment: RollingDeployment): Promi
   const { refusal } = deploymentFacts(deployment);
   if (refusal) return `${refusal.reason}: ${refusal.message}`;
   const labels = Object.entries(spec.selector.matchLabels).map(([key, value]) => `${key}=${value}`);
-  const listed = async <T>(kind: string, selector: readonly string[]): Promise<readonly T[]> => {
-    const scope = [`--namespace=${metadata.namespace}`, `--selector=${selector}`];
-    return (JSON.parse(await kubectl.run(['get', kind, ...scope, '--output=json'])) as { readonly items: T[] }).items;
-  };
+  const listed = <T>(kind: string, selector: readonly string[]) =>
+    listObjects<T>(kubectl, kind, `--namespace=${metadata.namespace}`, `--selector=${selector}`);
   const replicaSets = await listed<ReplicaSet>('replicasets', labels);
   const newest = replicaSets.find((set) => set.metadata.annotations?.[revision] === metadata.annotations?.[revision]);
   const hash = newest?.metadata.labels?.[templateHash];

@@ -10,7 +10,7 @@ import type { World } from '@thaw/terminal/command/world.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { resource } from '../../cluster/cluster-job.ts';
-import { createKubectl, type Kubectl } from '../../cluster/kubectl.ts';
+import { createKubectl, type Kubectl, listObjects } from '../../cluster/kubectl.ts';
 import { namespacesManagedBy, obsoleteBindings, restrictToNamespaces } from './managed-namespaces.ts';
 import {
   type ClusterObject,
@@ -147,6 +147,5 @@ async function removeCrd(
 }
 
 async function listJobs(kubectl: Kubectl): Promise<readonly ClusterObject[]> {
-  const text = await kubectl.run(['get', resource, '--all-namespaces', '--output=json']);
-  return (JSON.parse(text) as { readonly items: readonly ClusterObject[] }).items;
+  return listObjects(kubectl, resource, '--all-namespaces');
 }
