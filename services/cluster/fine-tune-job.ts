@@ -80,19 +80,23 @@ export function pauseOf({ metadata }: Pick<FineTuneJob, 'metadata'>): string | n
   return pausePattern.test(text) ? text : null;
 }
 
-export interface FineTuneJobStatus {
+/** The status fields that jobs and sweeps share. */
+export interface LifecycleStatus {
   readonly conditions: readonly Condition[];
   readonly observedGeneration: number;
-  /** The job's state in one word, for the column of `kubectl get`. Programs read the conditions. */
+  /** The state in one word, for the column of `kubectl get`. Programs read the conditions. */
   readonly state: string;
-  /** One-word reason why the job is not training, has too few trainers, or failed; absent if it is healthy. */
+  /** One-word reason why nothing is training, trainers are missing, or it failed; absent if it is healthy. */
   readonly reason?: string;
   readonly startTime?: string;
   readonly completionTime?: string;
-  /** Seconds of running before the last suspension, for activeDeadlineSeconds. */
+  /** Seconds of running before the last suspension, for a job's activeDeadlineSeconds and a sweep's minutes. */
   readonly activeSeconds?: number;
-  /** When the job last started or resumed. */
+  /** When it last started or resumed. */
   readonly activeSince?: string;
+}
+
+export interface FineTuneJobStatus extends LifecycleStatus {
   readonly trainers: {
     /** Number of trainer pods. */
     readonly replicas: number;
@@ -169,4 +173,10 @@ export interface JobProgressStatus {
   readonly estimatedRemaining?: string;
   /** Estimated effect of changing the number of trainers. */
   readonly advice?: string;
+}
+
+/** Returns the terminal condition (Complete or Failed) of a job or sweep, or null while it is active. */
+export function terminalCondition(job: Pick<WithConditions, 'status'>): Condition | null {
+  const ends = (['Complete', 'Failed'] as const).map((type) => conditionOf(job, type));
+  return ends.find((condition) => condition?.status === 'True') ?? null;
 }

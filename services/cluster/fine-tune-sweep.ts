@@ -3,7 +3,7 @@
 
 import type { Trial } from '@thaw/sweep/compare-trials.ts';
 import type { SweepSpec } from '@thaw/sweep/schema.ts';
-import type { Condition, FineTuneJob, FineTuneJobStatus } from './fine-tune-job.ts';
+import type { FineTuneJob, FineTuneJobStatus, LifecycleStatus } from './fine-tune-job.ts';
 
 /** The defaults version of 0.4.0, the last release that did not record one in a sweep's status and trials. */
 export const unrecordedDefaults = 4;
@@ -14,18 +14,7 @@ export interface FineTuneSweep extends Pick<FineTuneJob, 'apiVersion' | 'kind' |
   readonly status?: FineTuneSweepStatus;
 }
 
-export interface FineTuneSweepStatus {
-  readonly conditions: readonly Condition[];
-  readonly observedGeneration: number;
-  /** The sweep's state in one word, for the column of `kubectl get`. Programs read the conditions. */
-  readonly state: string;
-  /** One-word reason why no trial is running or the sweep failed; absent if it is healthy. */
-  readonly reason?: string;
-  readonly startTime?: string;
-  readonly completionTime?: string;
-  /** Seconds of training before the last suspension, for spec.minutes. */
-  readonly activeSeconds?: number;
-  readonly activeSince?: string;
+export interface FineTuneSweepStatus extends LifecycleStatus {
   /** Digest of the fields that are immutable while the sweep runs. */
   readonly begunWith?: string;
   /** The defaults version that the sweep started with. Every trial gets it, unless its job sets `defaults`. */

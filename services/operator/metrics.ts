@@ -1,7 +1,7 @@
 // The operator's Prometheus metrics: the state of every job, even after its pods are gone, and API server requests. A
 // job's namespace is in `finetunejob_namespace`, because Prometheus sets `namespace` to the operator's.
 
-import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { conditionOf, type FineTuneJob, type WithConditions } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { callbackCounters, labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
 import { trialName } from '@thaw/sweep/parse-sweep.ts';
@@ -25,7 +25,7 @@ const sweepLabels = ['finetunesweep', 'finetunesweep_namespace'] as const;
 export function operatorMetrics(registry: Registry, { jobs: all, sweeps, requests }: MetricSources): void {
   // A recurring job mirrors its active run, which is already counted.
   const jobs = (): FineTuneJob[] => [...all().values()].filter(({ status }) => !status?.repeat?.isUnderWay);
-  labeledCallbackGauge(registry, {
+  labeledCallbackGauge<string>(registry, {
     name: 'thaw_operator_jobs',
     help: 'FineTuneJobs by the state that kubectl get shows.',
     labelNames: ['state'],
@@ -35,27 +35,27 @@ export function operatorMetrics(registry: Registry, { jobs: all, sweeps, request
       return [...counts].map(([state, count]) => [{ state }, count]);
     },
   });
-  labeledCallbackGauge(registry, {
+  labeledCallbackGauge<string>(registry, {
     name: 'thaw_operator_job_info',
     help: '1 for each FineTuneJob, with its state and the reason why it failed or is not running.',
     labelNames: [...jobLabels, 'state', 'reason'],
-    read: () => labeledMetric((job) => [[{ state: stateOf(job), reason: reasonOf(job) }, 1]]),
+    read: () => perObject('finetunejob', jobs(), (job) => [[{ state: stateOf(job), reason: reasonOf(job) }, 1]]),
   });
-  labeledCallbackGauge(registry, {
+  labeledCallbackGauge<string>(registry, {
     name: 'thaw_operator_job_result',
     help: 'Test metrics of a completed job, such as accuracy. Exported for as long as the FineTuneJob exists.',
     labelNames: [...jobLabels, 'metric'],
     read: () =>
-      labeledMetric(({ status }) =>
+      perObject('finetunejob', jobs(), ({ status }) =>
         Object.entries(status?.result?.metrics ?? {}).map(([metric, value]) => [{ metric }, Number(value)]),
       ),
   });
-  labeledCallbackGauge(registry, {
+  labeledCallbackGauge<string>(registry, {
     name: 'thaw_operator_coordinator_up',
     help: '1 if the coordinator of a started, unfinished job is responding, otherwise 0.',
     labelNames: jobLabels,
     read: () =>
-      labeledMetric((job) => {
+      perObject('finetunejob', jobs(), (job) => {
         const { status, spec } = job;
         if (!status?.startTime || status.completionTime || spec.suspend || stoppedStates.includes(stateOf(job)))
           return [];
@@ -64,16 +64,6 @@ export function operatorMetrics(registry: Registry, { jobs: all, sweeps, request
   });
   callbackCounters(registry)('thaw_operator_requests_total', 'Requests to the API server.', requests);
   sweepMetrics(registry, sweeps);
-
-  function labeledMetric<Labels extends Readonly<Record<string, string>>>(
-    read: (job: FineTuneJob) => readonly (readonly [Labels, number])[],
-  ) {
-    return jobs().flatMap((job) => {
-      const { name, namespace } = job.metadata;
-      const jobLabelValues = { finetunejob: name, finetunejob_namespace: namespace };
-      return read(job).map(([labels, value]) => [{ ...jobLabelValues, ...labels }, value] as const);
-    });
-  }
 }
 
 function stateOf({ status }: FineTuneJob): string {
@@ -87,44 +77,46 @@ function reasonOf(job: FineTuneJob): string {
 
 /** Prometheus metrics for sweeps: their progress and their trials' validation metrics. */
 export function sweepMetrics(registry: Registry, sweeps: () => ReadonlyMap<string, FineTuneSweep>): void {
-  labeledCallbackGauge(registry, {
+  labeledCallbackGauge<string>(registry, {
     name: 'thaw_operator_sweep_info',
     help: '1 for each FineTuneSweep, with its state and the reason why it failed or no trial is training.',
     labelNames: [...sweepLabels, 'state', 'reason'],
     read: () =>
-      labeledMetric(({ status }) => [[{ state: status?.state ?? 'Pending', reason: status?.reason ?? '' }, 1]]),
+      perObject('finetunesweep', sweeps().values(), ({ status }) => [
+        [{ state: status?.state ?? 'Pending', reason: status?.reason ?? '' }, 1],
+      ]),
   });
-  labeledCallbackGauge(registry, {
+  labeledCallbackGauge<string>(registry, {
     name: 'thaw_operator_sweep_trials',
     help: 'Started trials of a sweep, by state: running, paused, trained, failed or impossible.',
     labelNames: [...sweepLabels, 'state'],
     read: () =>
-      labeledMetric(({ status }) =>
+      perObject('finetunesweep', sweeps().values(), ({ status }) =>
         (['running', 'paused', 'trained', 'failed', 'impossible'] as const).map((state) => {
           return [{ state }, status?.trials.filter((trial) => trial.state === state).length ?? 0];
         }),
       ),
   });
-  labeledCallbackGauge(registry, {
+  labeledCallbackGauge<string>(registry, {
     name: 'thaw_operator_trial_result',
     help: "Validation metric at a trial's last comparison, labeled with its hyperparameters.",
     labelNames: [...sweepLabels, 'finetunejob', 'settings'],
     read: () =>
-      labeledMetric((sweep) =>
+      perObject('finetunesweep', sweeps().values(), (sweep) =>
         (sweep.status?.trials ?? []).flatMap(({ number, settings, standings }) => {
           const last = standings.at(-1);
           return last ? [[{ finetunejob: trialName(sweep, number), settings }, last.value] as const] : [];
         }),
       ),
   });
+}
 
-  function labeledMetric<Labels extends Readonly<Record<string, string>>>(
-    read: (sweep: FineTuneSweep) => readonly (readonly [Labels, number])[],
-  ) {
-    return [...sweeps().values()].flatMap((sweep) => {
-      const { name, namespace } = sweep.metadata;
-      const sweepLabelValues = { finetunesweep: name, finetunesweep_namespace: namespace };
-      return read(sweep).map(([labels, value]) => [{ ...sweepLabelValues, ...labels }, value] as const);
-    });
-  }
+type Series = readonly [labels: Readonly<Record<string, string>>, value: number];
+
+/** Reads the series of each job or sweep, and labels them with its name and namespace. */
+function perObject<T extends WithConditions>(kind: string, objects: Iterable<T>, read: (object: T) => Series[]) {
+  return [...objects].flatMap((object) => {
+    const identity = { [kind]: object.metadata.name, [`${kind}_namespace`]: object.metadata.namespace };
+    return read(object).map(([labels, value]): Series => [{ ...identity, ...labels }, value]);
+  });
 }

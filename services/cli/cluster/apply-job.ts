@@ -1,10 +1,10 @@
 // Applies a job or sweep to the cluster. Sends the parsed object instead of the file's text, because kubectl parses
 // some YAML scalars differently.
 
-import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { type FineTuneJob, terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
-import { type ClusterObject, type ObjectRef, readObject, sweepResource, terminalCondition } from './cluster-job.ts';
+import { type ClusterObject, type ObjectRef, readObject, sweepResource } from './cluster-job.ts';
 
 export interface ApplyOptions {
   /** Overrides trainers.replicas of the job file. */

@@ -1,7 +1,7 @@
 // Finds a FineTuneJob or FineTuneSweep on the cluster by name or by file, and reads it from the API server.
 
 import path from 'node:path';
-import { type Condition, conditionOf, type FineTuneJob, type WithConditions } from '@thaw/cluster/fine-tune-job.ts';
+import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fileSize } from '@thaw/common/system/path-exists.ts';
@@ -103,10 +103,4 @@ export function suggestNames(name: string, names: readonly string[]): string {
 
 function isText(text: string | undefined): text is string {
   return text !== undefined && text !== '';
-}
-
-/** Returns the terminal condition (Complete or Failed) of a job or sweep, or null while it is active. */
-export function terminalCondition(job: Pick<WithConditions, 'status'>): Condition | null {
-  const ends = (['Complete', 'Failed'] as const).map((type) => conditionOf(job, type));
-  return ends.find((condition) => condition?.status === 'True') ?? null;
 }

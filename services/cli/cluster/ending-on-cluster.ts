@@ -1,7 +1,7 @@
 // Reports the outcome of a cluster job like a local `thaw run`. Uses the coordinator's last message or the FineTuneJob,
 // plus the files in the workspace.
 
-import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { type FineTuneJob, terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
 import { labels, resultFolder, workspaceFolder } from '@thaw/cluster/names.ts';
 import { claimOf } from '@thaw/cluster/result-location.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -14,7 +14,7 @@ import type { World } from '@thaw/terminal/command/world.ts';
 import { refused } from '../commands/run-ending.ts';
 import { withCommandName } from '../error-text.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
-import { type ObjectRef, terminalCondition } from './cluster-job.ts';
+import type { ObjectRef } from './cluster-job.ts';
 import { coordinatorPod, type FollowedJob } from './follow-on-cluster.ts';
 import { jobFacts, outputLocation } from './job-facts.ts';
 import { withWorkspace } from './workspace/with-workspace.ts';

@@ -4,8 +4,7 @@
 
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
-import { type Condition, conditionOf } from '@thaw/cluster/fine-tune-job.ts';
+import { type Condition, conditionOf, type FineTuneJob, terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
 import { labels, ports } from '@thaw/cluster/names.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
@@ -15,7 +14,7 @@ import type { Stopping } from '@thaw/terminal/command/signals.ts';
 import { subscribeToJob } from '../job-control/watch-job.ts';
 import type { RunView } from '../view/run-view.ts';
 import { oneLineStatus } from '../view/status-lines.ts';
-import { type ObjectRef, terminalCondition } from './cluster-job.ts';
+import type { ObjectRef } from './cluster-job.ts';
 import { jobFacts, pageOfJob } from './job-facts.ts';
 import type { Kubectl } from './kubectl.ts';
 import { readPods } from './pod-logs.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
-import { suggestNames, terminalCondition } from './cluster-job.ts';
+import { suggestNames } from './cluster-job.ts';
 import { trainerProblemText, waitingText } from './follow-on-cluster.ts';
 import { jobFacts, outputLocation, pageOfJob, sweepFacts } from './job-facts.ts';
 

@@ -1,13 +1,18 @@
 // Describes a FineTuneJob or FineTuneSweep with the same keys as `thaw status --json` uses for a local run. Omits
 // fields that only the coordinator knows.
 
-import { conditionOf, type FineTuneJob, type JobProgressStatus } from '@thaw/cluster/fine-tune-job.ts';
+import {
+  conditionOf,
+  type FineTuneJob,
+  type JobProgressStatus,
+  terminalCondition,
+} from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { ports, resultFolder, roleName } from '@thaw/cluster/names.ts';
 import { claimOf } from '@thaw/cluster/result-location.ts';
 import type { LivePageLink } from '../view/live-page-link.ts';
 import type { StatusFacts } from '../view/status-lines.ts';
-import { type ClusterObject, terminalCondition } from './cluster-job.ts';
+import type { ClusterObject } from './cluster-job.ts';
 import type { Kubectl } from './kubectl.ts';
 
 type JobFacts = StatusFacts & {

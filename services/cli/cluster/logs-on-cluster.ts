@@ -2,6 +2,7 @@
 // workspace.
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
 import { defaultClaim, resultFolder } from '@thaw/cluster/names.ts';
 import { claimOf } from '@thaw/cluster/result-location.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -13,7 +14,7 @@ import type { World } from '@thaw/terminal/command/world.ts';
 import type { LogSelection } from '../job-control/run-handle.ts';
 import { openLogFiles, processesIn, requireLog, type TimedLine } from '../logs/log-files.ts';
 import type { Printer } from '../logs/print-logs.ts';
-import { type ClusterObject, isSweep, type ObjectRef, terminalCondition } from './cluster-job.ts';
+import { type ClusterObject, isSweep, type ObjectRef } from './cluster-job.ts';
 import { followPodLogs, isSelectedPod, type LoggedPod, podsOf, readPodLogs } from './pod-logs.ts';
 import { watchObject } from './watch-object.ts';
 import { withWorkspace } from './workspace/with-workspace.ts';

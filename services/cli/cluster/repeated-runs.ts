@@ -1,10 +1,10 @@
 // Finds and starts the runs of a recurring job on a cluster.
 
-import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { conditionOf, type FineTuneJob, terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { ulid } from 'ulid';
-import { type ObjectRef, readJob, refuseMissing, terminalCondition } from './cluster-job.ts';
+import { type ObjectRef, readJob, refuseMissing } from './cluster-job.ts';
 import { untilObject } from './watch-object.ts';
 
 export interface RepeatedRun {

@@ -2,7 +2,7 @@
 // location and the operator's image from the cluster, and changes nothing.
 
 import path from 'node:path';
-import { isRepeating } from '@thaw/cluster/fine-tune-job.ts';
+import { isRepeating, terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
 import { defaultClaim, resultFolder } from '@thaw/cluster/names.ts';
 import { claimOf } from '@thaw/cluster/result-location.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -12,7 +12,7 @@ import { resultFiles } from '@thaw/results/result-files.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { stringify } from 'yaml';
-import { nameOnCluster, readJob, terminalCondition } from './cluster-job.ts';
+import { nameOnCluster, readJob } from './cluster-job.ts';
 import type { ClusterTarget } from './kubectl.ts';
 import { servingObjects } from './serving-objects.ts';
 import { namespaceOfClaim } from './workspace/claim.ts';

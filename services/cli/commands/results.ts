@@ -3,7 +3,7 @@
 
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { type FineTuneJob, terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { defaultClaim, resultFolder } from '@thaw/cluster/names.ts';
 import { claimOf } from '@thaw/cluster/result-location.ts';
@@ -29,7 +29,6 @@ import {
   resource,
   suggestNames,
   sweepResource,
-  terminalCondition,
 } from '../cluster/cluster-job.ts';
 import { addClusterTargetOptions } from '../cluster/cluster-options.ts';
 import { type ClusterTarget, createKubectl, type Kubectl, listObjects } from '../cluster/kubectl.ts';

@@ -2,7 +2,7 @@
 // status is less detailed than the coordinator's, but outlives the pods.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { conditionOf, type FineTuneJob, isRepeating } from '@thaw/cluster/fine-tune-job.ts';
+import { conditionOf, type FineTuneJob, isRepeating, terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { annotations, labels } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -17,7 +17,6 @@ import {
   readObject,
   refuseMissing,
   resource,
-  terminalCondition,
 } from '../cluster/cluster-job.ts';
 import { jobFacts, pageOfJob, sweepFacts } from '../cluster/job-facts.ts';
 import { listObjects } from '../cluster/kubectl.ts';

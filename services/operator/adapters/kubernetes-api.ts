@@ -22,6 +22,14 @@ export class ApiRefusal extends Error {
   }
 }
 
+/** Resolves with null if the API server answers with one of these statuses. */
+export function unlessMissing<T>(request: Promise<T>, statuses: readonly number[] = [404]): Promise<T | null> {
+  return request.catch((thrown: unknown) => {
+    if (thrown instanceof ApiRefusal && statuses.includes(thrown.status)) return null;
+    throw thrown;
+  });
+}
+
 export interface ListOf<T> {
   readonly metadata: { readonly resourceVersion: string };
   readonly items: readonly T[];
@@ -96,9 +104,7 @@ export function kubernetesApi(config: KubeConfig, budget: RequestBudget): Kubern
     replace: async <T>(path: string, body: unknown) => (await requestJson('PUT', path, { body })) as T,
     async remove(path, { uid } = {}) {
       const body = { propagationPolicy: 'Background', ...(uid !== undefined && { preconditions: { uid } }) };
-      await requestJson('DELETE', path, { body }).catch((thrown: unknown) => {
-        if (!(thrown instanceof ApiRefusal && thrown.status === 404)) throw thrown;
-      });
+      await unlessMissing(requestJson('DELETE', path, { body }));
     },
     async stream(path, signal) {
       const response = await open('GET', path, { signal, isEndless: true });

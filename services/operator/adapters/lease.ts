@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
-import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
+import { ApiRefusal, type KubernetesApi, unlessMissing } from './kubernetes-api.ts';
 import { pathOf } from './resource-paths.ts';
 
 interface Lease extends KubernetesObject {
@@ -100,10 +100,7 @@ function keepRenewing(options: LeaseOptions, acquired: Lease): StoredLease {
 }
 
 async function read({ api, namespace, name }: LeaseOptions): Promise<Lease | null> {
-  return api.get<Lease>(pathOf('Lease', namespace, name)).catch((thrown: unknown) => {
-    if (thrown instanceof ApiRefusal && thrown.status === 404) return null;
-    throw thrown;
-  });
+  return unlessMissing(api.get<Lease>(pathOf('Lease', namespace, name)));
 }
 
 async function write(options: LeaseOptions, before: Lease | null, holder = options.identity): Promise<Lease> {

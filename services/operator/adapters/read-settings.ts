@@ -3,7 +3,7 @@
 import { managerName } from '@thaw/cluster/names.ts';
 import { podUsersApi } from '@thaw/cluster/restricted-pod.ts';
 import { type Settings, type SettingsData, settingsOf } from '../objects/settings.ts';
-import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
+import { type KubernetesApi, unlessMissing } from './kubernetes-api.ts';
 import { pathOf } from './resource-paths.ts';
 
 export interface SettingsSource {
@@ -15,12 +15,8 @@ export interface SettingsSource {
 
 /** Reads the settings. Throws SettingInvalid for an invalid value, and ApiRefusal. */
 export async function readSettings(api: KubernetesApi, { namespace, given }: SettingsSource): Promise<Settings> {
-  const { data = {} } = await api
-    .get<{ readonly data?: SettingsData }>(pathOf('ConfigMap', namespace, managerName))
-    .catch((thrown: unknown): { readonly data?: SettingsData } => {
-      if (thrown instanceof ApiRefusal && thrown.status === 404) return {};
-      throw thrown;
-    });
+  const path = pathOf('ConfigMap', namespace, managerName);
+  const { data = {} } = (await unlessMissing(api.get<{ readonly data?: SettingsData }>(path))) ?? {};
   const found = data.podUsers || ((await hasApi(api, podUsersApi)) ? 'cluster' : 'thaw');
   const overrides = Object.entries(given).filter(([, value]) => value);
   return settingsOf({ ...data, podUsers: found, ...Object.fromEntries(overrides) }, namespace);
@@ -30,12 +26,6 @@ export async function readSettings(api: KubernetesApi, { namespace, given }: Set
  * Whether the cluster has an API group; 403 counts as no. Other errors are thrown so that the job is retried, because
  * pods created on a wrong guess would never be admitted.
  */
-function hasApi(api: KubernetesApi, path: string): Promise<boolean> {
-  return api.get(path).then(
-    () => true,
-    (thrown: unknown) => {
-      if (thrown instanceof ApiRefusal && (thrown.status === 404 || thrown.status === 403)) return false;
-      throw thrown;
-    },
-  );
+async function hasApi(api: KubernetesApi, path: string): Promise<boolean> {
+  return (await unlessMissing(api.get(path), [403, 404])) !== null;
 }

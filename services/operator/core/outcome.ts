@@ -1,7 +1,7 @@
 // Determines whether and how a job has ended, from its coordinator's status or because it can never start. A single pod
 // failure does not end a job, and an outcome is final.
 
-import type { Condition } from '@thaw/cluster/fine-tune-job.ts';
+import { terminalCondition, type WithConditions } from '@thaw/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/cluster/names.ts';
 import { errorCatalogue, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { activeSeconds } from './active-time.ts';
@@ -31,11 +31,9 @@ export function outcomeOf(facts: Facts): Outcome | null {
 }
 
 /** The outcome recorded in the job's status. */
-export function recordedOutcome({ job }: Pick<Facts, 'job'>): Outcome | null {
-  const isEnd = (condition: Condition): condition is Condition & Outcome =>
-    (condition.type === 'Complete' || condition.type === 'Failed') && condition.status === 'True';
-  const end = job.status?.conditions.find(isEnd);
-  return end ? { type: end.type, reason: end.reason, message: end.message } : null;
+export function recordedOutcome({ job }: { readonly job: WithConditions }): Outcome | null {
+  const end = terminalCondition(job);
+  return end ? { type: end.type as Outcome['type'], reason: end.reason, message: end.message } : null;
 }
 
 function reportedOutcome({ coordinator }: Facts): Outcome | null {

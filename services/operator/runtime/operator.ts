@@ -11,9 +11,9 @@ import type { Logger } from '@thaw/common/system/logger.ts';
 import { jobKind } from '@thaw/job/schema/job.ts';
 import { sweepKind } from '@thaw/sweep/schema.ts';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
-import { keyOf, type Mirror, type MirrorOptions, mirror } from '../adapters/mirror.ts';
+import { keyOf, type Mirror, mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
-import type { Facts } from '../core/facts.ts';
+import type { Facts, Problem } from '../core/facts.ts';
 import { partitionByLiveness } from '../core/gone-pods.ts';
 import { isLeftToOther } from '../core/other-operators.ts';
 import { deploymentFacts } from '../core/pod-facts.ts';
@@ -27,7 +27,7 @@ import { applyDecision } from './apply-decision.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
 import { refusedJobs } from './refused-jobs.ts';
 import { repeatJob } from './repeats.ts';
-import { type Refusal, statusWriter } from './status-writer.ts';
+import { statusWriter } from './status-writer.ts';
 import { type JobObject, runSweeps, type SweepObject } from './sweeps.ts';
 import { takeovers } from './takeovers.ts';
 import { workQueue } from './work-queue.ts';
@@ -61,11 +61,6 @@ const resyncMilliseconds = 2000;
 const workers = 4;
 
 type Namespaced = Pick<FineTuneJob, 'metadata'>;
-
-interface OwnJobsOptions extends Pick<MirrorOptions<Deployment>, 'api' | 'log' | 'signal'> {
-  readonly onlyNamespace: string | null;
-  readonly ownNamespace: string;
-}
 
 interface OwnJobs {
   isOwn(object: Namespaced): boolean;
@@ -212,14 +207,14 @@ function ownedBy<T extends KubernetesObject>({ objects }: Mirror<T>, { metadata 
 }
 
 /** The errors to show in a job's status: API server rejections and invalid operator settings. */
-function refusalOf(thrown: unknown): Refusal | null {
+function refusalOf(thrown: unknown): Problem | null {
   if (thrown instanceof ApiRefusal) return thrown;
   const isSettingsError = thrown instanceof ThawError && thrown.code === 'SettingInvalid';
   return isSettingsError ? { reason: thrown.code, message: thrown.message } : null;
 }
 
 /** Watches for other operators to determine which jobs and sweeps this operator manages. */
-function ownJobs({ api, log, signal, onlyNamespace, ownNamespace }: OwnJobsOptions): OwnJobs {
+function ownJobs({ api, log, signal, onlyNamespace, ownNamespace }: OperatorOptions): OwnJobs {
   const [path, labelSelector] = [pathOf('Deployment', onlyNamespace), `${nameLabel}=${managerName}`];
   const { objects, filled } = mirror<Deployment>({ api, path, labelSelector, changed: () => undefined, log, signal });
   const isOwn: OwnJobs['isOwn'] = ({ metadata }) => !isLeftToOther(metadata.namespace, ownNamespace, objects.values());

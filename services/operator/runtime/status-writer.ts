@@ -7,19 +7,14 @@ import type { Logger } from '@thaw/common/system/logger.ts';
 import { jobKind } from '@thaw/job/schema/job.ts';
 import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
+import type { Problem } from '../core/facts.ts';
 import { eventsOf } from '../objects/job-event.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
-
-export interface Refusal {
-  /** A CamelCase condition reason. */
-  readonly reason: string;
-  readonly message: string;
-}
 
 export interface StatusWriter {
   write(job: FineTuneJob, status: FineTuneJobStatus): Promise<void>;
   /** Reports that an object of the job could not be created. */
-  refused(job: FineTuneJob, refusal: Refusal, now: Date): Promise<void>;
+  refused(job: FineTuneJob, refusal: Problem, now: Date): Promise<void>;
 }
 
 export interface StatusWriterOptions {

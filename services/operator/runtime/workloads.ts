@@ -4,7 +4,7 @@ import { conditionOf, type FineTuneJob, priorityClassOf, queueOf } from '@thaw/c
 import { baseName, labels, type PodRole } from '@thaw/cluster/names.ts';
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
-import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
+import { type KubernetesApi, unlessMissing } from '../adapters/kubernetes-api.ts';
 import type { Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { QueueFacts } from '../core/facts.ts';
@@ -49,13 +49,7 @@ export function kueueWorkloads({ api, settings, onlyNamespace, clock, watch }: W
   let absentUntil = 0;
   const find = async (): Promise<Mirror<Workload> | null> => {
     if (mirror || clock.monotonic() < absentUntil) return mirror;
-    const isKueueInstalled = await api.get(`${pathOf('Workload', onlyNamespace)}?limit=1`).then(
-      () => true,
-      (thrown: unknown) => {
-        if (thrown instanceof ApiRefusal && thrown.status === 404) return false;
-        throw thrown;
-      },
-    );
+    const isKueueInstalled = (await unlessMissing(api.get(`${pathOf('Workload', onlyNamespace)}?limit=1`))) !== null;
     if (isKueueInstalled) mirror ??= watch();
     else absentUntil = clock.monotonic() + absentMilliseconds;
     return mirror;

@@ -8,7 +8,7 @@ import { advance, type SweepPlan, type SweepState } from '@thaw/sweep/advance.ts
 import type { Trial } from '@thaw/sweep/compare-trials.ts';
 import { trialName } from '@thaw/sweep/parse-sweep.ts';
 import { activeSeconds } from '../active-time.ts';
-import type { Outcome } from '../outcome.ts';
+import { type Outcome, recordedOutcome } from '../outcome.ts';
 import { isChanged, jobOfTrial, type SweepFacts } from './sweep-facts.ts';
 import { sweepStatus } from './sweep-status.ts';
 import { trialOf, updateFromJob } from './trial-record.ts';
@@ -40,9 +40,8 @@ export function reconcileSweep(facts: SweepFacts): SweepDecision {
 
 /** The sweep's recorded outcome, or its cancellation by the user. */
 function recorded({ sweep }: SweepFacts): Outcome | null {
-  const ends = (['Complete', 'Failed'] as const).map((type) => conditionOf(sweep, type));
-  const end = ends.find((condition) => condition?.status === 'True');
-  if (end) return { type: end.type as Outcome['type'], reason: end.reason, message: end.message };
+  const end = recordedOutcome({ job: sweep });
+  if (end) return end;
   const why = sweep.metadata.annotations?.[annotations.cancelled];
   return why === undefined ? null : { type: 'Failed', reason: 'Cancelled', message: why || 'cancelled by the user' };
 }

@@ -1,12 +1,12 @@
 // Builds the status of a FineTuneSweep: the columns of `kubectl get`, the trials and the conditions.
 
-import { type Condition, conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweepStatus } from '@thaw/cluster/fine-tune-sweep.ts';
 import { sweepProgress } from '@thaw/cluster/sweep-progress.ts';
 import { type SweepPlan, type SweepState, wantedRuns } from '@thaw/sweep/advance.ts';
 import { trialName } from '@thaw/sweep/parse-sweep.ts';
 import { activeTime } from '../active-time.ts';
-import { type ConditionState, withTransitionTimes } from '../conditions.ts';
+import { type ConditionState, falseCondition, withTransitionTimes } from '../conditions.ts';
 import type { Outcome } from '../outcome.ts';
 import { immutableSpecDigest, isOfSweep, jobOfTrial, type SweepFacts, sweepDefaults } from './sweep-facts.ts';
 import { recordOf, shortened } from './trial-record.ts';
@@ -148,8 +148,4 @@ function stateName({
   if (outcome) return outcome.type;
   if (suspended.reason !== 'NotAsked') return suspended.reason;
   return running.status === 'True' ? running.reason : 'Pending';
-}
-
-function falseCondition(reason: string, message: string): ConditionState {
-  return { status: 'False' as Condition['status'], reason, message };
 }

@@ -1,7 +1,7 @@
 // Diffs the trials' jobs against the sweep's status: creates a job, advances it to its next pause point, suspends it
 // with the sweep, or cancels it once another trial is better.
 
-import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { type FineTuneJob, terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/cluster/names.ts';
 import { type SweepPlan, type SweepState, wantedRuns } from '@thaw/sweep/advance.ts';
 import { ranked, type Trial } from '@thaw/sweep/compare-trials.ts';
@@ -64,13 +64,13 @@ function continueTrial(
 ): TrialChange[] {
   const currentPause = job.metadata.annotations?.[annotations.pause] ?? null;
   const isSame = currentPause === pause && job.spec.suspend === suspend;
-  if (isSame || isOver(job)) return [];
+  if (isSame || terminalCondition(job)) return [];
   const body = { metadata: { annotations: { [annotations.pause]: pause } }, spec: { suspend } };
   return [{ kind: 'patch', name: job.metadata.name, body }];
 }
 
 function cancelled(job: FineTuneJob, reason: string): TrialChange[] {
-  if (isOver(job) || job.metadata.annotations?.[annotations.cancelled] !== undefined) return [];
+  if (terminalCondition(job) || job.metadata.annotations?.[annotations.cancelled] !== undefined) return [];
   return [
     {
       kind: 'patch',
@@ -78,8 +78,4 @@ function cancelled(job: FineTuneJob, reason: string): TrialChange[] {
       body: { metadata: { annotations: { [annotations.cancelled]: reason } } },
     },
   ];
-}
-
-function isOver(job: FineTuneJob): boolean {
-  return (['Complete', 'Failed'] as const).some((type) => conditionOf(job, type)?.status === 'True');
 }
