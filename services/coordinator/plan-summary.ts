@@ -6,8 +6,8 @@ import type { PerSplit } from '@thaw/common/data/manifest.ts';
 import { standardName } from '@thaw/common/schema/aliases.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
-import { isCachedEarlier, prefixComputes, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
-import { rankedCount, withBlocksBySize, withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { isCachedEarlier, prefixComputes, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
+import { rankedCount, withBlocksBySize } from '@thaw/graph/stages/ranked.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
 import { parametersOf } from '@thaw/graph/weights/parameters.ts';
@@ -240,13 +240,7 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: T
     viewsMet: stage.views === 'fresh' ? epochsOf(plan) : views,
     ...(stage.views === 'fresh' && { freshViews: job.data.augment.map(({ kind }) => standardName(kind)) }),
     cacheBytes: prefixComputes(partition) ? cachedSamples(prepared, views) * sampleBytesAt(graph, partition) : 0,
-    storedBefore: isCachedEarlier(
-      stageCuts(
-        graph,
-        job.stages.map((one) => withEveryBlock(one, graph)),
-      ),
-      job.stages.indexOf(stage),
-    ),
+    storedBefore: isCachedEarlier(widestCuts(graph, job.stages), job.stages.indexOf(stage)),
     trainerBytesAtMin: stageBytes(prepared, planned).memoryBytes,
     ...(job.trainers.gpus > 0 && { gpuMemoryBytes: gpuMemoryBytes(prepared, planned) }),
   };

@@ -3,8 +3,7 @@
 
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
-import { isCachedEarlier, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
-import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { isCachedEarlier, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
 import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { jobCosts } from '@thaw/schedule/cost-constants.ts';
@@ -49,10 +48,7 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
   const { train, validation, test } = plan.windows ?? plan.samples;
   const tested = totalTestViews(job, plan.samples) || test;
   const rowsOf = (stage: PreparedStage): number => train * viewsUsed(prepared, stage.plan) + validation + tested;
-  const cuts = stageCuts(
-    graph,
-    job.stages.map((stage) => withEveryBlock(stage, graph)),
-  );
+  const cuts = widestCuts(graph, job.stages);
   const fileBytes = fileBytesOf(prepared);
   const epochRows = train + validation;
   const stored = new Map<string, { readonly bytes: number; readonly precedingBytes: number }>();

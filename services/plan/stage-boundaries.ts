@@ -5,9 +5,8 @@ import { sumOf } from '@thaw/common/data/sum.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
-import { prefixComputes, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
+import { prefixComputes, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
-import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { forwardMacs } from '@thaw/models/mac-count.ts';
 import type { ResolvedStage, StageBoundary } from '@thaw/schedule/resolved-stage.ts';
@@ -55,10 +54,7 @@ export function withStageBoundaries(job: ResolvedJob, graph: Graph, isRounded: b
 /** The stages that train the backbone. `depth` is the index of the last cut point in a stage's frozen prefix. */
 function unfrozenStages({ stages }: ResolvedJob, graph: Graph) {
   const cutPoints = new Set([graph.input, ...cutPointsOf(graph)]);
-  const cuts = stageCuts(
-    graph,
-    stages.map((stage) => withEveryBlock(stage, graph)),
-  );
+  const cuts = widestCuts(graph, stages);
   return cuts.flatMap(({ partition, trained }, index) => {
     if (![...trained].some((path) => path.startsWith('backbone/'))) return [];
     const first = graph.layers.findIndex(({ path }) => path === partition.suffix[0]);

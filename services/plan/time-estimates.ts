@@ -2,8 +2,7 @@
 // the observed speed, because later stages may be much slower than the current one. Pure.
 
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
-import { isCachedEarlier, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
-import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { isCachedEarlier, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { parametersOf } from '@thaw/graph/weights/parameters.ts';
 import type { EstimatedTimes, JobPlan } from '@thaw/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
@@ -38,10 +37,7 @@ export function timesAt(planned: Planned, macsPerSecond: number): EstimatedTimes
   const scale = typicalMacsPerSecond(job) / macsPerSecond;
   const forward = (paths: readonly string[] = []): number =>
     scale * estimateForwardSeconds({ job, graph, weights }, paths);
-  const cuts = stageCuts(
-    graph,
-    job.stages.map((stage) => withEveryBlock(stage, graph)),
-  );
+  const cuts = widestCuts(graph, job.stages);
   // The full forward pass already counts one window per sample.
   const otherWindows = windows ? windows.test - samples.test : 0;
   const otherWindowsCost = otherWindows * forward(stages.at(-1)?.partition.prefix ?? []);

@@ -12,7 +12,7 @@ import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { pooledWidth, storedShapeOf } from '@thaw/graph/head-search/clip-pooling.ts';
 import type { WeightSpec } from '@thaw/graph/layers/layer.ts';
-import { needsInputAgain, prefixComputes, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
+import { needsInputAgain, prefixComputes, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
@@ -207,10 +207,7 @@ export function featureLevelBytes(prepared: PreparedJob): number[] {
     );
     levels.set(partition.boundary.join(), levelBytes(views, sampleBytesAt(graph, partition)));
   }
-  const cuts = stageCuts(
-    graph,
-    job.stages.map((stage) => withEveryBlock(stage, graph)),
-  );
+  const cuts = widestCuts(graph, job.stages);
   const input = graph.layers.find(({ path }) => path === graph.input);
   if (input && needsInputAgain(cuts, 0)) {
     levels.set('', levelBytes(distinctViews(job), floatsOf(input)));

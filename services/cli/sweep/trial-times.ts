@@ -3,8 +3,7 @@
 
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { maxJobSeconds } from '@thaw/coordinator/core/progress/remaining-time.ts';
-import { isCachedEarlier, prefixComputes, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
-import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { isCachedEarlier, prefixComputes, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { estimateForwardSeconds } from '@thaw/plan/time-estimates.ts';
 import { cachedSamples, viewsUsed } from '@thaw/plan/trainer-needs.ts';
@@ -30,10 +29,7 @@ function stageTimes(prepared: PreparedJob): StageTimes[] {
   // Folds of one dataset differ only in their splits, so they share cached features.
   const data = split.kind === 'hash' && split.fold ? source : plan.dataDigest;
   const featureKey = { modelDigest, data, input: job.model.preprocessing, augment, views };
-  const cuts = stageCuts(
-    graph,
-    job.stages.map((stage) => withEveryBlock(stage, graph)),
-  );
+  const cuts = widestCuts(graph, job.stages);
   return prepared.stages.map(({ partition, plan: stagePlan }, index) => {
     const rows = prefixComputes(partition) ? cachedSamples(prepared, viewsUsed(prepared, stagePlan)) : 0;
     // Features after a previously trained layer depend on all earlier stages.

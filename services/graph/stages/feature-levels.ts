@@ -7,6 +7,7 @@ import { withoutAdapters } from '../adapters/adapters.ts';
 import type { Graph, Partition } from '../graph.ts';
 import { stageStatistics, statisticsNames } from './batch-statistics.ts';
 import { partitionFor } from './partition.ts';
+import { withEveryBlock } from './ranked.ts';
 import { selectionProblem, selectTrainable } from './select.ts';
 
 /** A stage's cache boundary and the layers that it changes. */
@@ -44,6 +45,12 @@ export function stageCuts(
       isFresh: stage.views === 'fresh',
     };
   });
+}
+
+/** The cuts before the blocks are ranked, when `ranked(n)` may select any of them. */
+export function widestCuts(graph: Graph, stages: readonly ResolvedStage[]): StageCut[] {
+  const widest = stages.map((stage) => withEveryBlock(stage, graph));
+  return stageCuts(graph, widest);
 }
 
 /**

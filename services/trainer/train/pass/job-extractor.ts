@@ -5,8 +5,7 @@ import { hashOrder } from '@thaw/common/data/hash-order.ts';
 import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
-import { hasPretrainedPrefix, stageCuts } from '@thaw/graph/stages/feature-levels.ts';
-import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { hasPretrainedPrefix, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { fitsOnValidation } from '@thaw/job/total-test-views.ts';
 import {
   type BlockLayout,
@@ -103,10 +102,7 @@ export function inStoringOrder(refs: readonly SampleRef[]): SampleRef[] {
 export function passRefs(work: FillWork): SampleRef[] {
   const { context, directive } = work;
   const { job, graph, shards } = context;
-  const cuts = stageCuts(
-    graph,
-    job.stages.slice(0, directive.stage + 1).map((stage) => withEveryBlock(stage, graph)),
-  );
+  const cuts = widestCuts(graph, job.stages.slice(0, directive.stage + 1));
   if (!hasPretrainedPrefix(cuts, directive.stage)) return [];
   const rows = Uint32Array.from([...shards.keys()].flatMap((shard) => cachedRows(work, [shard])));
   const refs = [...viewRefs(work, rows).flat(), ...evaluationRefs(context)];

@@ -10,11 +10,10 @@ import {
   prefixComputes,
   type StageCut,
   sameBoundary,
-  stageCuts,
   upcomingBoundaries,
+  widestCuts,
 } from '@thaw/graph/stages/feature-levels.ts';
 import { beforeStoredFeatures } from '@thaw/graph/stages/partition.ts';
-import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import { precisionOf, rowBytesOf } from '@thaw/graph/stored-features.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
@@ -147,7 +146,7 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
   return {
     openSearch(callbacks) {
       const levelOf = (of: Graph, partition: Partition): Level => (levelsAt(of, [partition])[0] as LevelOf).level;
-      const inputLevel = needsInputAgain(cutsOf(graph, job.stages), 0) ? input : null;
+      const inputLevel = needsInputAgain(widestCuts(graph, job.stages), 0) ? input : null;
       return searchFeatures({
         ...options,
         ...callbacks,
@@ -161,8 +160,9 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
     },
     open(position, { model = options.model, program, previousTask }, callbacks) {
       const { graph } = model;
-      const { known, toCome } = relatedBoundaries({ job, graph }, position, program.partition);
-      const cachesInput = needsInputAgain(cutsOf(position.graph ?? graph, position.stages), position.index);
+      const cuts = widestCuts(position.graph ?? graph, position.stages);
+      const { known, toCome } = relatedBoundaries({ job, graph }, cuts, position.index, program.partition);
+      const cachesInput = needsInputAgain(cuts, position.index);
       const levels = levelsAt(graph, known);
       const [previousTaskLevel] =
         previousTask && context.previousGraph ? levelsAt(context.previousGraph, [previousTask.partition]) : [];
@@ -222,32 +222,27 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
   };
 }
 
-/** Only stages that run the same graph can share boundaries. */
-function onSameGraph({ index, stages }: StagePosition): StagePosition {
-  const isSame = ({ skipsAdapters }: ResolvedStage): boolean => skipsAdapters === stages[index]?.skipsAdapters;
-  return { index: stages.slice(0, index).filter(isSame).length, stages: stages.filter(isSame) };
-}
-
 /** The boundaries whose cached features a stage can start from, and those that it caches for later stages and jobs. */
-function relatedBoundaries({ job, graph }: Pick<JobContext, 'job' | 'graph'>, position: StagePosition, own: Partition) {
-  const { index, stages } = onSameGraph(position);
-  const cuts = cutsOf(graph, stages);
+function relatedBoundaries(
+  { job, graph }: Pick<JobContext, 'job' | 'graph'>,
+  cuts: readonly StageCut[],
+  index: number,
+  own: Partition,
+) {
+  const onSameGraph = cuts.filter(({ isSeparate }) => isSeparate === cuts[index]?.isSeparate);
   const ofOtherJobs = boundariesOfOtherJobs(graph, own, job.trainers.cache?.alsoFor ?? []);
   // A sweep's earlier trial, or a job with older defaults, may have cached the same boundary in float32.
   const { isHalf: _, ...unrounded } = own;
   const finer = beforeStoredFeatures(graph);
   return {
-    known: distinct([...cuts.map(({ partition }) => partition), unrounded, ...ofOtherJobs, ...(finer ? [finer] : [])]),
+    known: distinct([
+      ...onSameGraph.map(({ partition }) => partition),
+      unrounded,
+      ...ofOtherJobs,
+      ...(finer ? [finer] : []),
+    ]),
     toCome: [...upcomingBoundaries(cuts, index), ...ofOtherJobs],
   };
-}
-
-/** Until blocks are ranked, a stage is assumed to train all of them, so that no speculative boundary is cached. */
-function cutsOf(graph: Graph, stages: readonly ResolvedStage[]): StageCut[] {
-  return stageCuts(
-    graph,
-    stages.map((stage) => withEveryBlock(stage, graph)),
-  );
 }
 
 function distinct(partitions: readonly Partition[]): Partition[] {

@@ -43,11 +43,15 @@ export interface MixedInput {
 export function mixedInput(options: MixedInputOptions): MixedInput {
   const { grids } = options;
   const rowBytes = grids.reduce((sum, { height, width, channels }) => sum + height * width * channels, 0);
-  const samples = blockPrefetcher((refs) => load(options, refs, rowBytes));
+  const keyOf = (refs: readonly SampleRef[]): string => refs.map(refKey).join();
+  let next: { readonly key: string; readonly block: Promise<InputBlock> } | null = null;
   return {
     async rows(refs, { mix, partnersOf, rows, upcoming }) {
-      const { input, present } = await options.interruptible(samples.take(refs));
-      samples.start(upcoming);
+      const block = next?.key === keyOf(refs) ? next.block : load(options, refs, rowBytes);
+      next = null;
+      const { input, present } = await options.interruptible(block);
+      next = { key: keyOf(upcoming), block: load(options, upcoming, rowBytes) };
+      next.block.catch(() => {}); // the next call surfaces the error; a discarded block must not reject unhandled
       const partners = partnersOf(present);
       const share = mixRows(input, rowBytes, { mix, partners, grids });
       const features = options.takesSamples
@@ -93,29 +97,4 @@ export function featuresOfSamples(
     }
   }
   return features;
-}
-
-interface BlockPrefetcher {
-  /** Returns the prefetched block, or loads it now. `following` lists the upcoming samples, as in LoadBlock. */
-  take(refs: readonly SampleRef[], following?: readonly SampleRef[]): Promise<InputBlock>;
-  /** Starts prefetching a block. */
-  start(refs: readonly SampleRef[], following?: readonly SampleRef[]): void;
-}
-
-/** Prefetches at most one block of samples. The prefetched block is discarded if a different one is requested next. */
-export function blockPrefetcher(loadBlock: LoadBlock): BlockPrefetcher {
-  const keyOf = (refs: readonly SampleRef[]): string => refs.map(refKey).join();
-  let prefetched: { readonly key: string; readonly block: Promise<InputBlock> } | null = null;
-  return {
-    take(refs, following) {
-      const block = prefetched?.key === keyOf(refs) ? prefetched.block : loadBlock(refs, following);
-      prefetched = null;
-      return block;
-    },
-    start(refs, following) {
-      if (refs.length === 0) return;
-      prefetched = { key: keyOf(refs), block: loadBlock(refs, following) };
-      prefetched.block.catch(() => {}); // take() surfaces the error; a discarded block must not reject unhandled
-    },
-  };
 }
