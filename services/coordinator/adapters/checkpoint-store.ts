@@ -3,18 +3,9 @@
 
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeCheckpoint, encodeCheckpoint } from '../core/state/checkpoint.ts';
-import type { Checkpoint, RestorePoint, SeenBadSamples } from '../core/state/state.ts';
-import type { CheckpointStore } from '../runtime/ports.ts';
+import type { RestorePoint } from '../core/state/state.ts';
+import type { CheckpointStore, LoadedCheckpoint } from '../runtime/ports.ts';
 import type { BlobStore } from './blob-store.ts';
-
-export interface FoundCheckpoint {
-  readonly checkpoint: Checkpoint | null;
-  readonly badSamples: SeenBadSamples;
-  /** The restore point that is used, followed by older ones, which were not checked. */
-  readonly restorePoints: readonly RestorePoint[];
-  /** Why newer restore points cannot be used. */
-  readonly damaged: readonly string[];
-}
 
 export function checkpointStore(blobs: BlobStore): CheckpointStore {
   return {
@@ -29,7 +20,7 @@ export function checkpointStore(blobs: BlobStore): CheckpointStore {
  * Reads the newest intact checkpoint, or none if `points` (newest first) is empty. Throws BlobCorrupt if all are
  * corrupt, and VersionUnknown.
  */
-export async function findCheckpoint(blobs: BlobStore, points: readonly RestorePoint[]): Promise<FoundCheckpoint> {
+export async function findCheckpoint(blobs: BlobStore, points: readonly RestorePoint[]): Promise<LoadedCheckpoint> {
   const damaged: string[] = [];
   for (const [i, point] of points.entries()) {
     try {

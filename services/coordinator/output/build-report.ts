@@ -5,18 +5,7 @@ import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
 import { version } from '@thaw/common/system/version.ts';
-import type { Loss } from '@thaw/graph/output-spec.ts';
-import type {
-  CalibratedReport,
-  Completion,
-  MissingSamples,
-  PretrainedFiles,
-  PreviousTaskReport,
-  Report,
-  SplitCheck,
-  StageReport,
-  TestReport,
-} from '@thaw/results/report.ts';
+import type { CalibratedReport, PreviousTaskReport, Report, StageReport, TestReport } from '@thaw/results/report.ts';
 import { type TestedFold, testedFoldVersion } from '@thaw/results/tested-fold.ts';
 import { calibrationMetrics, calibrationOf } from '@thaw/tasks/objectives/classification/calibration-and-mistakes.ts';
 import { uncertaintyOf } from '@thaw/tasks/objectives/confidence-intervals.ts';
@@ -27,13 +16,9 @@ import { rankingOf } from '../core/state/ranking.ts';
 import type { JobState, StageRecord } from '../core/state/state.ts';
 import { stageGain } from './stage-gain.ts';
 
-export interface ReportFacts {
-  readonly weightsDigest: string;
-  readonly dataDigest: string;
-  readonly modelDigest: string;
-  readonly pretrained?: PretrainedFiles;
-  readonly seed: number;
-  readonly loss: Loss;
+export interface ReportFacts
+  extends Pick<Report, 'weightsDigest' | 'dataDigest' | 'modelDigest' | 'pretrained' | 'seed' | 'loss'>,
+    Pick<Report, 'nearDuplicates' | 'missingSamples' | 'completions'> {
   /** Ids of the test set's samples, by their row. */
   readonly testIds: Column<string>;
   /** The encoded annotations of the test set's samples, by row. */
@@ -43,9 +28,6 @@ export interface ReportFacts {
   readonly classes: readonly string[];
   /** Number of samples per class, by split. */
   readonly classSamples?: Readonly<Record<SplitName, readonly number[]>>;
-  readonly nearDuplicates?: SplitCheck;
-  readonly missingSamples?: MissingSamples;
-  readonly completions?: readonly Completion[];
   /** When the job ended, in Unix milliseconds. */
   readonly endedAt: number;
 }

@@ -2,28 +2,28 @@
 
 import path from 'node:path';
 import { hostOf, isLoopback } from '@thaw/common/environment/address.ts';
-import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { listenAddress } from '@thaw/common/environment/http-listen.ts';
 import { type HubEnvironment, hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { withIpv4Fallback } from '@thaw/common/environment/ipv4-fallback.ts';
 import { type MlflowEnvironment, mlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
 import { type S3Environment, s3Environment } from '@thaw/common/environment/s3-environment.ts';
-import { bytesVariable, requiredVariable } from '@thaw/common/environment/variables.ts';
+import {
+  bytesVariable,
+  type ProcessSettings,
+  processSettings,
+  requiredVariable,
+} from '@thaw/common/environment/variables.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
-import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
 import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { stageBytesDefault } from '../adapters/stage-cache/stage-cache.ts';
 import type { NatsUrls } from '../run-job.ts';
 
-export interface Environment {
+export interface Environment extends ProcessSettings {
   /** Path of the job file; null for a run that is resumed with the job file in its output folder. */
   readonly jobFile: string | null;
   readonly out: string;
   /** Addresses of the broker; null when a launcher will send them. */
   readonly natsUrls: NatsUrls | null;
-  /** Whether a launcher started this process and communicates with it over stdin and stdout. */
-  readonly launched: boolean;
   readonly overrides: {
     readonly trainers?: number;
     readonly set?: readonly string[];
@@ -36,9 +36,6 @@ export interface Environment {
     readonly finish?: boolean;
     readonly allowEngineChange?: boolean;
   };
-  readonly logFile: string | undefined;
-  readonly logLevel: LogLevel | undefined;
-  readonly cacheDirectory: string;
   readonly s3: S3Environment;
   readonly hub: HubEnvironment;
   /** MLflow settings, or null to disable MLflow logging. */
@@ -46,17 +43,12 @@ export interface Environment {
   readonly stageBytes: number;
   /** host:port that gRPC listens on. */
   readonly listen: string;
-  /** host:port that metrics are served at. */
-  readonly metricsListen: string;
   /** Loopback host:port of the unauthenticated status server, or null to disable it. */
   readonly viewListen: string | null;
   /** Address where the live page is served, as host:port. */
   readonly pageListen: string;
   /** Folder of TLS certificates, or null for plaintext. */
   readonly certificates: string | null;
-  readonly isPlaintextAllowed: boolean;
-  /** True if this process is restarted whenever it exits, as a pod is. */
-  readonly isReplaced: boolean;
   /** The job's uid, or null to generate one. */
   readonly uid: string | null;
   /** The job's token, or null to generate one. */
@@ -77,23 +69,17 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
   return {
     jobFile: isGiven ? path.resolve(required('THAW_JOB_FILE', 'the path of a job file')) : null,
     out: path.resolve(required('THAW_OUT', 'the path of the output folder')),
-    launched: env.THAW_LAUNCHED === '1',
+    ...processSettings(env),
     natsUrls: env.THAW_LAUNCHED === '1' ? null : natsUrls(required('THAW_NATS_URL', 'the URL of nats-server'), env),
     overrides,
-    logFile: env.THAW_LOG_FILE,
-    logLevel: logLevelOf(env.THAW_LOG_LEVEL),
-    cacheDirectory: cacheDirectory(env),
     s3: s3Environment(env),
     hub: hubEnvironment(env),
     mlflow: mlflowEnvironment(env),
     stageBytes: bytesVariable(env, 'THAW_STAGE_BYTES') ?? stageBytesDefault,
     listen: withIpv4Fallback(env.THAW_LISTEN || '127.0.0.1:0'),
-    metricsListen: metricsListen(env),
     viewListen: env.THAW_VIEW_LISTEN || null,
     pageListen: pageListen(env),
     certificates: env.THAW_CERTS ? path.resolve(env.THAW_CERTS) : null,
-    isPlaintextAllowed: env.THAW_INSECURE_PLAINTEXT === '1',
-    isReplaced,
     // Without the job's uid, a result in the folder could be another job's, and would be overwritten.
     uid: isReplaced ? required('THAW_JOB_UID', "the job's uid, because THAW_REPLACED is 1") : env.THAW_JOB_UID || null,
     token: env.THAW_TOKEN?.trim() || null,

@@ -4,6 +4,7 @@
 // communication thread.
 
 import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
+import type { Outcome } from './core/outcome.ts';
 import type { SumBits } from './core/scale.ts';
 import type { VectorSize } from './shared-buffers.ts';
 
@@ -103,27 +104,11 @@ export interface ShardContribution {
   readonly statistics?: BigInt64Array;
 }
 
-export interface StepResult {
-  readonly step: number;
+export interface StepResult extends Outcome {
   /** int32 sums over all shards, in layout order; valid until the next exchange. */
   readonly sums: Int32Array;
   /** Set for a single member with `summed`: its own sum is the result, and `sums` is empty. */
   readonly isLocal?: true;
-  /** An exponent for each tensor of the layout: gradient sum = sums x 2^-exponent. */
-  readonly exponents: Int32Array;
-  /** The divisor of the gradient sum. If it is 0, the update is skipped. */
-  readonly weight: number;
-  readonly count: number;
-  readonly loss: number;
-  /** Statistics summed over all shards; an element is notANumber if any shard's value was. */
-  readonly statistics: BigInt64Array;
-  /**
-   * Indices into layout.entries of tensors with NaN or infinity on any member. If there are any, all members skip the
-   * update.
-   */
-  readonly nonFinite: readonly number[];
-  /** The highest sync point that every member has acknowledged; the same on all of them. */
-  readonly acknowledgedSyncPoint: number;
   readonly seconds: { readonly announce: number; readonly reduce: number };
   readonly bytes: { readonly sent: number; readonly received: number };
 }

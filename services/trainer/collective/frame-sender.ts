@@ -2,7 +2,13 @@
 // write, so a payload is read while it is still in the CPU cache and is sent without a copy.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import { encodeHeader, headerBytes, payloadBytesMax, phases } from '@thaw/common/wire/frames/frame.ts';
+import {
+  encodeHeader,
+  type FrameHeader,
+  headerBytes,
+  payloadBytesMax,
+  phases,
+} from '@thaw/common/wire/frames/frame.ts';
 import type { GenerationSubjects } from '@thaw/common/wire/frames/subjects.ts';
 import type { OutgoingFrame, Sending } from './core/outgoing.ts';
 import type { SumBits } from './core/scale.ts';
@@ -18,15 +24,8 @@ interface SendRingBuffer {
   next(length: number): Int16Array;
 }
 
-export interface FrameIdentity {
-  /** The ID of the run. */
-  readonly runToken: bigint;
-  /** The ID of the sending process. */
-  readonly incarnation: bigint;
-  readonly generation: number;
-  readonly stage: number;
-  /** The sender's member index. */
-  readonly source: number;
+export interface FrameIdentity
+  extends Pick<FrameHeader, 'runToken' | 'incarnation' | 'generation' | 'stage' | 'source'> {
   readonly members: number;
   readonly subjects: GenerationSubjects;
   /** Bit width of the integers in parts and sums on the wire. */

@@ -2,24 +2,13 @@
 // shared memory. `opening` counts the calls to open(), so that stale messages can be dropped.
 
 import type { Announcement } from '@thaw/common/wire/frames/announcement.ts';
-import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
-import type { Generation } from './collective.ts';
+import type { OpenOptions } from './collective.ts';
 import type { Outcome } from './core/outcome.ts';
-import type { SumBits } from './core/scale.ts';
 import type { SharedMemory } from './shared-buffers.ts';
 
 /** The arguments of one call to open(), which starts a collective for one generation and stage. */
-export interface Opening {
+export interface Opening extends Required<Omit<OpenOptions, 'sender'>> {
   readonly opening: number;
-  readonly generation: Generation;
-  readonly stage: number;
-  /** This member's index in the generation (its rank). */
-  readonly rank: number;
-  readonly layout: TensorLayout;
-  /** A hash of the tensors' names and shapes, which must match on all members. */
-  readonly tensorSet: string;
-  readonly shards: number;
-  readonly bits: SumBits;
   /** The member that broadcasts; null for an all-reduce. */
   readonly sender: number | null;
   readonly memory: SharedMemory;

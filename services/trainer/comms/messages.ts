@@ -2,10 +2,10 @@
 // and progress through the board; everything here is small or transferred.
 
 import type { MessagePort } from 'node:worker_threads';
+import type { ProcessSettings } from '@thaw/common/environment/variables.ts';
 import type { PackLevel } from '@thaw/common/features/pack.ts';
 import type { PackStore } from '@thaw/common/features/pack-store.ts';
 import type { NetworkEnvironment } from '@thaw/common/network/network-environment.ts';
-import type { LogLevel } from '@thaw/common/system/logger.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
 import type { ChunkAssignment__Output } from '@thaw/proto/gen/thaw/v1/ChunkAssignment.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
@@ -16,7 +16,9 @@ import type { DownloadRequest } from '../data/lease-channel.ts';
 import type { DownloadSettings } from '../data/sample-downloads.ts';
 import type { MeshSettings } from '../nats/mesh.ts';
 
-export interface CommsOptions extends ClientAccess {
+export interface CommsOptions
+  extends ClientAccess,
+    Pick<ProcessSettings, 'logFile' | 'logLevel' | 'cacheDirectory' | 'metricsListen'> {
   /** The coordinator's address, host:port. */
   readonly coordinator: string;
   /** Whether the process that started this trainer also keeps the coordinator running. */
@@ -28,13 +30,8 @@ export interface CommsOptions extends ClientAccess {
   readonly isGuest: boolean;
   readonly node: string;
   readonly mesh: MeshSettings;
-  readonly logFile: string | undefined;
-  readonly logLevel: LogLevel | undefined;
-  readonly cacheDirectory: string;
   /** Address, host:port, at which blobs are served to other trainers. */
   readonly listen: string;
-  /** Address, host:port, at which metrics are served. */
-  readonly metricsListen: string;
   /** Network settings for external servers: buckets and web servers. */
   readonly network: NetworkEnvironment;
   /** Memory of the progress board, see progress-board.ts. */

@@ -11,7 +11,6 @@ import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { noStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
 import { standardizationWeights } from '@thaw/graph/standardization.ts';
 import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
-import type { Values } from '../model/affine.ts';
 import { compile, execute } from '../model/execute.ts';
 import { type Residency, residencyOf } from './device/residency.ts';
 import type {
@@ -26,7 +25,7 @@ import { createGenerator } from './generator.ts';
 import { loadWasm } from './load-wasm.ts';
 import { measureMoments } from './measured-moments.ts';
 import { feedSamples } from './model-input.ts';
-import { createPrefixProgram, haveSameOperations } from './prefix-program.ts';
+import { createPrefixProgram, haveSameOperations, type ProgramParts } from './prefix-program.ts';
 import { programCache } from './program-cache.ts';
 import { runtimeVersions } from './runtime-versions.ts';
 import { createStageProgram } from './stage-program.ts';
@@ -39,13 +38,6 @@ const loaders: Readonly<Record<EngineKind, (options: EngineOptions) => Promise<E
   wasm: loadWasm,
   cpu: loadCpu,
 };
-
-interface MomentsOptions extends MomentsProgramOptions {
-  readonly graph: Graph;
-  readonly toInput: ToInput;
-  readonly value: Values;
-  readonly compile: Compile;
-}
 
 /** Opens the engine, once per process. Throws SetupMissing (no library) or EngineUnavailable (such as no GPU). */
 export async function createEngine(options: EngineOptions): Promise<Engine> {
@@ -217,7 +209,7 @@ function namesOf(layers: readonly Layer[], changing: readonly string[] = []): Se
  * current block's statistics, so each sees the input it will get once its predecessors' statistics are replaced. All
  * other layers are in inference mode.
  */
-function createMomentsProgram(options: MomentsOptions): MomentsProgram {
+function createMomentsProgram(options: MomentsProgramOptions & ProgramParts): MomentsProgram {
   const { graph, statistics, blockSize, toInput, value } = options;
   const unfolded = new Set(statistics.entries.map(({ path }) => path));
   const operations = compile(graph, withAncestors(graph, unfolded), [], unfolded);

@@ -27,7 +27,7 @@ import { type Device, disposeAll } from './device/device.ts';
 import { deviceDropout } from './device/device-dropout.ts';
 import { fusedBatchNorm, hasLeadingSamples, isFusable } from './device/fused-batch-norm.ts';
 import { entriesOf, paddedLayout, paddedLength, rowElements, unpad } from './device/padded-layout.ts';
-import type { DeviceGradient, LossSums, MicroBatch, MicroBatchGradient, StageProgram } from './engine.ts';
+import type { DeviceGradient, Evaluated, LossSums, MicroBatch, MicroBatchGradient, StageProgram } from './engine.ts';
 import { withTrainingRemedies } from './gpu-memory-error.ts';
 import { matchedTargets } from './matched-targets.ts';
 import { type MeasuredMoments, measureMoments } from './measured-moments.ts';
@@ -231,16 +231,10 @@ function dropoutMasksFrom({ seed }: ProgramOptions, feed: Feed<MicroBatch>): Cal
   };
 }
 
-interface Computed {
-  readonly losses: Float32Array;
-  /** The model's outputs before the final activation. */
-  readonly outputs: Float32Array;
-}
-
 function lossSums(
   { learning, outputSpec }: Program,
   batch: MicroBatch,
-  { losses, outputs }: Computed,
+  { losses, outputs }: Evaluated,
 ): Omit<LossSums, 'moments'> {
   const size = outputSize(outputSpec);
   const labels = batch.mixed && batch.mixed.share < 0.5 ? batch.mixed.labels : batch.labels;

@@ -3,13 +3,17 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import os from 'node:os';
 import { digestOf } from '@thaw/common/data/digest.ts';
-import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { withIpv4Fallback } from '@thaw/common/environment/ipv4-fallback.ts';
-import { bytesVariable, requiredVariable } from '@thaw/common/environment/variables.ts';
+import {
+  bytesVariable,
+  type ProcessSettings,
+  processSettings,
+  requiredVariable,
+} from '@thaw/common/environment/variables.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
-import { type NetworkEnvironment, networkEnvironment } from '@thaw/common/network/network-environment.ts';
-import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
+import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
+import { availableMemory } from '@thaw/common/system/available-memory.ts';
+import type { CommsOptions } from '../comms/messages.ts';
 import type { MeshSettings } from '../nats/mesh.ts';
 import { flipBitAfter } from '../train/state/flipped-bit.ts';
 
@@ -19,14 +23,9 @@ const featureMemoryShare = 0.25;
 /** Seconds between SIGTERM and SIGKILL: the Kubernetes default of terminationGracePeriodSeconds. */
 const graceSecondsDefault = 30;
 
-export interface Environment {
-  readonly coordinator: string;
-  /** Whether the process that started this one ends it by closing stdin. */
-  readonly launched: boolean;
-  readonly name: string;
-  readonly logFile: string | undefined;
-  readonly logLevel: LogLevel | undefined;
-  readonly cacheDirectory: string;
+export interface Environment
+  extends ProcessSettings,
+    Pick<CommsOptions, 'coordinator' | 'name' | 'listen' | 'isGuest' | 'network'> {
   /** Memory budget of the feature cache in bytes. */
   readonly featureBytes: number;
   /** Disk budget of the cache in bytes; if undefined, it depends on the free space. */
@@ -38,46 +37,28 @@ export interface Environment {
   readonly token: string | null;
   /** The step after which a bit of the weights flips, for tests; null otherwise. */
   readonly flipBitAfter: number | null;
-  /** Address, host:port, at which blobs are served to other trainers. */
-  readonly listen: string;
-  /** Address, host:port, at which metrics are served. */
-  readonly metricsListen: string;
-  readonly isPlaintextAllowed: boolean;
-  /** Whether this trainer joins in addition to the number of trainers that the job requests. */
-  readonly isGuest: boolean;
   /** The name of this node. Trainers on one node share its network link. */
   readonly node: string;
   readonly mesh: Omit<MeshSettings, 'env' | 'isPlaintextAllowed'>;
   /** The job's data folder on this machine; null uses the coordinator's path. */
   readonly dataFolder: string | null;
-  /** Network settings for external servers. */
-  readonly network: NetworkEnvironment;
-  /** Whether another process is started when this one ends, whatever the reason. */
-  readonly isReplaced: boolean;
 }
 
 /** Throws SettingInvalid. `env` is the process environment, which only main.ts reads. */
 export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
   const coordinator = requiredVariable(env, 'THAW_COORDINATOR', 'the host:port of a coordinator');
-  const memory = process.constrainedMemory();
-  const available = memory && memory < os.totalmem() ? memory : os.totalmem();
   const name = env.THAW_TRAINER_NAME ?? `trainer-${process.pid}`;
   return {
     coordinator,
-    launched: env.THAW_LAUNCHED === '1',
+    ...processSettings(env),
     name,
-    logFile: env.THAW_LOG_FILE,
-    logLevel: logLevelOf(env.THAW_LOG_LEVEL),
-    cacheDirectory: cacheDirectory(env),
     certificates: env.THAW_CERTS || null,
     token: env.THAW_TOKEN?.trim() || null,
     flipBitAfter: flipBitAfter(env, name),
     graceSeconds: env.THAW_GRACE_SECONDS ? secondsIn(env.THAW_GRACE_SECONDS) : graceSecondsDefault,
-    featureBytes: bytesVariable(env, 'THAW_FEATURE_BYTES') ?? available * featureMemoryShare,
+    featureBytes: bytesVariable(env, 'THAW_FEATURE_BYTES') ?? availableMemory() * featureMemoryShare,
     diskBytes: bytesVariable(env, 'THAW_DISK_BYTES'),
     listen: withIpv4Fallback(env.THAW_TRAINER_LISTEN || '127.0.0.1:0'),
-    metricsListen: metricsListen(env),
-    isPlaintextAllowed: env.THAW_INSECURE_PLAINTEXT === '1',
     isGuest: env.THAW_GUEST === '1',
     node: env.THAW_NODE_NAME || thisNode(),
     mesh: {
@@ -88,7 +69,6 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     },
     dataFolder: env.THAW_DATA || null,
     network: networkEnvironment(env),
-    isReplaced: env.THAW_REPLACED === '1',
   };
 }
 

@@ -4,14 +4,7 @@ import type { JobPlan } from '@thaw/job/job-plan.ts';
 import { nothingPending } from './pending.ts';
 import { type JobState, jobStateVersion } from './state.ts';
 
-export interface JobIdentity {
-  readonly uid: string;
-  /** 64 random bits in hexadecimal that mark the messages of this run. */
-  readonly runToken: string;
-  /** Id of the coordinator process: 64 random bits in hexadecimal. */
-  readonly coordinatorId: string;
-  readonly term: number;
-}
+export type JobIdentity = Pick<JobState, 'uid' | 'runToken' | 'coordinatorId' | 'term'>;
 
 export function initialState(plan: JobPlan, identity: JobIdentity): JobState {
   return {

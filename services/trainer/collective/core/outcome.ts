@@ -5,13 +5,20 @@ import type { Scale } from './scale.ts';
 
 export interface Outcome {
   readonly step: number;
+  /** An exponent for each tensor of the layout: gradient sum = sums x 2^-exponent. */
   readonly exponents: Int32Array;
-  readonly nonFinite: readonly number[];
+  /** The divisor of the gradient sum. If it is 0, the update is skipped. */
   readonly weight: number;
   readonly count: number;
   readonly loss: number;
+  /** Statistics summed over all shards; an element is notANumber if any shard's value was. */
   readonly statistics: BigInt64Array;
-  /** The highest sync point that every member has acknowledged. */
+  /**
+   * Indices into layout.entries of tensors with NaN or infinity on any member. If there are any, all members skip the
+   * update.
+   */
+  readonly nonFinite: readonly number[];
+  /** The highest sync point that every member has acknowledged; the same on all of them. */
   readonly acknowledgedSyncPoint: number;
 }
 

@@ -1,18 +1,13 @@
 // The frames that the exchange asks its transport to send.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import { type Phase, phases } from '@thaw/common/wire/frames/frame.ts';
+import { type FrameHeader, type Phase, phases } from '@thaw/common/wire/frames/frame.ts';
 import { encodeNack, type Missing, nackKinds } from '@thaw/common/wire/frames/nack.ts';
 import type { ChunkLocation } from './geometry.ts';
 import type { StepRecord } from './step-record.ts';
 
 /** A frame to send, without the sender fields: run token, incarnation, generation and source. */
-export interface OutgoingFrame {
-  readonly phase: Phase;
-  readonly step: number;
-  readonly slice: number;
-  readonly offset: number;
-  readonly count: number;
+export interface OutgoingFrame extends Pick<FrameHeader, 'phase' | 'step' | 'slice' | 'offset' | 'count'> {
   /** A view into the step's buffers; stable until the step is dropped. */
   readonly payload: Uint8Array;
 }

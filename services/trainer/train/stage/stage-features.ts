@@ -21,17 +21,15 @@ import type { RowReader } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { hasFixedPositions, samplePositions } from '../../cache/block-positions.ts';
 import { choiceText } from '../../cache/discover-rows.ts';
-import { addMemoryHits, type FeatureChoice, type FeatureCounts } from '../../cache/feature-counts.ts';
+import { addMemoryHits, type FeatureChoice } from '../../cache/feature-counts.ts';
 import type { FeatureSourceOptions } from '../../cache/feature-options.ts';
 import { type FeatureSource, featureSource, type RowFeatureSource } from '../../cache/feature-source.ts';
-import type { FeatureStore } from '../../cache/feature-store.ts';
 import { cachedInput, inputLevelName, type LoadBlock } from '../../cache/input-level.ts';
 import type { Level, SampleRef } from '../../cache/level.ts';
 import { inputKey, prefixKey, weightDigests } from '../../cache/prefix-key.ts';
 import { windowsIn } from '../../cache/sample-windows.ts';
 import { featuresOfWindows } from '../../cache/window-features.ts';
-import type { ProgressBoard } from '../../comms/progress-board.ts';
-import { type IsSkipped, noneSkipped, withoutSkipped } from '../../data/skipped-samples.ts';
+import { noneSkipped, withoutSkipped } from '../../data/skipped-samples.ts';
 import { lengthsIn } from '../../data/text-lengths.ts';
 import { disposeAll } from '../../engine/device/device.ts';
 import type { EngineClass, EngineModel, StageProgram } from '../../engine/engine.ts';
@@ -44,17 +42,13 @@ import { type LevelOf, routesTo } from './feature-routes.ts';
 import type { JobContext } from './job-context.ts';
 import { type SearchFeatures, searchFeatures } from './search-features.ts';
 
-export interface FeatureOptions {
+export interface FeatureOptions extends Pick<FeatureSourceOptions, 'store' | 'counts' | 'isSkipped' | 'board'> {
   readonly context: JobContext;
   readonly model: EngineModel;
   readonly engineClass: EngineClass;
-  readonly store: FeatureStore;
-  readonly counts: FeatureCounts;
   readonly reader: Pick<RowReader, 'key' | 'rowBytes'>;
   /** Reads a block of samples in the model's input layout. */
   readonly loadBlock: LoadBlock;
-  readonly isSkipped?: IsSkipped;
-  readonly board: ProgressBoard;
   readonly log: Pick<Logger, 'info'>;
   /** Absent in a process whose work is never superseded. */
   readonly wait?: FeatureSourceOptions['wait'];

@@ -8,11 +8,7 @@ import { symmetricBeta } from '@thaw/common/random/beta.ts';
 import { keyedStream, permutation } from '@thaw/common/random/stream.ts';
 import type { Grid } from '@thaw/graph/grid.ts';
 import type { Mixing, ResolvedTrain } from '@thaw/job/resolved-job.ts';
-
-export interface MixKey {
-  readonly step: number;
-  readonly shard: number;
-}
+import type { BatchPosition } from './reading-order.ts';
 
 export interface Mix {
   /** Whether the inputs or the cached boundary features are mixed. */
@@ -29,7 +25,7 @@ type Rules = Pick<ResolvedTrain, 'seed' | 'mixup' | 'cutmix'>;
  * Samples a micro-batch's mixing parameters; null without mixing. If both methods are enabled, each has probability
  * 0.5.
  */
-export function mixOf({ seed, mixup, cutmix }: Rules, { step, shard }: MixKey): Mix | null {
+export function mixOf({ seed, mixup, cutmix }: Rules, { step, shard }: BatchPosition): Mix | null {
   if (!mixup && !cutmix) return null;
   const stream = keyedStream(seed, 'mixup', 'share', step, shard);
   const isCutMix = mixup && cutmix ? stream.uniform() < 0.5 : cutmix !== null;
@@ -39,7 +35,7 @@ export function mixOf({ seed, mixup, cutmix }: Rules, { step, shard }: MixKey): 
 }
 
 /** The row of every row's partner; a row without a sample is its own partner. */
-export function partnersOf({ seed }: Rules, { step, shard }: MixKey, present: readonly boolean[]): Int32Array {
+export function partnersOf({ seed }: Rules, { step, shard }: BatchPosition, present: readonly boolean[]): Int32Array {
   const rows = present.flatMap((isThere, row) => (isThere ? [row] : []));
   const order = permutation(keyedStream(seed, 'mixup', 'partner', step, shard), rows.length);
   const partners = Int32Array.from(present, (_, row) => row);

@@ -5,6 +5,7 @@ import type { Round } from '@thaw/schedule/rounds.ts';
 import type { StepMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { StepPart } from '../../comms/messages.ts';
 import type { RoundOutcome } from './epoch-work.ts';
+import type { BatchPosition } from './reading-order.ts';
 import type { RunningEpoch } from './running-epoch.ts';
 
 type Seconds = Readonly<Record<StepPart, number>>;
@@ -15,13 +16,8 @@ type Observed = Pick<
 
 export interface RoundObserver {
   /** Keeps the progress moving during a round of local steps. `sums` are those of the shard in this round. */
-  stepped(at: LocalStep, sums: LocalSums): void;
+  stepped(at: BatchPosition, sums: LocalSums): void;
   finished(outcome: RoundOutcome, seconds: Seconds): void;
-}
-
-interface LocalStep {
-  readonly shard: number;
-  readonly step: number;
 }
 
 interface LocalSums {
@@ -71,7 +67,7 @@ function observeRound(work: Observed, round: ObservedRound, outcome: RoundOutcom
 }
 
 /** The position follows this member's own shards. The round's last step awaits the all-reduce. */
-function observeLocalStep(work: Observed, round: ObservedRound, { shard, step }: LocalStep, sums: LocalSums): void {
+function observeLocalStep(work: Observed, round: ObservedRound, { shard, step }: BatchPosition, sums: LocalSums): void {
   const { link, shards, runtime, generation } = work;
   const { first, last, isFirst } = round;
   const steps = (shards.indexOf(shard) * (last - first + 1) + step - first + 1) / shards.length;
