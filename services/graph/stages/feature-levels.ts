@@ -47,7 +47,7 @@ export function stageCuts(
   });
 }
 
-/** The cuts before the blocks are ranked, when `ranked(n)` may select any of them. */
+/** Until blocks are ranked, a stage is assumed to train all of them, so that no speculative boundary is cached. */
 export function widestCuts(graph: Graph, stages: readonly ResolvedStage[]): StageCut[] {
   const widest = stages.map((stage) => withEveryBlock(stage, graph));
   return stageCuts(graph, widest);

@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
 import { canonicalJson, digestOf } from '@thaw/common/data/digest.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { sampleKeyBytes } from '@thaw/common/features/pack.ts';
 import { numericsVersion } from '@thaw/job/settings-digests.ts';
-import { blockPrefetcher } from '../train/step/mixed-input.ts';
 import { addComputed, noFeatureCounts, samplesComputed, takeCounts } from './feature-counts.ts';
-import type { InputBlock } from './input-level.ts';
 import { refKey, type SampleRef } from './level.ts';
 import { diskBudget } from './open-store.ts';
 import { inputKey, prefixKey, weightDigests } from './prefix-key.ts';
@@ -116,32 +113,6 @@ test("the job's disk cache size limit overrides the machine's default limit", ()
     return diskBudget({ context, diskBytes, cacheDirectory: '/nowhere', log: { warn: () => undefined } } as never);
   };
   assert.deepEqual([budget(0, 5), budget(7, 5), budget(undefined, 5)], [0, 7, 5]);
-});
-
-test('the first request for a prefetched batch is served without loading the batch again', async () => {
-  const read: string[] = [];
-  const ahead = blockPrefetcher(async (refs) => {
-    read.push(refs.map(({ index }) => index).join());
-    return { input: Uint8Array.of(read.length), present: [] } as InputBlock;
-  });
-  ahead.start([ref(1)]);
-  ahead.start([]);
-  assert.equal((await ahead.take([ref(1)])).input[0], 1);
-  assert.equal((await ahead.take([ref(1)])).input[0], 2);
-  ahead.start([ref(2)]);
-  assert.equal((await ahead.take([ref(3)])).input[0], 4);
-  assert.equal((await ahead.take([ref(2)])).input[0], 5);
-  assert.deepEqual(read, ['1', '1', '2', '3', '2']);
-});
-
-test('a failed prefetch rejects the request for that batch, but not requests for other batches', async () => {
-  const block = { input: Uint8Array.of(1), present: [true] };
-  const ahead = blockPrefetcher(async ([first]) => (first?.view === 0 ? assert.fail('unreadable') : block));
-  ahead.start([ref(1)]);
-  await turn();
-  await assert.rejects(ahead.take([ref(1)]), /unreadable/);
-  ahead.start([ref(1)]);
-  assert.equal(await ahead.take([ref(1, { view: 1 })]), block);
 });
 
 test('collecting the feature cache counters resets them to zero', () => {

@@ -16,7 +16,7 @@ import type { FileToSend } from './send-files.ts';
 export interface CachedFiles {
   /** The source string in the job file. */
   readonly source: string;
-  /** The example's folder, relative to the workspace root. */
+  /** The folder of the example or hub model, relative to the workspace root. */
   readonly folder: string;
   readonly files: readonly FileToSend[];
 }

@@ -223,6 +223,7 @@ function relatedBoundaries(
   index: number,
   own: Partition,
 ) {
+  // Only stages that run the same graph can share boundaries.
   const onSameGraph = cuts.filter(({ isSeparate }) => isSeparate === cuts[index]?.isSeparate);
   const ofOtherJobs = boundariesOfOtherJobs(graph, own, job.trainers.cache?.alsoFor ?? []);
   // A sweep's earlier trial, or a job with older defaults, may have cached the same boundary in float32.

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import type { SampleRef } from '../../cache/level.ts';
 import { computeTwice, sameBytes } from '../probe/determinism.ts';
 import { mixedInput } from './mixed-input.ts';
@@ -19,6 +20,7 @@ function opened() {
     },
     loadBlock: async (wanted: readonly SampleRef[], following: readonly SampleRef[]) => {
       loaded.push([wanted, following].map((some) => some.map(({ index }) => index)).join(';'));
+      if (wanted[0]?.index === 9) throw new Error('disk failed');
       const bytes = new Uint8Array(4);
       for (const [row, { index }] of wanted.entries()) bytes.fill(10 * index, 2 * row, 2 * row + 2);
       return { input: bytes, present: [0, 1].map((row) => wanted[row] !== undefined && wanted[row]?.index !== 3) };
@@ -41,6 +43,30 @@ test('pixel-level mixup blends the images before the frozen layers run', async (
   const alone = { mix, partnersOf: () => Int32Array.of(0), rows: 1, upcoming: [] };
   assert.deepEqual((await input.rows(refs(5), alone)).features, Float32Array.of(51, 52));
   assert.equal(loaded.length, 3);
+});
+
+function rowsOf({ input }: ReturnType<typeof opened>, sample: number, ...upcoming: number[]) {
+  const mix = { at: 'pixels', share: 1, cut: null } as const;
+  return input.rows(refs(sample), { mix, partnersOf: () => Int32Array.of(0), rows: 1, upcoming: refs(...upcoming) });
+}
+
+test('a prefetched micro-batch serves only the next request, and only if that is for the same samples', async () => {
+  const mixing = opened();
+  await rowsOf(mixing, 0, 1);
+  await rowsOf(mixing, 1);
+  await rowsOf(mixing, 1, 2);
+  await rowsOf(mixing, 4);
+  await rowsOf(mixing, 2);
+  assert.deepEqual(mixing.loaded, ['0;', '1;', '1;', '2;', '4;', '2;']);
+});
+
+test('a failed prefetch rejects the request for that micro-batch, but not requests for others', async () => {
+  const mixing = opened();
+  await rowsOf(mixing, 0, 9);
+  await turn();
+  await assert.rejects(rowsOf(mixing, 9), /disk failed/);
+  await rowsOf(mixing, 0, 9);
+  assert.deepEqual((await rowsOf(mixing, 1)).present, [true]);
 });
 
 test('the determinism check fails if one run outputs 0 and the other outputs -0', () => {
