@@ -27,7 +27,7 @@ test("a trainer reuses another process's cached features after recomputing one b
   await atLate.fill(...all);
   assert.deepEqual([await atEarly.epoch(...all), loaded, counts.verified], [earlyRows, ['0,1,2,3'], 4]);
   assert.deepEqual(
-    counts.choices.map(({ level, reads }) => [level, reads]),
+    counts.choices.map(({ level, otherBits }) => [level, !otherBits]),
     [
       ['late', true],
       ['early', true],

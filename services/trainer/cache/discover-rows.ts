@@ -118,7 +118,6 @@ async function compare(writer: Unverified, recomputed: Recomputed, options: Feat
   tier.indexOf(level).settle(check, isIdentical);
   const choice: FeatureChoice = {
     level: level.name,
-    reads: isIdentical,
     otherBits: !isIdentical,
     readSeconds: readSeconds / compared.length,
     computeSeconds: seconds / block.length,

@@ -1,18 +1,11 @@
 // Feature cache counters: runs of the frozen prefix, hits and misses.
 
+import type { FeatureChoice__Output } from '@thaw/proto/gen/thaw/v1/FeatureChoice.ts';
 import type { Level } from './level.ts';
 import { type CostsByLevel, costsOf, type Savings, savingsOf } from './level-costs.ts';
 
 /** The result of verifying the rows that another process has cached, with per-sample timings. */
-export interface FeatureChoice {
-  readonly level: string;
-  /** Whether the rows are read from disk; else they are computed again. */
-  readonly reads: boolean;
-  /** Whether the cached rows differ bitwise from this engine's output. */
-  readonly otherBits: boolean;
-  readonly readSeconds: number;
-  readonly computeSeconds: number;
-}
+export type FeatureChoice = FeatureChoice__Output;
 
 export interface FeatureCounts {
   /** Samples that ran through frozen layers, keyed by starting level: `pixels` or a cached boundary. */

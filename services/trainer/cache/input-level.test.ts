@@ -70,7 +70,7 @@ test('a trainer reuses images decoded by another process after verifying one bat
     assert.equal(second.counts.decoded, 2 + blockSize);
   }
   assert.deepEqual(
-    second.counts.choices.map(({ level: name, reads }) => [name, reads]),
+    second.counts.choices.map(({ level: name, otherBits }) => [name, !otherBits]),
     [['pixels', true]],
   );
 });

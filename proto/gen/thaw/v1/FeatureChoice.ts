@@ -3,7 +3,6 @@
 
 export interface FeatureChoice {
   'level'?: (string);
-  'reads'?: (boolean);
   'otherBits'?: (boolean);
   'readSeconds'?: (number | string);
   'computeSeconds'?: (number | string);
@@ -11,7 +10,6 @@ export interface FeatureChoice {
 
 export interface FeatureChoice__Output {
   'level': (string);
-  'reads': (boolean);
   'otherBits': (boolean);
   'readSeconds': (number);
   'computeSeconds': (number);

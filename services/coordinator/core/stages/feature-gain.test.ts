@@ -36,8 +36,8 @@ test('feature cache statistics are summed over all trainers', () => {
 });
 
 test("feature cache statistics report the average time to read and to recompute each layer's features", () => {
-  const reading = { level: 'pool', reads: true, otherBits: false, readSeconds: 1, computeSeconds: 10 };
-  const computing = { ...reading, reads: false, readSeconds: 4 };
+  const reading = { level: 'pool', otherBits: false, readSeconds: 1, computeSeconds: 10 };
+  const computing = { ...reading, otherBits: true, readSeconds: 4 };
   const first = addFeatureWork(noFeatureGain, [
     { ...work, choices: [reading, computing] },
     { ...work, choices: [{ ...reading, readSeconds: 2, computeSeconds: 20 }] },
@@ -47,12 +47,11 @@ test("feature cache statistics report the average time to read and to recompute 
       ...work,
       choices: [
         { ...reading, readSeconds: 3, computeSeconds: 30 },
-        { ...computing, otherBits: true },
         { ...computing, level: 'block' },
       ],
     },
   ]);
   const read = { level: 'pool', chosen: 'read', otherBits: false, times: 3, readSeconds: 2, computeSeconds: 20 };
-  const computed = { ...read, chosen: 'compute', times: 1, readSeconds: 4, computeSeconds: 10 };
-  assert.deepEqual(choices, [read, computed, { ...computed, otherBits: true }, { ...computed, level: 'block' }]);
+  const computed = { ...read, chosen: 'compute', otherBits: true, times: 1, readSeconds: 4, computeSeconds: 10 };
+  assert.deepEqual(choices, [read, computed, { ...computed, level: 'block' }]);
 });

@@ -44,7 +44,7 @@ export function addFeatureWork(gain: FeatureCacheReport, works: readonly Feature
  */
 function withChoice(choices: readonly LevelChoice[], reported: FeatureChoice__Output): readonly LevelChoice[] {
   const { level, otherBits, readSeconds, computeSeconds } = reported;
-  const chosen = reported.reads ? 'read' : 'compute';
+  const chosen = reported.otherBits ? 'compute' : 'read';
   const isSameLevel = (one: LevelChoice): boolean =>
     one.level === level && one.chosen === chosen && one.otherBits === otherBits;
   const before = choices.find(isSameLevel);
