@@ -1,6 +1,7 @@
 // The non-interactive view: one line per event on stderr, without escape codes, and a progress line after ten seconds
 // without output. The summary of a successful run goes to stdout.
 
+import { isTerminalPhase } from '@thaw/results/phase.ts';
 import { type Line, line, paint } from '@thaw/terminal/styled-line.ts';
 import { writeEnding } from './ending.ts';
 import { foldUpdate } from './fold-update.ts';
@@ -11,7 +12,6 @@ import type { RunView, ViewOptions } from './run-view.ts';
 import { elapsedSeconds, initialViewState } from './view-state.ts';
 
 const progressMilliseconds = 10_000;
-const endedStates: ReadonlySet<string> = new Set(['Succeeded', 'Failed', 'Cancelled']);
 
 export function createPlainView({ stdout, stderr, clock, frames }: ViewOptions): RunView {
   let state = initialViewState({ monotonic: clock.monotonic(), wall: clock.wall() });
@@ -32,7 +32,7 @@ export function createPlainView({ stdout, stderr, clock, frames }: ViewOptions):
   const printProgress = (): void => {
     const { status } = state;
     const silent = clock.monotonic() - writtenAt >= progressMilliseconds;
-    if (status && silent && state.stopping === null && !endedStates.has(status.state))
+    if (status && silent && state.stopping === null && !isTerminalPhase(status.state))
       print(timestamped(progressText(status)));
   };
   const stopFrames = frames(printProgress);

@@ -1,4 +1,4 @@
-// The asynchronous counterpart of existsSync(), which Node.js lacks.
+// Checks for a file or folder. A path that cannot be reached counts as missing.
 
 import { access, stat } from 'node:fs/promises';
 

@@ -39,12 +39,11 @@ export function memberMetrics(registry: Registry, coordinator: Coordinator): voi
       return slow ? [[{ stage: slow.stage, remedy: slowExchangeRemedy(slow) }, slow.share]] : [];
     },
   });
-  labeledCallbackGauge(registry, {
-    name: 'thaw_coordinator_trainers_idle',
-    help: 'Ready trainers that wait, because the current stage is faster without them.',
-    labelNames: [],
-    read: () => [[{}, coordinator.status().idle?.trainers ?? 0]],
-  });
+  gauge(
+    'thaw_coordinator_trainers_idle',
+    'Ready trainers that wait, because the current stage is faster without them.',
+    () => coordinator.status().idle?.trainers ?? 0,
+  );
   callbackCounters(registry)('thaw_coordinator_trainers_lost_total', 'Trainers that were lost without notice.', () =>
     coordinator.departures.reduce((sum, { how, count }) => sum + (how === 'lost' ? count : 0), 0),
   );

@@ -7,6 +7,7 @@ import type { Certificates } from '@thaw/common/certificates/read-certificates.t
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
+import { isTerminalPhase } from '@thaw/results/phase.ts';
 import type { CoordinatorFacts, CoordinatorStatus, Problem } from '../core/facts.ts';
 import type { CoordinatorRequest } from '../core/wanted-pods.ts';
 
@@ -27,7 +28,6 @@ export interface LinkOptions {
   readonly changed: () => void;
 }
 
-const endStates: readonly string[] = ['Succeeded', 'Failed', 'Cancelled'];
 const retryMilliseconds = 1000;
 const requestMilliseconds = 10_000;
 const suspendReason = 'its FineTuneJob is suspended';
@@ -55,7 +55,7 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
     opened.on('error', () => undefined); // a 'status' event follows
     opened.once('status', () => {
       // A job that has ended sends no further status.
-      if (isClosed || (reported && endStates.includes(reported.state))) return;
+      if (isClosed || (reported && isTerminalPhase(reported.state))) return;
       const hasResponded = isReachable || waitsFor !== null;
       [isReachable, waitsFor] = [false, null];
       if (hasResponded) changed();

@@ -22,7 +22,7 @@ import { headScorer, searchRefs } from './pass/head-scorer.ts';
 import { type ExtractorWork, jobExtractor, passRefs } from './pass/job-extractor.ts';
 import type { JobContext } from './stage/job-context.ts';
 import type { StageFeaturesFactory } from './stage/stage-features.ts';
-import { previousTaskOf, type StageRuntime, type Stages } from './stage/stage-runtime.ts';
+import { previousTaskOf, type StageRuntime, type Stages, yieldAndCheck } from './stage/stage-runtime.ts';
 import type { BaselineCache } from './step/baseline-cache.ts';
 import { beginStage } from './step/begin-stage.ts';
 import { epochData, fillFeatures, forgetFill } from './step/epoch-data.ts';
@@ -70,7 +70,7 @@ export function jobWorkload(parts: JobParts): Workload {
     async openPass(assignment, { chunks, searchStep }) {
       const work = inStage(assignment);
       if (!searchStep) return jobExtractor(work, { chunks, refs: passRefs(work), features: work.runtime.features });
-      const pause = () => checkCanceled(link, assignment.revision);
+      const pause = () => yieldAndCheck(link, assignment.revision);
       const depths = parts.features.openSearch({ checkCanceled: pause, onFull: () => undefined });
       if (searchStep === 'scores') return headScorer({ ...work, depths, pause });
       return jobExtractor(work, { chunks, refs: searchRefs(work.context), features: depths.all });
@@ -115,7 +115,7 @@ async function evaluate(
     features,
     later: set === 'validation' && !usesTestViews ? nextEpoch : undefined,
     board: link.board,
-    checkCanceled: () => checkCanceled(link, revision),
+    checkCanceled: () => yieldAndCheck(link, revision),
   };
   const { prompts } = work;
   const settings = context.job.model.preprocessing as TextSettings;
@@ -140,12 +140,6 @@ function deviceBatchSize(parts: readonly (readonly number[])[], blockSize: numbe
   const partBlocks = Math.ceil(Math.max(1, ...parts.map(({ length }) => length)) / blockSize);
   const batches = Math.ceil(partBlocks / Math.max(1, Math.floor(stage.microBatch / blockSize)));
   return blockSize * Math.ceil(partBlocks / batches);
-}
-
-/** Cancellation point: yields to the event loop for messages and decoded samples, then checks for a newer directive. */
-async function checkCanceled(link: CommsLink, revision: number): Promise<void> {
-  await new Promise((resolve) => setImmediate(resolve));
-  link.check(revision);
 }
 
 /** Collects the feature cache's activity since the last call. `written` is its total on disk at that call. */

@@ -3,20 +3,17 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
-import { stageStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
 import { withBlocksBySize } from '@thaw/graph/stages/ranked.ts';
-import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import type { StepResult } from '../../collective/collective.ts';
 import type { ShardWork } from '../../engine/engine.ts';
 import { withTrainingRemedies } from '../../engine/gpu-memory-error.ts';
-import { programOptions } from '../stage/job-context.ts';
 import { microBatchOf } from '../stage/micro-batch.ts';
 import { type JobModel, stageModel } from '../stage/stage-model.ts';
-import { openStep } from '../stage/stage-runtime.ts';
-import { enterStage, holdStatistics, type TrainState } from '../state/train-state.ts';
+import { openProgram, openStep } from '../stage/stage-runtime.ts';
+import type { TrainState } from '../state/train-state.ts';
 import type { TrainingStep } from '../step/training-step.ts';
 import { probeSamples } from './probe.ts';
 
@@ -54,16 +51,9 @@ function runStage(
   rowBytes: number,
 ): void {
   const { job, graph, source } = context;
-  const { microBatch, optimizer } = stage;
-  const { tensors } = selectTrainable(graph, stage.select);
-  const statistics = stageStatistics(graph, stage);
+  const { microBatch } = stage;
   const state: TrainState = new Map();
-  enterStage(state, tensors, { optimizer, reset: true, source });
-  holdStatistics(state, statisticsNames(statistics.moved), source);
-  const trainable = tensors.map(({ name }) => name);
-  const program = model.stageProgram(
-    programOptions(context, { trainable, microBatch, statistics: statistics.moved }, stage),
-  );
+  const { program, statistics, trainable } = openProgram({ context, model }, stage, state, true);
   const step = openStep({ context, model, index, stage, statistics, program, state });
   const refs = probeSamples(context).slice(0, microBatch);
   const features = new Float32Array(microBatch * windowsOfSample(graph) * program.partition.boundaryFloats);
@@ -79,7 +69,7 @@ function runStage(
     void withTrainingRemedies(microBatch, () => program.features(new Uint8Array(blockSizeOf(graph) * rowBytes)));
   try {
     if (localStepsOf(stage) > 1) runRound(step, shards.slice(0, 2), recompute);
-    else runStep(step, shards, tensors.length);
+    else runStep(step, shards, trainable.length);
     recompute();
   } finally {
     step.release();

@@ -102,10 +102,7 @@ export function createStages(options: StagesOptions): Stages {
   let stages = context.job.stages;
   let changes = 0;
   let digested: { readonly changes: number; readonly digest: string } | null = null;
-  const checkCanceled = async (): Promise<void> => {
-    await new Promise((resolve) => setImmediate(resolve));
-    link.check(revision);
-  };
+  const checkCanceled = (): Promise<void> => yieldAndCheck(link, revision);
   /** The state with its current values, which a device has to download first. */
   const synced = (): TrainState => {
     current?.step.syncState();
@@ -239,16 +236,8 @@ function openStage(options: StagesOptions, entry: StageEntry): Current {
   const stage = stageAt(stages, index);
   const { context, model } = stageModel(options, stage);
   if (model.device) model.device.caches.trainingBytes = context.stageGpuBytes?.[index] ?? Number.POSITIVE_INFINITY;
-  const { tensors } = selectTrainable(context.graph, stage.select);
   model.writeWeights(settleAverages(state, index));
-  enterStage(state, tensors, { optimizer: stage.optimizer, reset, source: context.source });
-  const statistics = stageStatistics(context.graph, stage);
-  holdStatistics(state, statisticsNames(statistics.moved), context.source);
-  const trainable = tensors.map(({ name }) => name);
-  const { microBatch } = stage;
-  const program = model.stageProgram(
-    programOptions(context, { trainable, microBatch, statistics: statistics.moved }, stage),
-  );
+  const { program, statistics, trainable } = openProgram({ context, model }, stage, state, reset);
   const onFull = (fit: StoreFit): void => options.log.warn({ stage: stage.name, ...fit }, fitText(fit));
   const changing = [...trainable, ...statisticsNames(statistics.moved)];
   const previousTask = context.previousGraph
@@ -402,4 +391,21 @@ function sourceValues(source: Weights, names: readonly string[]): Weights {
 export function previousTaskOf({ previousTask }: StageRuntime): PreviousTaskProgram {
   invariant(previousTask !== null, 'only a job with retention evaluates the previous task');
   return previousTask;
+}
+
+/** Adds the stage's tensors and running statistics to `state`, and compiles its program. */
+export function openProgram({ context, model }: JobModel, stage: ResolvedStage, state: TrainState, reset: boolean) {
+  const { tensors } = selectTrainable(context.graph, stage.select);
+  enterStage(state, tensors, { optimizer: stage.optimizer, reset, source: context.source });
+  const statistics = stageStatistics(context.graph, stage);
+  holdStatistics(state, statisticsNames(statistics.moved), context.source);
+  const trainable = tensors.map(({ name }) => name);
+  const shape = { trainable, microBatch: stage.microBatch, statistics: statistics.moved };
+  return { program: model.stageProgram(programOptions(context, shape, stage)), statistics, trainable };
+}
+
+/** Cancellation point: yields to the event loop for messages and decoded samples, then checks for a newer directive. */
+export async function yieldAndCheck(link: Pick<CommsLink, 'check'>, revision: number): Promise<void> {
+  await new Promise((resolve) => setImmediate(resolve));
+  link.check(revision);
 }
