@@ -9,6 +9,11 @@ export interface Round {
   readonly last: number;
 }
 
+export interface BatchPosition {
+  readonly step: number;
+  readonly shard: number;
+}
+
 export const localStepsMax = 1024;
 /** With more shards, a shard's share of a 16-bit sum would have too few levels (docs/adr/0028-local-steps.md). */
 export const localStepsShardsMax = 256;

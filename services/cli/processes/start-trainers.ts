@@ -4,7 +4,7 @@
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
-import { metricsListen, metricsListenOf } from '@thaw/common/metrics/metrics-listen.ts';
+import { metricsListen, metricsListenOf } from '@thaw/common/environment/metrics-listen.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import { loaderEnvironment } from '@thaw/tasks/modalities/loader-layout.ts';

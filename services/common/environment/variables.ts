@@ -1,9 +1,9 @@
 // Parses environment variables for all programs. An empty variable counts as unset.
 
 import { ThawError } from '../errors/thaw-error.ts';
-import { metricsListen } from '../metrics/metrics-listen.ts';
 import { logLevelOf } from '../system/logger.ts';
 import { cacheDirectory } from './cache-directory.ts';
+import { metricsListen } from './metrics-listen.ts';
 
 /** A required variable. `what` describes the expected value for the error. Throws SettingInvalid. */
 export function requiredVariable(env: NodeJS.ProcessEnv, name: string, what: string): string {

@@ -1,4 +1,4 @@
-// Checks for a file or folder. A path that cannot be reached counts as missing.
+// The asynchronous counterpart of existsSync(), which Node.js lacks, and the same for a file's size.
 
 import { access, stat } from 'node:fs/promises';
 

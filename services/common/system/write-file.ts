@@ -1,4 +1,4 @@
-// Writes files atomically: temporary name, fsync, rename, fsync of the folder.
+// Creates files and folders. An atomic write takes a temporary name, fsync, rename, and fsync of the folder.
 
 import { randomBytes } from 'node:crypto';
 import { mkdir, mkdtemp, open, rename, rm, writeFile } from 'node:fs/promises';

@@ -133,8 +133,8 @@ it('a blob downloaded from a trainer is discarded if it has missing or extra byt
   const trainer = await startGrpcServer('127.0.0.1:0', { ...quietServices(), blobs }, openAccess);
   context.after(() => trainer.close());
   for (const [name, details] of [
-    ['gap', /found 3 bytes at 1; expected 0 of 4/],
-    ['long', /found 3 bytes at 0; expected 0 of 2/],
+    ['gap', /a chunk of 3 bytes at 1; expected 0 of 4/],
+    ['long', /a chunk of 3 bytes at 0; expected 0 of 2/],
     ['short', /ended after 3 of 4 bytes/],
   ] as const) {
     await assert.rejects(ask('Pull', { name, holder: peer('a', `:${trainer.port}`) }), { details });

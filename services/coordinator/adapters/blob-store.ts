@@ -17,7 +17,7 @@ import { putInPlace, temporaryName, temporarySuffix } from '@thaw/common/system/
 export interface BlobStore {
   put(bytes: Uint8Array | string): Promise<Digest>;
   /** Stores a blob without holding all of it in memory. */
-  putPieces(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<Digest>;
+  putPieces(pieces: Iterable<Uint8Array>): Promise<Digest>;
   /** Registers a blob with a known digest, to be stored lazily on first use. */
   offer(digest: string, pieces: () => Iterable<Uint8Array>): void;
   /** Stores the chunks that `produce` appends. If it throws, nothing is stored. */
@@ -110,7 +110,7 @@ export function diskBlobStore(directory: string): BlobStore {
 
   const putPieces: BlobStore['putPieces'] = async (pieces) => {
     const { digest } = await write(async (append) => {
-      for await (const piece of pieces) await append(piece);
+      for (const piece of pieces) await append(piece);
     });
     return digest;
   };

@@ -2,8 +2,8 @@
 
 import os from 'node:os';
 import { onlyNamespaces, servedNamespaces } from '@thaw/cluster/watched-namespaces.ts';
+import { metricsListen } from '@thaw/common/environment/metrics-listen.ts';
 import { requiredVariable } from '@thaw/common/environment/variables.ts';
-import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
 import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
 import type { SettingsSource } from '../adapters/read-settings.ts';
 

@@ -3,7 +3,7 @@
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabelColumn } from '@thaw/common/labels/label.ts';
-import type { Partition } from '@thaw/graph/graph.ts';
+import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { activationOf } from '@thaw/graph/layers/layer-config.ts';
@@ -14,6 +14,7 @@ import { partitionFor } from '@thaw/graph/stages/partition.ts';
 import { standardizationWeights } from '@thaw/graph/standardization.ts';
 import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
 import { type TensorLayout, tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
+import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
 import type { Learning, LossPositions, TargetMatcher } from '@thaw/tasks/objectives/objective.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { isAffine, type Values } from '../model/affine.ts';
@@ -22,8 +23,15 @@ import { type FoldedWeights, foldWeights } from '../model/folded-weights.ts';
 import type { Residency } from './device/residency.ts';
 import type { MicroBatch, StageProgramOptions } from './engine.ts';
 import { fedValues } from './fed-values.ts';
-import type { ProgramParts } from './prefix-program.ts';
-import type { Feed, FeedConstant } from './tensor-function.ts';
+import type { Compile, Feed, FeedConstant } from './tensor-function.ts';
+
+/** What every program of a loaded model is built from. */
+export interface ProgramParts {
+  readonly graph: Graph;
+  readonly toInput: ToInput;
+  readonly value: Values;
+  readonly compile: Compile;
+}
 
 export interface ProgramOptions extends StageProgramOptions, ProgramParts {
   /** Set if the model's tensors stay on a device. */

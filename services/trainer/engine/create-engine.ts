@@ -12,6 +12,7 @@ import { noStatistics, statisticsNames } from '@thaw/graph/stages/batch-statisti
 import { standardizationWeights } from '@thaw/graph/standardization.ts';
 import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
 import { compile, execute } from '../model/execute.ts';
+import type { ProgramParts } from './compiled-stage.ts';
 import { type Residency, residencyOf } from './device/residency.ts';
 import type {
   Engine,
@@ -25,7 +26,7 @@ import { createGenerator } from './generator.ts';
 import { loadWasm } from './load-wasm.ts';
 import { measureMoments } from './measured-moments.ts';
 import { feedSamples } from './model-input.ts';
-import { createPrefixProgram, haveSameOperations, type ProgramParts } from './prefix-program.ts';
+import { createPrefixProgram, haveSameOperations } from './prefix-program.ts';
 import { programCache } from './program-cache.ts';
 import { runtimeVersions } from './runtime-versions.ts';
 import { createStageProgram } from './stage-program.ts';

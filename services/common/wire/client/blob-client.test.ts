@@ -192,7 +192,8 @@ it('verifying a large blob yields to the event loop between chunks', async () =>
     yield { offset: 0, data: bytes, totalBytes: bytes.length };
     turnsBefore = turns;
   }
-  await fetchBlob({ fetch: arrived } as unknown as BlobsClient, digestOf(bytes));
+  const fetch = () => Object.assign(arrived(), { cancel: () => undefined });
+  await fetchBlob({ fetch } as unknown as BlobsClient, digestOf(bytes));
   assert.ok(turns - turnsBefore >= slices - 1, `${turns - turnsBefore} turns`);
 });
 

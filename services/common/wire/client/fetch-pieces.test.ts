@@ -33,7 +33,7 @@ test('a fetched blob is delivered in fixed-size pieces, regardless of how the ne
 test('a blob piece that is corrupt, misplaced, too long or too short is not delivered', async () => {
   for (const [offset, text, expected] of [
     [pieceBytes, 'wrong', /^BlobCorrupt d: .*5 bytes at 1048576 .*digest$/],
-    [pieceBytes, 'thaw', /^BlobCorrupt d: .*1048576 of 1048581 bytes$/],
+    [pieceBytes, 'thaw', /^BlobCorrupt d: .*1048580 of 1048581 bytes$/],
     [pieceBytes, 'thawth', /^ProtocolViolation d: .*6 bytes at 1048576;.* 1048576 of 1048581$/],
     [0, 'thawt', /^ProtocolViolation d: .*5 bytes at 0;.* 1048576 of 1048581$/],
   ] as const) {

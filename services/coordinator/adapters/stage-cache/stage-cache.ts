@@ -2,10 +2,10 @@
 // verified on read. Read, verification and write errors are logged and ignored, because retraining a stage is always
 // safe.
 
+import { readFile } from 'node:fs/promises';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
-import { readOptional } from '@thaw/results/run-files.ts';
 import { statesAfter, statesOf } from '../../core/state/cached-stage.ts';
 import type { StageResult } from '../../core/state/state.ts';
 import type { StageCache, StageKeys } from '../../runtime/ports.ts';
@@ -114,7 +114,10 @@ async function readResult(
   { since, log }: Pick<StageCacheOptions, 'since' | 'log'>,
 ): Promise<StageFile | null> {
   const file = resultFile(folder, key);
-  const text = await readOptional(file, 'reading a cached stage');
+  const text = await readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return null;
+    throw error;
+  });
   if (text === null) return null;
   const read = decodeStageFile(text, key);
   if (read.kind === 'read') return (read.file.result.record.endedAt ?? 0) < since ? null : read.file;
@@ -161,5 +164,7 @@ async function sizeOf(blobs: BlobStore, digests: readonly string[]): Promise<num
 async function copyBlob(digest: string, from: BlobStore, to: BlobStore): Promise<void> {
   if (await to.keep(digest)) return;
   await from.verify(digest);
-  await to.putPieces(from.stream(digest, 0));
+  await to.write(async (append) => {
+    for await (const chunk of from.stream(digest, 0)) await append(chunk);
+  });
 }

@@ -152,7 +152,7 @@ it('a checkpoint upload survives a broken connection without losing or duplicati
 it("a checkpoint upload fails without a second attempt if the coordinator's disk is full", async (context) => {
   const full = new ThawError('StorageFailed', 'no space left');
   const { exchange, calls, failed } = await aTrainer(context, {
-    storeOf: (store) => ({ ...store, writer: () => Promise.reject(full) }),
+    storeOf: (store) => ({ ...store, write: () => Promise.reject(full) }),
   });
   await assert.rejects(exchange.store(aState(10)), { code: 'StorageFailed', message: /no space left/ });
   assert.deepEqual([calls, failed], [['Pull'], ['no space left']]);

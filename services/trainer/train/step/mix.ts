@@ -8,7 +8,7 @@ import { symmetricBeta } from '@thaw/common/random/beta.ts';
 import { keyedStream, permutation } from '@thaw/common/random/stream.ts';
 import type { Grid } from '@thaw/graph/grid.ts';
 import type { Mixing, ResolvedTrain } from '@thaw/job/resolved-job.ts';
-import type { BatchPosition } from './reading-order.ts';
+import type { BatchPosition } from '@thaw/schedule/rounds.ts';
 
 export interface Mix {
   /** Whether the inputs or the cached boundary features are mixed. */

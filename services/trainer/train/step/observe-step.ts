@@ -1,11 +1,10 @@
 // Publishes training progress to the progress board (for heartbeats and gauges) and to the metrics. All times are per
 // step: a round's time is spread evenly over its steps.
 
-import type { Round } from '@thaw/schedule/rounds.ts';
+import type { BatchPosition, Round } from '@thaw/schedule/rounds.ts';
 import type { StepMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { StepPart } from '../../comms/messages.ts';
 import type { RoundOutcome } from './epoch-work.ts';
-import type { BatchPosition } from './reading-order.ts';
 import type { RunningEpoch } from './running-epoch.ts';
 
 type Seconds = Readonly<Record<StepPart, number>>;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { BatchPosition } from '@thaw/schedule/rounds.ts';
 import { refs } from '../../cache/testing/two-boundaries.ts';
-import { type BatchPosition, listedFrom, samplesAfter } from './reading-order.ts';
+import { listedFrom, samplesAfter } from './reading-order.ts';
 
 /** Steps 3 to 5 on shards 1 and 2. A micro-batch is the sample 10 x shard + step, and the samples 7 to 9 follow. */
 function orderAfter(localSteps: number, count: number, current?: BatchPosition): string {

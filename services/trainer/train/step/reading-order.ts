@@ -1,16 +1,11 @@
 // The order in which a member reads samples: the rest of its epoch, then its validation parts, then the next epoch. The
 // read-ahead queue follows it. If the coordinator decides otherwise, some reads are wasted, but no result changes.
 
-import { localStepsOf, roundsOf } from '@thaw/schedule/rounds.ts';
+import { type BatchPosition, localStepsOf, roundsOf } from '@thaw/schedule/rounds.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { Upcoming } from '../../cache/read-ahead.ts';
 import type { EpochBatches } from './epoch-batches.ts';
 import type { EpochWork } from './epoch-work.ts';
-
-export interface BatchPosition {
-  readonly step: number;
-  readonly shard: number;
-}
 
 export interface EpochOrder {
   readonly directive: Pick<EpochWork['directive'], 'firstStep' | 'lastStep'>;

@@ -1,8 +1,8 @@
 // Derives the metrics addresses from THAW_METRICS_LISTEN. Prometheus scrapes fixed addresses, so the processes of a
 // local run use consecutive ports.
 
-import { addressOf, hostOf, portOf } from '../environment/address.ts';
-import { listenAddress } from '../environment/http-listen.ts';
+import { addressOf, hostOf, portOf } from './address.ts';
+import { listenAddress } from './http-listen.ts';
 
 /** The coordinator's address, host:port; port 0 takes a free one. Throws SettingInvalid. */
 export function metricsListen({ THAW_METRICS_LISTEN: listen }: NodeJS.ProcessEnv): string {
