@@ -2,7 +2,6 @@
 // an essential process is lost and the coordinator does not react in time. The status stream can break at any time, so
 // the outcome comes from the coordinator's last message, and the final events come from the event log.
 
-import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Metadata } from '@grpc/grpc-js';
 import { type ErrorCode, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
@@ -13,10 +12,12 @@ import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import type { ReportExitRequest } from '@thaw/proto/gen/thaw/v1/ReportExitRequest.ts';
 import { newEvents } from '@thaw/results/job-event.ts';
 import { isTerminalPhase, type JobEnd } from '@thaw/results/phase.ts';
+import { readEventLines } from '@thaw/results/run-files.ts';
 import type { Stopping } from '@thaw/terminal/command/signals.ts';
 import { watchJob } from '../job-control/watch-job.ts';
 import { createAutoscaler } from '../processes/autoscaler.ts';
 import { processLostError } from '../processes/child.ts';
+import type { Reason } from '../processes/exit-reason.ts';
 import type { LocalRun, LostProcess } from '../processes/local-run.ts';
 import { superviseProcess } from '../processes/supervise-process.ts';
 import { superviseTrainers, type TrainersOptions } from '../processes/trainers.ts';
@@ -47,16 +48,11 @@ const stopMilliseconds = 20_000;
 /** Deadline for reporting a process exit. If the report fails, the coordinator detects the loss itself. */
 const reportMilliseconds = 30_000;
 
-interface Refused {
-  readonly code: ErrorCode;
-  readonly message: string;
-}
-
 interface Refusals {
   /** Processes new event lines. */
   note(lines: readonly string[]): void;
   /** Resolves when the named trainer is rejected, or immediately if it already was. */
-  of(trainer: string): Promise<Refused>;
+  of(trainer: string): Promise<Reason>;
 }
 
 export async function followJob(local: LocalRun, options: FollowOptions): Promise<FollowOutcome> {
@@ -133,7 +129,7 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
     await Promise.race([coordinator.gone, loss, cancelled]);
     if (coordinator.isGone) {
       await watching.ended;
-      view.update({ status: null, events: await readCompleteLines(eventsFile) });
+      view.update({ status: null, events: await readEventLines(eventsFile) });
       const { child, how } = await coordinator.gone;
       if (!local.jobEnd()) lost ??= { child, ...processLostError(child.exit, 'CoordinatorLost', how) };
     }
@@ -165,18 +161,12 @@ const realTime: Pick<TrainersOptions, 'monotonic' | 'after'> = {
   },
 };
 
-/** Returns the complete lines of a file, or none if the file does not exist. */
-async function readCompleteLines(file: string): Promise<string[]> {
-  const text = await readFile(file, 'utf8').catch(() => '');
-  return text.split('\n').slice(0, -1);
-}
-
 /**
  * Tracks the trainers that the coordinator rejected, from the job's events. The rejection explains why such a trainer
  * exited better than its exit status does.
  */
 export function trackRefusals(): Refusals {
-  const refused = new Map<string, Refused>();
+  const refused = new Map<string, Reason>();
   const waiting: (() => void)[] = [];
   return {
     note(lines) {

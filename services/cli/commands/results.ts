@@ -1,9 +1,9 @@
 // The command `thaw results`, which lists, deletes or downloads job outputs on a cluster. A downloaded output folder
 // works with `thaw predict` and other commands like that of a local run. The FineTuneJob need not exist any more.
 
-import { readFile, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { type FineTuneJob, terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { defaultClaim, resultFolder } from '@thaw/cluster/names.ts';
 import { claimOf } from '@thaw/cluster/result-location.ts';
@@ -12,8 +12,8 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { claimOutput, type JobMarker, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { mainMetric, metricText } from '@thaw/results/metric-text.ts';
-import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readReport } from '@thaw/results/run-files.ts';
 import { inferenceCommand } from '@thaw/tasks/tasks.ts';
 import { shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -29,10 +29,9 @@ import {
   resource,
   suggestNames,
   sweepResource,
-  terminalCondition,
 } from '../cluster/cluster-job.ts';
 import { addClusterTargetOptions } from '../cluster/cluster-options.ts';
-import { type ClusterTarget, createKubectl, type Kubectl } from '../cluster/kubectl.ts';
+import { type ClusterTarget, createKubectl, type Kubectl, listObjects } from '../cluster/kubectl.ts';
 import { servedName } from '../cluster/serving-objects.ts';
 import { digestsOfExisting } from '../cluster/workspace/local-digests.ts';
 import type { Workspace } from '../cluster/workspace/open-workspace.ts';
@@ -91,10 +90,8 @@ async function list(world: World, { pvc = defaultClaim, image, json, ...target }
 
 /** Returns the names of unfinished jobs, or null if jobs cannot be listed, for example without the CRD. */
 async function activeJobNames(kubectl: Kubectl): Promise<readonly string[] | null> {
-  const text = await kubectl.run(['get', resource, '--output=json']).catch(() => null);
-  if (text === null) return null;
-  const { items } = JSON.parse(text) as { readonly items: readonly FineTuneJob[] };
-  return items.filter((job) => terminalCondition(job) === null).map(({ metadata }) => metadata.name);
+  const jobs = await listObjects<FineTuneJob>(kubectl, resource).catch(() => null);
+  return jobs?.filter((job) => terminalCondition(job) === null).map(({ metadata }) => metadata.name) ?? null;
 }
 
 function resultText(result: StoredResult, nameWidth: number): string {
@@ -156,7 +153,7 @@ async function download(world: World, job: string, options: ResultsOptions): Pro
   if (options.json) return void writeText(world.stdout, `${JSON.stringify({ out, ...stopped }, null, 2)}\n`);
   const next =
     stopped.state === 'Succeeded'
-      ? `${world.command} ${inferenceCommand(typedPath(world, out), (await reportIn(out)).task)}`
+      ? `${world.command} ${inferenceCommand(typedPath(world, out), (await readReport(out)).task)}`
       : `\`${world.command} run JOB --kube --overwrite\` restarts the job, reusing cached stages`;
   const words = { output: shownPath(world, out), next: [next] };
   writeLines(world.stdout, statusLines({ out, running: false, ...stopped }, words));
@@ -179,10 +176,6 @@ async function bestTrial({ command }: World, named: ObjectRef): Promise<string |
   if (best !== undefined) return best;
   const how = `\`${command} status ${name} --kube${kubectl.flags}\` shows the status of its trials`;
   throw new ThawError('SourceNotFound', `the sweep ${name} has no trained model; ${how}`);
-}
-
-async function reportIn(out: string): Promise<Report> {
-  return JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
 }
 
 interface Copy {

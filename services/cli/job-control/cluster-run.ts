@@ -2,7 +2,7 @@
 // status is less detailed than the coordinator's, but outlives the pods.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { conditionOf, type FineTuneJob, isRepeating } from '@thaw/cluster/fine-tune-job.ts';
+import { conditionOf, type FineTuneJob, isRepeating, terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { annotations, labels } from '@thaw/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -17,9 +17,9 @@ import {
   readObject,
   refuseMissing,
   resource,
-  terminalCondition,
 } from '../cluster/cluster-job.ts';
 import { jobFacts, pageOfJob, sweepFacts } from '../cluster/job-facts.ts';
+import { listObjects } from '../cluster/kubectl.ts';
 import { printPodLogs } from '../cluster/logs-on-cluster.ts';
 import { lastRunOf } from '../cluster/repeated-runs.ts';
 import { untilObject } from '../cluster/watch-object.ts';
@@ -167,8 +167,7 @@ async function untilSweepEnded(named: ObjectRef): Promise<FineTuneSweep> {
 }
 
 async function areTrialsOver({ name, kubectl }: ObjectRef): Promise<boolean> {
-  const text = await kubectl.run(['get', resource, `--selector=${labels.sweep}=${name}`, '--output=json']);
-  const { items } = JSON.parse(text) as { readonly items: readonly FineTuneJob[] };
+  const items = await listObjects<FineTuneJob>(kubectl, resource, `--selector=${labels.sweep}=${name}`);
   return items.every((job) => terminalCondition(job) !== null);
 }
 

@@ -133,8 +133,8 @@ it('a blob downloaded from a trainer is discarded if it has missing or extra byt
   const trainer = await startGrpcServer('127.0.0.1:0', { ...quietServices(), blobs }, openAccess);
   context.after(() => trainer.close());
   for (const [name, details] of [
-    ['gap', /found 3 bytes at 1; expected 0 of 4/],
-    ['long', /found 3 bytes at 0; expected 0 of 2/],
+    ['gap', /a chunk of 3 bytes at 1; expected 0 of 4/],
+    ['long', /a chunk of 3 bytes at 0; expected 0 of 2/],
     ['short', /ended after 3 of 4 bytes/],
   ] as const) {
     await assert.rejects(ask('Pull', { name, holder: peer('a', `:${trainer.port}`) }), { details });
@@ -155,15 +155,9 @@ it('an interrupted upload leaves no file in the blob store', async (context) => 
 
 it('a cancelled upload is not stored as a complete blob', async (context) => {
   const { store, blobs } = await aService(context);
-  const writer = await store.writer();
   const call = Object.assign(Readable.from([{ data: Buffer.from('half') }]), { cancelled: true });
-  // There is no reply, so only the closing of the writer shows that the service is done.
-  const outcome = await new Promise((resolve) => {
-    const abort = () => writer.abort().then(() => resolve('aborted'));
-    context.mock.method(store, 'writer', async () => ({ ...writer, abort }));
-    blobs.Store(call as never, () => resolve('answered'));
-  });
-  assert.deepEqual([outcome, await store.has(digestOf('half'))], ['aborted', false]);
+  const refusal = await new Promise((resolve) => blobs.Store(call as never, resolve));
+  assert.deepEqual([(refusal as Error).name, await store.has(digestOf('half'))], ['ThawError(Cancelled)', false]);
 });
 
 it("a blob's chunk hashes are cached after the first successful computation", async (context) => {

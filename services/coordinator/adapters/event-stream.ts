@@ -5,8 +5,8 @@
 import { open, readFile, truncate } from 'node:fs/promises';
 import { DiscardPolicy, jetstream, jetstreamManager, StorageType } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { failStorage } from '@thaw/common/errors/storage-failed.ts';
+import { messageOf, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { eventLine } from '../core/state/event-log.ts';
 import type { OutboxEvent } from '../core/state/state.ts';
 import type { EventStream } from '../runtime/ports.ts';
@@ -26,8 +26,7 @@ export interface OpenEventStream extends EventStream {
 export async function openEventStream(broker: NatsConnection, uid: string, file: string): Promise<OpenEventStream> {
   const subject = `thaw.${uid}.events`;
   let streamSequence = await openStream(broker, `thaw-events-${uid}`, subject).catch((cause: unknown) => {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new ThawError('BrokerLost', `nats-server refused the job's event stream: ${reason}`, { cause });
+    throw new ThawError('BrokerLost', `nats-server refused the job's event stream: ${messageOf(cause)}`, { cause });
   });
   const client = jetstream(broker, { timeout: requestMilliseconds });
   const lines = await completeLines(file);
@@ -35,9 +34,7 @@ export async function openEventStream(broker: NatsConnection, uid: string, file:
   let written = initialFileSequence;
   const project = async (event: OutboxEvent): Promise<void> => {
     if (event.sequence <= written) return;
-    await appendSynced(file, `${eventLine(event)}\n`).catch((thrown: unknown) => {
-      throw storageFailed(thrown, file, 'writing the event log');
-    });
+    await appendSynced(file, `${eventLine(event)}\n`).catch(failStorage(file, 'writing the event log'));
     written = event.sequence;
   };
   return {

@@ -25,11 +25,15 @@ import type { MicroBatch, StageProgramOptions } from './engine.ts';
 import { fedValues } from './fed-values.ts';
 import type { Compile, Feed, FeedConstant } from './tensor-function.ts';
 
-export interface ProgramOptions extends StageProgramOptions {
+/** What every program of a loaded model is built from. */
+export interface ProgramParts {
   readonly graph: Graph;
   readonly toInput: ToInput;
   readonly value: Values;
   readonly compile: Compile;
+}
+
+export interface ProgramOptions extends StageProgramOptions, ProgramParts {
   /** Set if the model's tensors stay on a device. */
   readonly residency?: Residency | null;
 }

@@ -3,7 +3,7 @@
 
 import { lstat, readdir, readFile, readlink, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage, storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
@@ -14,7 +14,7 @@ import { resultFiles } from '@thaw/results/result-files.ts';
 import { modalities } from '@thaw/tasks/tasks.ts';
 import type { Channel } from './channel.ts';
 import { filesBelow } from './files-below.ts';
-import { digestsOfExisting, localDigests } from './local-digests.ts';
+import { digestsOfExisting, offeredFiles } from './local-digests.ts';
 import { receiveFiles } from './receive-files.ts';
 import { sendFiles, type TransferTotals } from './send-files.ts';
 
@@ -142,9 +142,7 @@ async function leftoverSamples(root: string, source: string, expected: ReadonlyS
 }
 
 async function remove(file: string): Promise<void> {
-  await rm(file).catch((thrown: unknown) => {
-    throw storageFailed(thrown, file, 'removing a sample');
-  });
+  await rm(file).catch(failStorage(file, 'removing a sample'));
 }
 
 /** Run-internal files that are not downloaded. The token is secret, and blobs are as large as the model. */
@@ -163,15 +161,8 @@ async function send(
   const report = path.relative(location, resultFiles(location).report);
   const ordered = [...names.filter((name) => name !== report), ...names.filter((name) => name === report)];
   const paths = ordered.map((name) => path.join(location, name));
-  const fileDigests = await localDigests(paths, location, cacheDirectory);
-  await sendFiles(
-    channel,
-    ordered.map((name, i) => ({
-      path: name,
-      localPath: paths[i] as string,
-      ...(fileDigests[i] as (typeof fileDigests)[number]),
-    })),
-  );
+  const nameOf = (file: string): string => path.relative(location, file);
+  await sendFiles(channel, await offeredFiles(paths, { source: location, cacheDirectory }, nameOf));
 }
 
 /** Lists the output folders in a folder, newest first. */

@@ -10,11 +10,10 @@ import {
   prefixComputes,
   type StageCut,
   sameBoundary,
-  stageCuts,
   upcomingBoundaries,
+  widestCuts,
 } from '@thaw/graph/stages/feature-levels.ts';
 import { beforeStoredFeatures } from '@thaw/graph/stages/partition.ts';
-import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import { precisionOf, rowBytesOf } from '@thaw/graph/stored-features.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
@@ -22,17 +21,15 @@ import type { RowReader } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { hasFixedPositions, samplePositions } from '../../cache/block-positions.ts';
 import { choiceText } from '../../cache/discover-rows.ts';
-import { addMemoryHits, type FeatureChoice, type FeatureCounts } from '../../cache/feature-counts.ts';
+import { addMemoryHits, type FeatureChoice } from '../../cache/feature-counts.ts';
 import type { FeatureSourceOptions } from '../../cache/feature-options.ts';
 import { type FeatureSource, featureSource, type RowFeatureSource } from '../../cache/feature-source.ts';
-import type { FeatureStore } from '../../cache/feature-store.ts';
 import { cachedInput, inputLevelName, type LoadBlock } from '../../cache/input-level.ts';
 import type { Level, SampleRef } from '../../cache/level.ts';
 import { inputKey, prefixKey, weightDigests } from '../../cache/prefix-key.ts';
 import { windowsIn } from '../../cache/sample-windows.ts';
 import { featuresOfWindows } from '../../cache/window-features.ts';
-import type { ProgressBoard } from '../../comms/progress-board.ts';
-import { type IsSkipped, noneSkipped, withoutSkipped } from '../../data/skipped-samples.ts';
+import { noneSkipped, withoutSkipped } from '../../data/skipped-samples.ts';
 import { lengthsIn } from '../../data/text-lengths.ts';
 import { disposeAll } from '../../engine/device/device.ts';
 import type { EngineClass, EngineModel, StageProgram } from '../../engine/engine.ts';
@@ -45,17 +42,13 @@ import { type LevelOf, routesTo } from './feature-routes.ts';
 import type { JobContext } from './job-context.ts';
 import { type SearchFeatures, searchFeatures } from './search-features.ts';
 
-export interface FeatureOptions {
+export interface FeatureOptions extends Pick<FeatureSourceOptions, 'store' | 'counts' | 'isSkipped' | 'board'> {
   readonly context: JobContext;
   readonly model: EngineModel;
   readonly engineClass: EngineClass;
-  readonly store: FeatureStore;
-  readonly counts: FeatureCounts;
   readonly reader: Pick<RowReader, 'key' | 'rowBytes'>;
   /** Reads a block of samples in the model's input layout. */
   readonly loadBlock: LoadBlock;
-  readonly isSkipped?: IsSkipped;
-  readonly board: ProgressBoard;
   readonly log: Pick<Logger, 'info'>;
   /** Absent in a process whose work is never superseded. */
   readonly wait?: FeatureSourceOptions['wait'];
@@ -147,7 +140,7 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
   return {
     openSearch(callbacks) {
       const levelOf = (of: Graph, partition: Partition): Level => (levelsAt(of, [partition])[0] as LevelOf).level;
-      const inputLevel = needsInputAgain(cutsOf(graph, job.stages), 0) ? input : null;
+      const inputLevel = needsInputAgain(widestCuts(graph, job.stages), 0) ? input : null;
       return searchFeatures({
         ...options,
         ...callbacks,
@@ -161,8 +154,9 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
     },
     open(position, { model = options.model, program, previousTask }, callbacks) {
       const { graph } = model;
-      const { known, toCome } = relatedBoundaries({ job, graph }, position, program.partition);
-      const cachesInput = needsInputAgain(cutsOf(position.graph ?? graph, position.stages), position.index);
+      const cuts = widestCuts(position.graph ?? graph, position.stages);
+      const { known, toCome } = relatedBoundaries({ job, graph }, cuts, position.index, program.partition);
+      const cachesInput = needsInputAgain(cuts, position.index);
       const levels = levelsAt(graph, known);
       const [previousTaskLevel] =
         previousTask && context.previousGraph ? levelsAt(context.previousGraph, [previousTask.partition]) : [];
@@ -222,32 +216,28 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
   };
 }
 
-/** Only stages that run the same graph can share boundaries. */
-function onSameGraph({ index, stages }: StagePosition): StagePosition {
-  const isSame = ({ skipsAdapters }: ResolvedStage): boolean => skipsAdapters === stages[index]?.skipsAdapters;
-  return { index: stages.slice(0, index).filter(isSame).length, stages: stages.filter(isSame) };
-}
-
 /** The boundaries whose cached features a stage can start from, and those that it caches for later stages and jobs. */
-function relatedBoundaries({ job, graph }: Pick<JobContext, 'job' | 'graph'>, position: StagePosition, own: Partition) {
-  const { index, stages } = onSameGraph(position);
-  const cuts = cutsOf(graph, stages);
+function relatedBoundaries(
+  { job, graph }: Pick<JobContext, 'job' | 'graph'>,
+  cuts: readonly StageCut[],
+  index: number,
+  own: Partition,
+) {
+  // Only stages that run the same graph can share boundaries.
+  const onSameGraph = cuts.filter(({ isSeparate }) => isSeparate === cuts[index]?.isSeparate);
   const ofOtherJobs = boundariesOfOtherJobs(graph, own, job.trainers.cache?.alsoFor ?? []);
   // A sweep's earlier trial, or a job with older defaults, may have cached the same boundary in float32.
   const { isHalf: _, ...unrounded } = own;
   const finer = beforeStoredFeatures(graph);
   return {
-    known: distinct([...cuts.map(({ partition }) => partition), unrounded, ...ofOtherJobs, ...(finer ? [finer] : [])]),
+    known: distinct([
+      ...onSameGraph.map(({ partition }) => partition),
+      unrounded,
+      ...ofOtherJobs,
+      ...(finer ? [finer] : []),
+    ]),
     toCome: [...upcomingBoundaries(cuts, index), ...ofOtherJobs],
   };
-}
-
-/** Until blocks are ranked, a stage is assumed to train all of them, so that no speculative boundary is cached. */
-function cutsOf(graph: Graph, stages: readonly ResolvedStage[]): StageCut[] {
-  return stageCuts(
-    graph,
-    stages.map((stage) => withEveryBlock(stage, graph)),
-  );
 }
 
 function distinct(partitions: readonly Partition[]): Partition[] {
