@@ -35,7 +35,7 @@ const unreported = ['Pending', 'Preparing', 'Unreachable'];
 const hasEnded = `(${inState(...ended)} or ${operation('Succeeded', 'Failed', 'Cancelled')})`;
 const isRunning = `(${operation(...runningOperations)} or ${inState(...unreported)})`;
 
-const stateLabel = (state: string): string =>
+export const stateLabel = (state: string): string =>
   state === 'Complete' ? 'Succeeded' : state.replace(/For([A-Z])/, (_, first) => ` for ${first.toLowerCase()}`);
 /** Starts with the phases, which are all that the coordinator of an earlier release reports. */
 const stateLabels = [
@@ -64,7 +64,7 @@ const stateColors: Readonly<Record<string, string>> = {
 };
 
 /** The values of `thaw_coordinator_bottleneck_info`, and their labels. */
-const bottlenecks: Readonly<Record<Bottleneck, string>> = {
+export const bottlenecks: Readonly<Record<Bottleneck, string>> = {
   none: 'None',
   bucket: 'Bucket',
   decoding: 'Decoding',

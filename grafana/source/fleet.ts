@@ -1,6 +1,6 @@
 // Dashboard of all jobs in a cluster, based on the metrics of the operator and the coordinators.
 
-import { runningOperations } from './first-screen.ts';
+import { bottlenecks, runningOperations, stateLabel } from './first-screen.ts';
 import { dashboard, labelVariable, row, stackedSeries, stat, table, textMapping, timeSeries } from './panels.ts';
 
 const job = { finetunejob_namespace: 'Namespace', finetunejob: 'Job' };
@@ -14,7 +14,7 @@ const column = (metric: string): string =>
   `max by (${byJob}) (${metric} and on (${byJob}) ${running}) or -max by (${byJob}) (${running})`;
 const labelColumn = (metric: string, label: string): string =>
   `max by (${byJob}, ${label}) (${metric} and on (${byJob}) ${running})`;
-const shownAs = (unit: string, texts: Readonly<Record<number, string>>) => [
+const shownAs = (unit: string, texts: Readonly<Record<string, string>>) => [
   { id: 'unit', value: unit },
   { id: 'mappings', value: [textMapping(texts)] },
 ];
@@ -25,7 +25,13 @@ const jobLink = {
   url: '/d/thaw-job?var-datasource=${datasource}&var-namespace=${__data.fields.Namespace}&var-job=${__data.fields.Job}&${__url_time_range}',
 };
 
-const runningJobs = table(
+/** A table whose job names link to the job dashboard. */
+const jobTable: typeof table = (...args) => table(...args).overrideByName('Job', [{ id: 'links', value: [jobLink] }]);
+
+const stateLabels = Object.fromEntries(runningOperations.map((one) => [one, stateLabel(one)]));
+const minWidth = (pixels: number) => [{ id: 'custom.minWidth', value: pixels }];
+
+const runningJobs = jobTable(
   { title: 'Running jobs', unit: 'none', width: 24, description: "Click a job's name to open its dashboard." },
   [
     `max by (${byJob}, operation) (${running})`,
@@ -51,7 +57,13 @@ const runningJobs = table(
   },
 )
   .height(12)
-  .overrideByName('Job', [{ id: 'links', value: [jobLink] }])
+  // With Grafana's default of 150 pixels per column, the last columns would be off a laptop's screen.
+  .overrideByRegexp('^(Progress|Time left|Trainers)$', minWidth(90))
+  .overrideByRegexp('^(Namespace|Samples done)$', minWidth(115))
+  .overrideByName('Samples planned', minWidth(135))
+  .overrideByName('Saved with 2× replicas', minWidth(175))
+  .overrideByName('State', shownAs('none', stateLabels))
+  .overrideByName('Bottleneck', shownAs('none', bottlenecks))
   .overrideByName('Progress', [...shownAs('percentunit', { [-1]: 'Unknown' }), { id: 'decimals', value: 1 }])
   .overrideByRegexp('^(Samples done|Samples planned|Trainers)$', shownAs('locale', { [-1]: 'Unknown' }))
   .overrideByName('Time left', shownAs('s', { [-1]: 'Estimating' }))
@@ -97,7 +109,7 @@ export const fleetDashboard = dashboard(
 
   .withRow(row('Waiting and failed jobs'))
   .withPanel(
-    table(
+    jobTable(
       {
         title: 'Waiting jobs',
         unit: 'none',
@@ -108,7 +120,7 @@ export const fleetDashboard = dashboard(
     ),
   )
   .withPanel(
-    table({ title: 'Failed jobs', unit: 'none' }, `thaw_operator_job_info{${chosen}, state="Failed"}`, {
+    jobTable({ title: 'Failed jobs', unit: 'none' }, `thaw_operator_job_info{${chosen}, state="Failed"}`, {
       ...job,
       state: 'State',
       reason: 'Reason',
@@ -117,7 +129,7 @@ export const fleetDashboard = dashboard(
 
   .withRow(row('Model quality'))
   .withPanel(
-    table({ title: 'Test metrics', unit: 'none', width: 24 }, `thaw_operator_job_result{${chosen}}`, {
+    jobTable({ title: 'Test metrics', unit: 'none', width: 24 }, `thaw_operator_job_result{${chosen}}`, {
       ...job,
       metric: 'Metric',
       Value: 'Value',

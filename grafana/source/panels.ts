@@ -202,7 +202,7 @@ export function annotation(name: string, color: string, query: string, text: str
 }
 
 /** Shows a text in place of each of these values. */
-export function textMapping(texts: Readonly<Record<number, string>>): ValueMapping {
+export function textMapping(texts: Readonly<Record<string, string>>): ValueMapping {
   const options = Object.entries(texts).map(([value, text], index) => [value, { text, index }]);
   return { type: MappingType.ValueToText, options: Object.fromEntries(options) };
 }
