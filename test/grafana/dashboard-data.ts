@@ -15,8 +15,9 @@ export interface Panel {
   readonly id?: number;
   readonly type: string;
   readonly title: string;
-  readonly gridPos?: { readonly y: number; readonly h: number };
+  readonly gridPos?: { readonly x: number; readonly y: number; readonly w: number; readonly h: number };
   readonly targets?: readonly Target[];
+  readonly options?: { readonly textMode?: string };
   readonly panels?: readonly Panel[];
   readonly fieldConfig?: {
     readonly defaults?: {
@@ -133,4 +134,9 @@ export function mappedText({ fieldConfig }: Panel, value: number): string | unde
 /** Rows are panels too, and collapsed rows contain their panels. */
 export function allPanels({ panels }: Pick<Dashboard, 'panels'>): readonly Panel[] {
   return panels.flatMap((panel) => [panel, ...(panel.panels ?? [])]);
+}
+
+/** A panel with the series of each of its queries. */
+export async function withResults(look: Look, panel: Panel) {
+  return { panel, results: await Promise.all((panel.targets ?? []).map((target) => ask(look, target))) };
 }

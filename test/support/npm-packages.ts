@@ -1,0 +1,24 @@
+// Installs npm packages on first use, for tests and scripts whose dependencies are too large for every `npm ci`.
+
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import path from 'node:path';
+import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { withLock } from '../../services/setup/lock.mjs';
+import { run } from '../../services/setup/run.mjs';
+
+/** Returns a `node_modules` folder with these packages, given as `name@version`. List peer dependencies too. */
+export async function installedPackages(packages: readonly string[]): Promise<string> {
+  const parent = path.join(repositoryRoot, '.cache', 'npm');
+  const folder = path.join(parent, createHash('sha256').update(packages.join()).digest('hex').slice(0, 16));
+  await withLock(parent, async () => {
+    if (existsSync(folder)) return;
+    const part = `${folder}.part`;
+    await rm(part, { recursive: true, force: true });
+    const flags = ['--ignore-scripts', '--legacy-peer-deps', '--prefer-offline', '--no-audit', '--no-fund'];
+    await run('npm', ['install', ...flags, '--prefix', part, ...packages]);
+    await rename(part, folder);
+  });
+  return path.join(folder, 'node_modules');
+}
