@@ -2,7 +2,8 @@
 
 import type { Graph } from './graph.ts';
 import { inputShapeOf } from './grid.ts';
-import { addLayer } from './infer.ts';
+import { addingTo } from './infer.ts';
+import { backboneName } from './keras-name.ts';
 import type { Layer } from './layers/layer.ts';
 import { cutPointsOf } from './stages/blocks.ts';
 
@@ -27,7 +28,7 @@ export function findFeatureMap(graph: Graph, { stride, until }: FeatureMapOption
   if (tokens) return tokens;
   const [height = 0, width = 0] = inputShapeOf(graph);
   const layers = new Map(graph.layers.map((layer) => [layer.path, layer]));
-  const end = graph.layers.findIndex(({ path }) => nameOf(path) === until);
+  const end = graph.layers.findIndex(({ path }) => backboneName(path) === until);
   const last = cutPointsOf({ ...graph, layers: graph.layers.slice(0, end + 1) }).findLast((path) => {
     const { kind = '', outputShape: shape = [] } = layers.get(path) ?? {};
     const [rows = 0, columns = 0] = shape;
@@ -39,12 +40,12 @@ export function findFeatureMap(graph: Graph, { stride, until }: FeatureMapOption
       columns >= Math.floor(width / stride)
     );
   });
-  return last === undefined ? null : { graph, cut: nameOf(last), isOfTokens: false };
+  return last === undefined ? null : { graph, cut: backboneName(last), isOfTokens: false };
 }
 
 /** For a vision transformer: drops the leading class tokens and reshapes the patch tokens into a 2D feature map. */
 function tokenGrid(graph: Graph): FeatureMapCut | null {
-  const patches = graph.layers.find(({ path }) => nameOf(path) === 'patches');
+  const patches = graph.layers.find(({ path }) => backboneName(path) === 'patches');
   const [rows = 0, columns = 0, width = 0] = patches?.outputShape ?? [];
   const last = graph.layers.findLast(
     ({ kind, outputShape: [positions = 0, ...vector] }) =>
@@ -53,21 +54,16 @@ function tokenGrid(graph: Graph): FeatureMapCut | null {
   if (!last) return null;
   const positions = last.outputShape[0] as number;
   const layers = new Map<string, Layer>(graph.layers.map((layer) => [layer.path, layer]));
-  const add = (name: string, kind: string, from: string, config: object): string =>
-    addLayer(layers, { path: `backbone/${name}`, kind, config: { ...config }, inputs: [from] }).path;
-  const column = add('grid_column', 'Reshape', last.path, { target_shape: [positions, 1, width] });
-  const patchTokens = add('grid_patches', 'Cropping2D', column, { cropping: [[positions - rows * columns, 0], [0, 0]] }); // biome-ignore format: two pairs
-  const grid = add('patch_grid', 'Reshape', patchTokens, { target_shape: [rows, columns, width] });
-  return { graph: { ...graph, layers: [...layers.values()] }, cut: nameOf(grid), isOfTokens: true };
+  const add = addingTo(layers);
+  const column = add('grid_column', 'Reshape', [last.path], { target_shape: [positions, 1, width] });
+  const patchTokens = add('grid_patches', 'Cropping2D', [column], { cropping: [[positions - rows * columns, 0], [0, 0]] }); // biome-ignore format: two pairs
+  const grid = add('patch_grid', 'Reshape', [patchTokens], { target_shape: [rows, columns, width] });
+  return { graph: { ...graph, layers: [...layers.values()] }, cut: backboneName(grid), isOfTokens: true };
 }
 
 /** For a text model: returns the last per-token hidden states, before pooling or the LM head. */
 function lastHiddenStates(graph: Graph): FeatureMapCut | null {
   const last = graph.layers.findLast(({ kind }) => kind === 'LayerNormalization');
   if (inputShapeOf(graph).length !== 1 || !last) return null;
-  return { graph, cut: nameOf(last.path), isOfTokens: true };
-}
-
-function nameOf(path: string): string {
-  return path.replace(/^backbone\//, '');
+  return { graph, cut: backboneName(last.path), isOfTokens: true };
 }

@@ -37,7 +37,7 @@ export function addFeaturePyramid(layers: Map<string, Layer>, top: Layer, { path
     (level: number): Add =>
     (name, kind, config, inputs) =>
       addLayer(layers, { path: `${path}_p${level}_${name}`, kind, config, inputs: inputs.map((input) => input.path) });
-  // The first layer of the head reads `top`, because exports record that input as the end of the backbone.
+  // `top` must be connected first: exports take the input of the head's first layer as the end of the backbone.
   let merged = lateral(addAt(topLevel), top, filters);
   for (let level = topLevel - 1; level >= outputLevel; level--) {
     const add = addAt(level);

@@ -1,6 +1,7 @@
 // Describes the spatial layout of a flattened sample or of concatenated boundary tensors. CutMix needs it to cut out
 // boxes.
 
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from './graph.ts';
 import type { Layer } from './layers/layer.ts';
 
@@ -38,7 +39,7 @@ export function boundaryGrids(graph: Graph, boundary: readonly string[]): readon
     const first = grids[0] ?? grid;
     if (!grid || grid.height !== first?.height || grid.width !== first.width) return [];
     grids.push(...found);
-    offset += shape.reduce((product, size) => product * size, 1);
+    offset += elementsOf(shape);
   }
   return grids;
 }

@@ -8,7 +8,7 @@ import { addFeaturePyramid } from './feature-pyramid.ts';
 import type { Graph } from './graph.ts';
 import { addClipPooling, type ClipPoolingLayer } from './head-search/clip-pooling.ts';
 import { addLayer } from './infer.ts';
-import { kerasName } from './keras-name.ts';
+import { kerasName, numberedName } from './keras-name.ts';
 import { attentivePoolingConfig } from './layers/attentive-pooling.ts';
 import type { Layer } from './layers/layer.ts';
 import { addQueryHeads } from './query-heads.ts';
@@ -113,12 +113,7 @@ export function headInput({ layers }: Graph): string {
 /** Names of the head's layers before the output layer: `dense`, `dense_1` and so on. */
 export function headNames(kinds: readonly HeadLayer['kind'][]): string[] {
   const used = new Map<string, number>();
-  return kinds.map((kind) => {
-    const { name } = headKinds[kind];
-    const count = used.get(name) ?? 0;
-    used.set(name, count + 1);
-    return count === 0 ? name : `${name}_${count}`;
-  });
+  return kinds.map((kind) => numberedName(used, headKinds[kind].name));
 }
 
 /** Maximum parameters in a head: 2 GB in float32, which fits in a file. Training needs several times that memory. */
@@ -198,15 +193,8 @@ function configOf(layer: HeadLayer, before: Layer, layers: ReadonlyMap<string, L
     case 'storedFeatures':
       return featurePoolingConfig(layer, before);
     case 'dense': {
-      const { units, activation, useBias, deviation: stddev, decoding } = layer;
-      const initializer = { class_name: 'TruncatedNormal', config: { stddev } };
-      return {
-        units,
-        activation,
-        use_bias: useBias,
-        ...(stddev !== undefined && { kernel_initializer: initializer }),
-        ...(decoding && { decoding }),
-      };
+      const { units, activation, useBias } = layer;
+      return { units, activation, use_bias: useBias, ...outputSettings(layer) };
     }
     case 'convolution':
       return {
@@ -216,10 +204,7 @@ function configOf(layer: HeadLayer, before: Layer, layers: ReadonlyMap<string, L
         padding: 'same',
         activation: layer.activation,
         ...(layer.skeleton && { skeleton: layer.skeleton }),
-        ...(layer.deviation !== undefined && {
-          kernel_initializer: { class_name: 'TruncatedNormal', config: { stddev: layer.deviation } },
-        }),
-        ...(layer.decoding && { decoding: layer.decoding }),
+        ...outputSettings(layer),
       };
     case 'attentivePooling':
       return attentivePoolingConfig(layer.heads);
@@ -245,6 +230,11 @@ function configOf(layer: HeadLayer, before: Layer, layers: ReadonlyMap<string, L
     case 'flatten':
       return {};
   }
+}
+
+function outputSettings({ deviation: stddev, decoding }: Extract<HeadLayer, { kind: 'dense' | 'convolution' }>) {
+  const initializer = { class_name: 'TruncatedNormal', config: { stddev } };
+  return { ...(stddev !== undefined && { kernel_initializer: initializer }), ...(decoding && { decoding }) };
 }
 
 /** Returns the head's initial weights. */

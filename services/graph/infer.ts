@@ -26,3 +26,11 @@ export function addLayer(layers: Map<string, Layer>, layer: NewLayer): Layer {
   layers.set(layer.path, added);
   return added;
 }
+
+/** Adds a layer to the backbone and returns its path. */
+export type Add = (name: string, kind: string, inputs: readonly string[], config?: object) => string;
+
+export function addingTo(layers: Map<string, Layer>, prefix = 'backbone/'): Add {
+  return (name, kind, inputs, config = {}) =>
+    addLayer(layers, { path: prefix + name, kind, config: { ...config }, inputs }).path;
+}

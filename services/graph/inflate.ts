@@ -7,23 +7,19 @@
 // whole clip.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
 import { type Graph, graphVersion } from './graph.ts';
 import { addLayer, type NewLayer } from './infer.ts';
 import type { Layer } from './layers/layer.ts';
 import { countOf, sidesOf, sizesOf } from './layers/layer-config.ts';
 import { kindOf } from './layers/layers.ts';
-
-export interface InflatedModel {
-  readonly graph: Graph;
-  readonly weights: Weights;
-}
+import type { Model } from './weights/channel-order.ts';
 
 /**
  * Inflates a model and any of its weights that are provided. Throws NotSupported for a layer that depends on the 2D
  * shape.
  */
-export function inflate(graph: Graph, weights: Weights, frames: number): InflatedModel {
+export function inflate(graph: Graph, weights: Weights, frames: number): Model {
   const layers = new Map<string, Layer>();
   const inflated = new Map<string, Tensor>();
   const halvings = new Map<string, number>();
@@ -46,8 +42,8 @@ export function inflate(graph: Graph, weights: Weights, frames: number): Inflate
       if (layers.has(newLayer.path)) throw refused(layer, `an existing layer named ${newLayer.path}`, 'another name');
       const added = addLayer(layers, newLayer);
       for (const { name, shape } of added.weights) {
-        const own = name.slice(added.path.length + 1);
-        const source = own === 'kernel' && kernel !== undefined ? kernel : own;
+        const weight = name.slice(added.path.length + 1);
+        const source = weight === 'kernel' && kernel !== undefined ? kernel : weight;
         const found = weights.get(`${layer.path}/${source}`);
         if (found) inflated.set(name, inflateKernel(found, shape));
       }
@@ -88,14 +84,14 @@ type InflatedLayer = NewLayer & { readonly kernel?: string };
 /** Returns the one or two 3D layers that replace a 2D layer. The last one keeps the original path. */
 function inflateLayer(layer: Layer, context: Context): InflatedLayer[] {
   const { path, kind, config, inputs } = layer;
-  const own = (changes: object, kind3d = kind): InflatedLayer => {
+  const changed = (changes: object, kind3d = kind): InflatedLayer => {
     return { path, kind: kind3d, config: { ...config, ...changes }, inputs };
   };
   switch (kind) {
     case 'InputLayer':
-      return [own({ batch_input_shape: [null, context.frames, ...layer.outputShape] })];
+      return [changed({ batch_input_shape: [null, context.frames, ...layer.outputShape] })];
     case 'Conv2D':
-      return [own(inflateConvolution(layer, context.timeStride), 'Conv3D')];
+      return [changed(inflateConvolution(layer, context.timeStride), 'Conv3D')];
     case 'DepthwiseConv2D':
       return [{ ...inflateDepthwise(layer, context), path }];
     case 'SeparableConv2D': {
@@ -113,23 +109,23 @@ function inflateLayer(layer: Layer, context: Context): InflatedLayer[] {
       return inflatePooling(layer, context.timeStride);
     case 'GlobalAveragePooling2D':
     case 'GlobalMaxPooling2D':
-      return [own({}, kind.replace('2D', '3D'))];
+      return [changed({}, kind.replace('2D', '3D'))];
     case 'ZeroPadding2D':
-      return [own({ padding: [[0, 0], ...sidesOf(layer, 'padding')] }, 'ZeroPadding3D')];
+      return [changed({ padding: [[0, 0], ...sidesOf(layer, 'padding')] }, 'ZeroPadding3D')];
     case 'BatchNormalization':
     case 'Normalization':
     case 'Concatenate':
     case 'Softmax':
-      return [own({ axis: -1 })];
+      return [changed({ axis: -1 })];
     case 'Dropout':
-      return [own(inflateNoiseShape(config.noise_shape))];
+      return [changed(inflateNoiseShape(config.noise_shape))];
     case 'Flatten':
     case 'Reshape':
-      return [own(inflateReshape(layer, context))];
+      return [changed(inflateReshape(layer, context))];
     default:
       if (kindOf(layer).countsAxes)
         throw refused(layer, 'a layer that depends on the axes of an image', 'convolutions');
-      return [own({})];
+      return [changed({})];
   }
 }
 
@@ -183,9 +179,8 @@ function inflateNoiseShape(noise: unknown): object {
 
 /** Inflates a reshape. Only tensors without temporal extent can be reshaped: `[channels]` and `[1, 1, channels]`. */
 function inflateReshape(layer: Layer, { inputs, attends }: Context): object {
-  const size = (shape: readonly number[] = []): number => shape.reduce((product, length) => product * length, 1);
   const [input] = inputs;
-  if (size(input?.image) !== size(input?.clip)) {
+  if (elementsOf(input?.image ?? []) !== elementsOf(input?.clip ?? [])) {
     const others = 'a convolutional model, or a video model such as hf:facebook/vjepa2-vitl-fpc64-256';
     if (attends) throw refused(layer, 'an image transformer', others);
     throw refused(layer, `a fixed 2D shape [${input?.image}]`, 'a cut before this layer, or global pooling instead');
@@ -196,7 +191,7 @@ function inflateReshape(layer: Layer, { inputs, attends }: Context): object {
 
 /** Repeats a kernel along time and divides it by the number of repeats. */
 function inflateKernel({ data }: Tensor, shape: readonly number[]): Tensor {
-  const times = shape.reduce((product, size) => product * size, 1) / data.length;
+  const times = elementsOf(shape) / data.length;
   if (times === 1) return { shape, data };
   const whole = new Float32Array(data.length * times);
   for (let i = 0; i < data.length; i++) whole[i] = (data[i] as number) / times;

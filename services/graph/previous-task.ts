@@ -3,6 +3,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph } from './graph.ts';
+import { outputShapeOf } from './grid.ts';
 import { replaceHead } from './head.ts';
 import { activationOf } from './layers/layer-config.ts';
 import type { Loss } from './output-spec.ts';
@@ -15,7 +16,7 @@ export function previousTaskGraph(source: Graph, inputShape: readonly number[]):
   const graph = resized(source, inputShape);
   previousTaskLoss(graph);
   if (previousTaskClasses(graph) < 2)
-    throw refused(graph, `found an output of ${outputShape(graph)}; expected two classes or more`);
+    throw refused(graph, `found an output of [${outputShapeOf(graph).join(' x ')}]; expected two classes or more`);
   return graph;
 }
 
@@ -44,7 +45,7 @@ export function previousTaskLoss(graph: Graph): Loss {
 }
 
 export function previousTaskClasses(graph: Graph): number {
-  const shape = graph.layers.find(({ path }) => path === graph.output)?.outputShape ?? [];
+  const shape = outputShapeOf(graph);
   return shape.length === 1 ? (shape[0] as number) : 0;
 }
 
@@ -64,8 +65,4 @@ export function previousTaskSuffix(graph: Graph, job: Graph, changing: readonly 
 
 function refused(graph: Graph, what: string): ThawError {
   return new ThawError('NotSupported', `spec.retention: the source's ${graph.output}: ${what}`);
-}
-
-function outputShape({ layers, output }: Graph): string {
-  return `[${layers.find(({ path }) => path === output)?.outputShape.join(' x ')}]`;
 }

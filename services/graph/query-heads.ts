@@ -1,6 +1,6 @@
 // DETR's prediction heads: a linear classifier and a three-layer box MLP, both applied to every object query.
 
-import { addLayer } from './infer.ts';
+import { addingTo } from './infer.ts';
 import type { Layer } from './layers/layer.ts';
 
 /**
@@ -12,8 +12,7 @@ export function addQueryHeads(
   queries: string,
   { scope, classes }: { readonly scope: 'backbone' | 'head'; readonly classes: number },
 ): string {
-  const add = (name: string, kind: string, inputs: readonly string[], config: Layer['config']): string =>
-    addLayer(layers, { path: `${scope}/${name}`, kind, config, inputs }).path;
+  const add = addingTo(layers, `${scope}/`);
   const hidden = { units: layers.get(queries)?.outputShape.at(-1), activation: 'relu' };
   const logits = add('classes', 'Dense', [queries], { units: classes + 1 });
   const features = add('box_2', 'Dense', [add('box_1', 'Dense', [queries], hidden)], hidden);

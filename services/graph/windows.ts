@@ -2,7 +2,7 @@
 // and the head sees the concatenated time steps of many windows.
 
 import type { Graph } from './graph.ts';
-import { addLayer } from './infer.ts';
+import { addingTo } from './infer.ts';
 import { windowsJoined } from './layers/join-windows.ts';
 import type { Layer } from './layers/layer.ts';
 
@@ -18,14 +18,13 @@ export function windowsOfSample({ layers }: Pick<Graph, 'layers'>): number {
 /** Appends spatial average pooling, which keeps the cache small, and concatenates `windows` windows along time. */
 export function withTimeLine(backbone: Graph, windows: number): Graph {
   const layers = new Map<string, Layer>(backbone.layers.map((layer) => [layer.path, layer]));
-  const add = (name: string, kind: string, config: object, from: string): string =>
-    addLayer(layers, { path: `backbone/${name}`, kind, config: { ...config }, inputs: [from] }).path;
+  const add = addingTo(layers);
   const [, height = 1, width = 1, channels] = layers.get(backbone.output)?.outputShape ?? [];
   const whole = [1, height, width];
   const isSpatial = channels !== undefined;
   const means = isSpatial
-    ? add('moments', 'AveragePooling3D', { pool_size: whole, strides: whole }, backbone.output)
+    ? add('moments', 'AveragePooling3D', [backbone.output], { pool_size: whole, strides: whole })
     : backbone.output;
-  const output = add(timeLine, 'JoinWindows', { windows }, means);
+  const output = add(timeLine, 'JoinWindows', [means], { windows });
   return { ...backbone, layers: [...layers.values()], output };
 }

@@ -22,3 +22,14 @@ export interface ExportableModel {
   /** The source's config.json, for transformers models. */
   readonly transformersConfig?: object | undefined;
 }
+
+/** Names the activity in the error of a failed write. */
+export const doing = 'writing the model';
+
+/** The classes as a transformers config.json lists them. */
+export function labelMaps(labels: readonly string[]) {
+  return {
+    id2label: Object.fromEntries(labels.entries()),
+    label2id: Object.fromEntries(labels.map((label, id) => [label, id])),
+  };
+}

@@ -12,7 +12,7 @@ import { resultFiles } from '@thaw/results/result-files.ts';
 import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
 import { stopTokensOf, type TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { labelRulesOf } from '@thaw/tasks/tasks.ts';
-import type { ExportableModel } from './exportable-model.ts';
+import { doing, type ExportableModel } from './exportable-model.ts';
 import { writeGguf } from './gguf/gguf-files.ts';
 import { writeKerasArchive } from './keras/write-archive.ts';
 import { writeKerasH5 } from './keras/write-h5.ts';
@@ -29,8 +29,6 @@ export interface ExportOptions {
   /** When the job ended, in milliseconds since 1970. */
   readonly endedAt: number;
 }
-
-const doing = 'writing the model';
 
 /** Writes Thaw's own graph file, the tokenizer and the requested formats. */
 export async function writeModel(out: string, model: ExportableModel, options: ExportOptions): Promise<void> {

@@ -2,11 +2,11 @@
 // defaults. The new head is fully trained and gets no adapter.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { nearest } from '@thaw/common/text/nearest.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Adapter, Graph } from '../graph.ts';
 import type { Layer } from '../layers/layer.ts';
 import { numberOf } from '../layers/layer-config.ts';
-import { layersMatching } from '../stages/select.ts';
+import { layersMatching, suggestedLayers } from '../stages/select.ts';
 
 export interface AdapterRules {
   readonly rank: number;
@@ -14,8 +14,6 @@ export interface AdapterRules {
   /** Globs over layer paths, with or without `backbone/`; `last(n)` and `block(NAME)` work too. */
   readonly layers: readonly string[];
 }
-
-const suggestionsMax = 3;
 
 /**
  * Returns the default targets: a transformer's query and value projections (Hu et al., 2021), or else every eligible
@@ -58,10 +56,7 @@ export function canBeAdapted(layer: Layer): boolean {
 function rankMax({ weights }: Layer): number {
   const shape = weights[0]?.shape ?? [];
   const outputs = shape.at(-1) ?? 0;
-  return Math.min(
-    outputs,
-    shape.slice(0, -1).reduce((product, size) => product * size, 1),
-  );
+  return Math.min(outputs, elementsOf(shape.slice(0, -1)));
 }
 
 function pathsOf(graph: Graph, pattern: string): string[] {
@@ -70,11 +65,7 @@ function pathsOf(graph: Graph, pattern: string): string[] {
 }
 
 function matchesNothing(eligible: readonly string[], pattern: string): ThawError {
-  const near = [
-    ...nearest(pattern, eligible, suggestionsMax),
-    ...nearest(`backbone/${pattern}`, eligible, suggestionsMax),
-  ];
-  const names = [...new Set(near.length > 0 ? near : eligible.slice(-suggestionsMax))].slice(0, suggestionsMax);
+  const names = suggestedLayers(pattern, eligible);
   const expected =
     names.length > 0 ? `candidates include ${names.join(', ')}` : 'this model has none, so remove adapters';
   const found = `"${pattern}" matches no Dense or convolution layer of the backbone`;

@@ -1,7 +1,7 @@
 // Adds LoRA adapters to a graph. A Dense or convolution layer gets a parallel branch (down-projection, scale,
 // up-projection) that is added before its activation. In the final model, adapters are merged into their base layers.
 
-import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { elementsOf, type Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Adapter, Graph } from '../graph.ts';
 import { addLayer } from '../infer.ts';
 import type { Layer } from '../layers/layer.ts';
@@ -121,9 +121,6 @@ export function initialAdapterWeights({ layers, adapters = [] }: Graph, seed: nu
   const zeros = layers
     .filter(({ path }) => ups?.has(path))
     .flatMap(({ weights }) => weights)
-    .map(({ name, shape }) => {
-      const length = shape.reduce((product, size) => product * size, 1);
-      return [name, { shape, data: new Float32Array(length) }] as const;
-    });
+    .map(({ name, shape }) => [name, { shape, data: new Float32Array(elementsOf(shape)) }] as const);
   return new Map([...sampled, ...zeros]);
 }

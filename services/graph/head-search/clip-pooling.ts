@@ -2,7 +2,7 @@
 // layers for the model, and as a function for the head search and the standardization.
 
 import type { Graph } from '../graph.ts';
-import { addLayer } from '../infer.ts';
+import { addingTo } from '../infer.ts';
 import { attentivePoolingConfig } from '../layers/attentive-pooling.ts';
 import type { Layer } from '../layers/layer.ts';
 import { standardizedFeaturesMax } from '../standardization.ts';
@@ -51,8 +51,7 @@ export function addClipPooling(
   features: Layer,
   { path, pooling, attention }: ClipPoolingLayer & { readonly path: string },
 ): string {
-  const add = (name: string, kind: string, inputs: string[], config = {}): string =>
-    addLayer(layers, { path: `${path}_${name}`, kind, config, inputs }).path;
+  const add = addingTo(layers, `${path}_`);
   const [frames = 1, height = 1, width = 1, channels] = features.outputShape;
   const { steps, rows, columns } = cellsOf(features.outputShape, pooling);
   const cell = [frames / steps, height / rows, width / columns];

@@ -4,9 +4,8 @@
 // equals single-query cross-attention at a fraction of the cost, with no per-position keys or values.
 
 import type * as tf from '@tensorflow/tfjs-core';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { biasOf } from './activation.ts';
-import { type ConfiguredLayer, countOf } from './layer-config.ts';
+import { type ConfiguredLayer, countOf, layerError } from './layer-config.ts';
 import { first, type LayerKind, onlyInput, type Shape } from './layer-kind.ts';
 import { sequenceMatmul } from './sequence-matmul.ts';
 
@@ -16,14 +15,11 @@ function widthOf(layer: ConfiguredLayer, inputs: readonly Shape[]): number {
   const width = input.at(-1) as number;
   if (input.length < 2) {
     const pooled = `found an input of shape [${input}]; expected a feature map or a sequence`;
-    throw new ThawError('HeadMismatch', `${layer.path} (${layer.kind}): ${pooled}. Choose an earlier cut`);
+    throw layerError(layer, `${pooled}. Choose an earlier cut`, 'HeadMismatch');
   }
   const heads = countOf(layer, 'heads');
   if (width % heads === 0) return width;
-  throw new ThawError(
-    'HeadMismatch',
-    `${layer.path} (${layer.kind}): found ${heads} heads; expected a divisor of ${width}`,
-  );
+  throw layerError(layer, `found ${heads} heads; expected a divisor of ${width}`, 'HeadMismatch');
 }
 
 export const attentivePooling: LayerKind = {

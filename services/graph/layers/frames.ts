@@ -2,7 +2,7 @@
 // along time. Engines therefore need only 2D kernels, and clips inherit their numerics and gradients.
 
 import type * as tf from '@tensorflow/tfjs-core';
-import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { elementsOf, type Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { Ops } from './layer-kind.ts';
 
 /** Height, width and channels of an image. */
@@ -18,7 +18,7 @@ export function eachFrame(ops: Ops, clips: tf.Tensor, compute: (images: tf.Tenso
 /** Applies a 2D operation along time: `compute` receives [clips, frames, 1, values per frame]. */
 export function alongTime(ops: Ops, clips: tf.Tensor, compute: (columns: tf.Tensor4D) => tf.Tensor): tf.Tensor {
   const [count = 0, frames = 0, ...frame] = clips.shape;
-  const frameSize = frame.reduce((product, size) => product * size, 1);
+  const frameSize = elementsOf(frame);
   const computed = compute(ops.reshape(clips, [count, frames, 1, frameSize]) as tf.Tensor4D);
   return ops.reshape(computed, [count, computed.shape[1] as number, ...frame]);
 }
@@ -69,7 +69,7 @@ function framesPerOffset(ops: Ops, clips: tf.Tensor, along: TimeWindow): tf.Tens
   const { window, stride, dilation, frames } = along;
   const [count = 0, length = 0, ...frame] = clips.shape;
   if (window === 1 && stride === 1) return [clips];
-  const frameSize = frame.reduce((product, size) => product * size, 1);
+  const frameSize = elementsOf(frame);
   const padded = padFrames(ops, ops.reshape(clips, [count, length, frameSize]), along);
   return Array.from({ length: window }, (_, offset) => {
     const shifted = ops.slice3d(padded, [0, offset * dilation, 0], [count, frames * stride, frameSize]);

@@ -2,6 +2,7 @@
 // this layer on, the whole video is one sample. Each time step is layer-normalized, because a frozen backbone's
 // features vary in magnitude and the head otherwise detects half as many actions.
 
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { type ConfiguredLayer, countOf } from './layer-config.ts';
 import { first, type LayerKind, onlyInput, type Shape } from './layer-kind.ts';
 import { standardizeLastAxis } from './normalization.ts';
@@ -31,5 +32,5 @@ export const joinWindows: LayerKind = {
 
 function framesOf(shape: Shape): { readonly frames: number; readonly channels: number } {
   const channels = shape.at(-1) as number;
-  return { frames: shape.reduce((product, size) => product * size, 1) / channels, channels };
+  return { frames: elementsOf(shape) / channels, channels };
 }

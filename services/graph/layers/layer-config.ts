@@ -1,5 +1,6 @@
 // Typed accessors for Keras layer configs. Errors include the layer's path and the invalid value.
 
+import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Layer } from './layer.ts';
 
@@ -7,9 +8,13 @@ export type ConfiguredLayer = Pick<Layer, 'path' | 'kind' | 'config'>;
 export type Pair = readonly [number, number];
 export type Padding = 'same' | 'valid';
 
+export function layerError({ path, kind }: ConfiguredLayer, problem: string, code: ErrorCode = 'ModelInvalid') {
+  return new ThawError(code, `${path} (${kind}): ${problem}`);
+}
+
 export function badConfig(layer: ConfiguredLayer, key: string, expected: string): ThawError {
   const found = JSON.stringify(layer.config[key]) ?? 'nothing';
-  return new ThawError('ModelInvalid', `${layer.path} (${layer.kind}): ${key}: found ${found}; expected ${expected}`);
+  return layerError(layer, `${key}: found ${found}; expected ${expected}`);
 }
 
 export function numberOf(layer: ConfiguredLayer, key: string, fallback?: number): number {
@@ -65,8 +70,8 @@ export function indicesOf(layer: ConfiguredLayer, key: string, length: number): 
   throw badConfig(layer, key, `a list of integers from 0 to ${length - 1}`);
 }
 
-export function choiceOf<Name extends string>(layer: ConfiguredLayer, key: string, names: readonly Name[]): Name {
-  const known = names.find((name) => name === layer.config[key]);
+export function choiceOf<T extends string>(layer: ConfiguredLayer, key: string, names: readonly T[], fallback?: T): T {
+  const known = names.find((name) => name === (layer.config[key] ?? fallback));
   if (known) return known;
   throw badConfig(layer, key, `one of ${names.join(', ')}`);
 }
@@ -128,10 +133,7 @@ export const activations = [
 export type ActivationName = (typeof activations)[number];
 
 export function activationOf(layer: ConfiguredLayer): ActivationName {
-  const value = layer.config.activation ?? 'linear';
-  const known = activations.find((name) => name === value);
-  if (known) return known;
-  throw badConfig(layer, 'activation', `one of ${activations.join(', ')}`);
+  return choiceOf(layer, 'activation', activations, 'linear');
 }
 
 /** Throws if a spatial layer is not channels-last, because it would silently compute a different model. */

@@ -3,11 +3,10 @@
 // without loading them.
 
 import type * as tf from '@tensorflow/tfjs-core';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { Layer, WeightRole } from './layer.ts';
-import { axesOf, type ConfiguredLayer, requireChannelsLast } from './layer-config.ts';
+import { axesOf, type ConfiguredLayer, layerError, requireChannelsLast } from './layer-config.ts';
 
 export type Ops = typeof tf;
 export type Shape = readonly number[];
@@ -112,19 +111,13 @@ export const dataFormat = { data_format: 'channels_last' };
 export function onlyInput(layer: ConfiguredLayer, inputs: readonly Shape[]): Shape {
   const [input] = inputs;
   if (inputs.length === 1 && input) return input;
-  throw new ThawError(
-    'ModelInvalid',
-    `${layer.path} (${layer.kind}): found ${plural(inputs.length, 'input')}; expected 1`,
-  );
+  throw layerError(layer, `found ${plural(inputs.length, 'input')}; expected 1`);
 }
 
 export function twoInputs(layer: ConfiguredLayer, inputs: readonly Shape[]): readonly [Shape, Shape] {
   const [left, right] = inputs;
   if (inputs.length === 2 && left && right) return [left, right];
-  throw new ThawError(
-    'ModelInvalid',
-    `${layer.path} (${layer.kind}): found ${plural(inputs.length, 'input')}; expected 2`,
-  );
+  throw layerError(layer, `found ${plural(inputs.length, 'input')}; expected 2`);
 }
 
 /** The input of a layer whose window slides over it. */
@@ -140,10 +133,7 @@ export function spatialInput(layer: ConfiguredLayer, inputs: readonly Shape[]): 
   const axes = axesOf(layer);
   if (input.length === axes + 1) return { sizes: input.slice(0, axes), channels: input[axes] as number };
   const expected = axes === 2 ? '[height, width, channels]' : '[frames, height, width, channels]';
-  throw new ThawError(
-    'HeadMismatch',
-    `${layer.path} (${layer.kind}): found an input of shape [${input}]; expected ${expected}`,
-  );
+  throw layerError(layer, `found an input of shape [${input}]; expected ${expected}`, 'HeadMismatch');
 }
 
 /** Creates an `outputShape` function that validates the config with `check` and returns the input shape. */
@@ -153,4 +143,10 @@ export function sameAsInput(check: (layer: ConfiguredLayer, input: Shape) => voi
     check(layer, input);
     return input;
   };
+}
+
+/** Weights with one value per channel, given as the role of each name. */
+export function perChannelWeights(roles: Readonly<Record<string, WeightRole>>): NonNullable<LayerKind['weights']> {
+  return (layer, inputs) =>
+    Object.entries(roles).map(([name, role]) => ({ name, shape: onlyInput(layer, inputs).slice(-1), role }));
 }

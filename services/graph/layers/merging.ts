@@ -1,7 +1,7 @@
 // Merge layers, which combine several inputs: Add, Multiply and Concatenate.
 
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { badConfig, type ConfiguredLayer, numberOf } from './layer-config.ts';
+import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { badConfig, type ConfiguredLayer, layerError, numberOf } from './layer-config.ts';
 import { type LayerKind, noSettings, type Shape } from './layer-kind.ts';
 
 /** Returns the broadcast shape of several inputs of equal rank. */
@@ -16,7 +16,7 @@ export const broadcastShape: LayerKind['outputShape'] = (layer, inputs) => {
 
 export function incompatibleInputs(layer: ConfiguredLayer, inputs: readonly Shape[], expected: string): ThawError {
   const found = inputs.map((shape) => `[${shape}]`).join(', ');
-  return new ThawError('ModelInvalid', `${layer.path} (${layer.kind}): found inputs ${found}; expected ${expected}`);
+  return layerError(layer, `found inputs ${found}; expected ${expected}`);
 }
 
 export const add: LayerKind = {

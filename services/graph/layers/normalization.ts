@@ -3,7 +3,15 @@
 import type * as tf from '@tensorflow/tfjs-core';
 import { requireLastAxis } from './last-axis.ts';
 import { badConfig, booleanOf, type ConfiguredLayer, countOf, numberOf, numbersOf } from './layer-config.ts';
-import { first, type LayerKind, type Ops, onlyInput, type WeightValues } from './layer-kind.ts';
+import {
+  first,
+  type LayerKind,
+  type Ops,
+  onlyInput,
+  perChannelWeights,
+  sameAsInput,
+  type WeightValues,
+} from './layer-kind.ts';
 
 /**
  * Turns inference-mode normalization into one multiply-add: scale = gamma / sqrt(variance + epsilon), shift = beta -
@@ -22,11 +30,8 @@ export function scaleAndShift(
 }
 
 /** The output has the input's shape: only values change. */
-const outputShape: LayerKind['outputShape'] = (layer, inputs) => {
-  const input = onlyInput(layer, inputs);
-  requireLastAxis(layer, input);
-  return input;
-};
+const outputShape = sameAsInput(requireLastAxis);
+const statistics = perChannelWeights({ mean: 'movingMean', variance: 'movingVariance' });
 
 export const batchNormalization: LayerKind = {
   outputShape,
@@ -66,22 +71,14 @@ const deviationMin = 1e-7;
 /** Keras' Normalization layer. Its `count` weight does not affect the output and is not imported. */
 export const normalization: LayerKind = {
   outputShape(layer, inputs) {
-    const input = onlyInput(layer, inputs);
-    requireLastAxis(layer, input);
+    const input = outputShape(layer, inputs);
     if (booleanOf(layer, 'invert', false)) throw badConfig(layer, 'invert', 'false');
     if (hasOwnStatistics(layer)) {
       for (const key of ['mean', 'variance']) numbersOf(layer, key, input.at(-1) as number);
     }
     return input;
   },
-  weights(layer, inputs) {
-    const shape = [onlyInput(layer, inputs).at(-1) as number];
-    if (hasOwnStatistics(layer)) return [];
-    return [
-      { name: 'mean', shape, role: 'movingMean' },
-      { name: 'variance', shape, role: 'movingVariance' },
-    ];
-  },
+  weights: (layer, inputs) => (hasOwnStatistics(layer) ? [] : statistics(layer, inputs)),
   run(ops, call) {
     const { layer, weight } = call;
     const statistic = (name: string): tf.Tensor =>
@@ -129,13 +126,7 @@ function channelValues(
  */
 export const layerNormalization: LayerKind = {
   outputShape,
-  weights(layer, inputs) {
-    const shape = [onlyInput(layer, inputs).at(-1) as number];
-    return [
-      { name: 'gamma', shape, role: 'gamma' },
-      { name: 'beta', shape, role: 'beta' },
-    ];
-  },
+  weights: perChannelWeights({ gamma: 'gamma', beta: 'beta' }),
   run(ops, call) {
     const normalized = standardizeLastAxis(ops, first(call), numberOf(call.layer, 'epsilon', 1e-3));
     return ops.add(ops.mul(normalized, call.weight('gamma')), call.weight('beta'));
@@ -147,13 +138,7 @@ export const layerNormalization: LayerKind = {
 export const standardization: LayerKind = {
   isCustom: true,
   outputShape: onlyInput,
-  weights(layer, inputs) {
-    const shape = onlyInput(layer, inputs).slice(-1);
-    return [
-      { name: 'mean', shape, role: 'movingMean' },
-      { name: 'variance', shape, role: 'movingVariance' },
-    ];
-  },
+  weights: statistics,
   run: (ops, call) => ops.div(ops.sub(first(call), call.weight('mean')), ops.sqrt(call.weight('variance'))),
   keras: () => ({}),
 };

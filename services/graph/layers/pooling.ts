@@ -57,7 +57,7 @@ function poolWindows(
   );
 }
 
-function globalPooling(reduce: (ops: Ops, x: tf.Tensor, how: Reduction) => tf.Tensor): LayerKind {
+function globalPooling(reduction: 'mean' | 'max'): LayerKind {
   const keepsAxes = (layer: ConfiguredLayer): boolean => booleanOf(layer, 'keepdims', false);
   return {
     outputShape(layer, inputs) {
@@ -66,21 +66,16 @@ function globalPooling(reduce: (ops: Ops, x: tf.Tensor, how: Reduction) => tf.Te
     },
     run(ops, call) {
       const axes = axesOf(call.layer) === 2 ? [1, 2] : [1, 2, 3];
-      return reduce(ops, first(call), { axes, keepDims: keepsAxes(call.layer) });
+      return ops[reduction](first(call), axes, keepsAxes(call.layer));
     },
     keras: (layer) => ({ ...dataFormat, keepdims: keepsAxes(layer) }),
   };
 }
 
-interface Reduction {
-  readonly axes: number[];
-  readonly keepDims: boolean;
-}
-
 export const maxPooling = pooling((ops, x, { window, strides, padding }) => ops.maxPool(x, window, strides, padding));
 export const averagePooling = pooling(averagePool);
-export const globalAveragePooling = globalPooling((ops, x, { axes, keepDims }) => ops.mean(x, axes, keepDims));
-export const globalMaxPooling = globalPooling((ops, x, { axes, keepDims }) => ops.max(x, axes, keepDims));
+export const globalAveragePooling = globalPooling('mean');
+export const globalMaxPooling = globalPooling('max');
 
 /**
  * Average pooling that excludes padding from the count. The plain tfjs backend differentiates `same` padding as if it

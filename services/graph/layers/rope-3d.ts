@@ -3,6 +3,7 @@
 // then depends on relative positions, so a different input size needs no new weights.
 
 import type * as tf from '@tensorflow/tfjs-core';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { badConfig, type ConfiguredLayer } from './layer-config.ts';
 import type { Ops } from './layer-kind.ts';
 
@@ -14,7 +15,7 @@ export function patchGridOf(layer: ConfiguredLayer, positions: number): PatchGri
   const grid = layer.config.grid ?? null;
   if (grid === null) return null;
   const isGrid = Array.isArray(grid) && grid.length === 3;
-  if (isGrid && grid.reduce((product, size) => product * size, 1) === positions) return grid as unknown as PatchGrid;
+  if (isGrid && elementsOf(grid) === positions) return grid as unknown as PatchGrid;
   throw badConfig(layer, 'grid', `frames, rows and columns of ${positions} patches`);
 }
 

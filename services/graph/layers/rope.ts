@@ -5,6 +5,7 @@ import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type ConfiguredLayer, countOf, numberOf } from './layer-config.ts';
 import { first, type LayerKind, type Ops, onlyInput } from './layer-kind.ts';
+import { requireLength } from './tokens.ts';
 
 /** RoPE parameters. */
 export interface RopeConfig {
@@ -45,11 +46,8 @@ export const rotary: LayerKind = {
         'ModelInvalid',
         `${layer.path}: found an input of shape [${input}]; expected [positions, width] with an even head dimension`,
       );
-    if (positions <= maxLength) return input;
-    throw new ThawError(
-      'ModelInvalid',
-      `${layer.path}: found a sequence length of ${positions}; expected at most ${maxLength}`,
-    );
+    requireLength(layer, positions, maxLength);
+    return input;
   },
   run(ops, call) {
     const x = first(call) as tf.Tensor3D;

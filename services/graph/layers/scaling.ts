@@ -1,19 +1,14 @@
 // Layers with a learned weight per channel: LayerScale and global response normalization.
 
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { numberOf } from './layer-config.ts';
-import { first, type LayerKind, noSettings, onlyInput, type Shape, type WeightOfKind } from './layer-kind.ts';
-
-const perChannelWeight = (name: 'gamma' | 'beta', [input]: readonly Shape[]): WeightOfKind => ({
-  name,
-  shape: [input?.at(-1) as number],
-  role: name,
-});
+import { first, type LayerKind, noSettings, onlyInput, perChannelWeights } from './layer-kind.ts';
 
 /** Layer scale (Touvron et al., 2021): a factor for each channel. */
 export const scale: LayerKind = {
   isCustom: true,
   outputShape: onlyInput,
-  weights: (_, inputs) => [perChannelWeight('gamma', inputs)],
+  weights: perChannelWeights({ gamma: 'gamma' }),
   run: (ops, call) => ops.mul(first(call), call.weight('gamma')),
   keras: noSettings,
 };
@@ -25,11 +20,11 @@ export const scale: LayerKind = {
 export const responseNormalization: LayerKind = {
   isCustom: true,
   outputShape: onlyInput,
-  weights: (_, inputs) => [perChannelWeight('gamma', inputs), perChannelWeight('beta', inputs)],
+  weights: perChannelWeights({ gamma: 'gamma', beta: 'beta' }),
   run(ops, call) {
     const x = first(call);
     const [samples = 0, channels = 0] = [x.shape[0], x.shape.at(-1)];
-    const positions = call.layer.outputShape.reduce((product, size) => product * size, 1) / channels;
+    const positions = elementsOf(call.layer.outputShape) / channels;
     const rows = ops.reshape(x, [samples, positions, channels]);
     // sqrt is not differentiable at 0, and a channel may be all zeros.
     const norm = ops.sqrt(ops.add(ops.mul(ops.mean(ops.square(rows), 1, true), positions), 1e-30));

@@ -1,6 +1,7 @@
 // Layers that change only the shape of their input: input, zero padding, cropping, flatten and reshape.
 
 import type * as tf from '@tensorflow/tfjs-core';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { alongTime, eachFrame } from './frames.ts';
 import { badConfig, type ConfiguredLayer, sidesOf } from './layer-config.ts';
 import {
@@ -63,25 +64,24 @@ export const cropping: LayerKind = {
   keras: (layer) => ({ cropping: sidesOf(layer, 'cropping'), ...dataFormat }),
 };
 
-const sizeOf = (shape: Shape): number => shape.reduce((product, size) => product * size, 1);
 const toOutputShape = (ops: Ops, call: Call) =>
   ops.reshape(first(call), [first(call).shape[0] as number, ...call.layer.outputShape]);
 
 export const flatten: LayerKind = {
-  outputShape: (layer, inputs) => [sizeOf(onlyInput(layer, inputs))],
+  outputShape: (layer, inputs) => [elementsOf(onlyInput(layer, inputs))],
   run: toOutputShape,
   keras: () => dataFormat,
 };
 
 export const reshape: LayerKind = {
   outputShape(layer, inputs) {
-    const total = sizeOf(onlyInput(layer, inputs));
+    const total = elementsOf(onlyInput(layer, inputs));
     const target = layer.config.target_shape;
     if (!Array.isArray(target)) throw badConfig(layer, 'target_shape', 'a list of sizes');
-    const known = sizeOf((target as number[]).filter((size) => size !== -1));
+    const known = elementsOf((target as number[]).filter((size) => size !== -1));
     const shape = (target as number[]).map((size) => (size === -1 ? total / known : size));
     const isWhole = shape.every((size) => Number.isInteger(size) && size >= 1);
-    if (!isWhole || sizeOf(shape) !== total) throw badConfig(layer, 'target_shape', `${total} elements`);
+    if (!isWhole || elementsOf(shape) !== total) throw badConfig(layer, 'target_shape', `${total} elements`);
     return shape;
   },
   run: toOutputShape,

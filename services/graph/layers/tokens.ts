@@ -4,7 +4,7 @@
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { softCap } from './activation.ts';
-import { badConfig, type ConfiguredLayer, countOf, numberOf, sequencesOf } from './layer-config.ts';
+import { badConfig, type ConfiguredLayer, countOf, layerError, numberOf, sequencesOf } from './layer-config.ts';
 import { first, type LayerKind, onlyInput, type Shape } from './layer-kind.ts';
 import { standardizeLastAxis } from './normalization.ts';
 import { sequenceMatmul } from './sequence-matmul.ts';
@@ -30,11 +30,8 @@ export const positions: LayerKind = {
     const sequenceLength = (input[0] as number) / sequencesOf(layer);
     if (!Number.isInteger(sequenceLength)) throw badConfig(layer, 'sequences', `a divisor of ${input[0]}`);
     const maxLength = countOf(layer, 'input_dim') - numberOf(layer, 'offset', 0);
-    if (sequenceLength <= maxLength) return input;
-    throw new ThawError(
-      'ModelInvalid',
-      `${layer.path}: found a sequence length of ${sequenceLength}; expected at most ${maxLength}`,
-    );
+    requireLength(layer, sequenceLength, maxLength);
+    return input;
   },
   weights: (layer, inputs) => [
     { name: 'embeddings', shape: [countOf(layer, 'input_dim'), matrixOf(layer, inputs)[1] as number], role: 'kernel' },
@@ -101,31 +98,10 @@ export const tiedDense: LayerKind = {
 };
 
 /** Selects one row of a multi-row sample, such as its token IDs or its per-token targets. */
-export const takeRow: LayerKind = {
-  isCustom: true,
-  outputShape: (layer, inputs) => matrixOf(layer, inputs).slice(1),
-  run(ops, call) {
-    const x = first(call) as tf.Tensor3D;
-    const [samples = 0, , sequenceLength = 0] = x.shape;
-    return ops.reshape(ops.slice(x, [0, numberOf(call.layer, 'row', 0), 0], [samples, 1, sequenceLength]), [
-      samples,
-      sequenceLength,
-    ]);
-  },
-  keras: (layer) => ({ row: numberOf(layer, 'row', 0) }),
-};
+export const takeRow = rowSelection('row');
 
 /** Selects the hidden state at the position `place`, such as BERT's [CLS] token. */
-export const takeToken: LayerKind = {
-  isCustom: true,
-  outputShape: (layer, inputs) => matrixOf(layer, inputs).slice(1),
-  run(ops, call) {
-    const x = first(call) as tf.Tensor3D;
-    const [samples = 0, , width = 0] = x.shape;
-    return ops.reshape(ops.slice(x, [0, numberOf(call.layer, 'place', 0), 0], [samples, 1, width]), [samples, width]);
-  },
-  keras: (layer) => ({ place: numberOf(layer, 'place', 0) }),
-};
+export const takeToken = rowSelection('place');
 
 /**
  * Mean pooling over the tokens that are not padding, followed by layer normalization without parameters. `residual`
@@ -149,17 +125,30 @@ export const meanTokens: LayerKind = {
 function requireSequence(layer: ConfiguredLayer, inputs: readonly Shape[]): Shape {
   const input = onlyInput(layer, inputs);
   if (input.length === 1) return input;
-  throw new ThawError(
-    'ModelInvalid',
-    `${layer.path} (${layer.kind}): found an input of shape [${input}]; expected [positions]`,
-  );
+  throw layerError(layer, `found an input of shape [${input}]; expected [positions]`);
 }
 
 function matrixOf(layer: ConfiguredLayer, inputs: readonly Shape[]): Shape {
   const input = onlyInput(layer, inputs);
   if (input.length === 2) return input;
-  throw new ThawError(
-    'ModelInvalid',
-    `${layer.path} (${layer.kind}): found an input of shape [${input}]; expected [positions, width]`,
-  );
+  throw layerError(layer, `found an input of shape [${input}]; expected [positions, width]`);
+}
+
+/** Takes the row of a matrix whose index is the setting `key`. */
+function rowSelection(key: string): LayerKind {
+  return {
+    isCustom: true,
+    outputShape: (layer, inputs) => matrixOf(layer, inputs).slice(1),
+    run(ops, call) {
+      const x = first(call) as tf.Tensor3D;
+      const [samples = 0, , width = 0] = x.shape;
+      return ops.reshape(ops.slice(x, [0, numberOf(call.layer, key, 0), 0], [samples, 1, width]), [samples, width]);
+    },
+    keras: (layer) => ({ [key]: numberOf(layer, key, 0) }),
+  };
+}
+
+export function requireLength({ path }: ConfiguredLayer, length: number, maxLength: number): void {
+  if (length <= maxLength) return;
+  throw new ThawError('ModelInvalid', `${path}: found a sequence length of ${length}; expected at most ${maxLength}`);
 }

@@ -1,7 +1,14 @@
 // Sliding-window arithmetic for images and clips, shared by convolution and pooling.
 
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { badConfig, type ConfiguredLayer, paddingOf, repeatsFrames, sizesOf, slidingLength } from './layer-config.ts';
+import {
+  badConfig,
+  type ConfiguredLayer,
+  layerError,
+  paddingOf,
+  repeatsFrames,
+  sizesOf,
+  slidingLength,
+} from './layer-config.ts';
 import { type Shape, spatialInput } from './layer-kind.ts';
 
 /** The size of the output along each axis of the window. */
@@ -24,10 +31,7 @@ export function slidingOutputShape(
     return slidingLength(size, extent, { stride: strides[axis] as number, padding: isPadded ? 'same' : padding });
   });
   if (output.every((size) => size > 0)) return output;
-  throw new ThawError(
-    'ModelInvalid',
-    `${layer.path} (${layer.kind}): the input [${inputs[0]}] is smaller than its window; use a larger model.input.size`,
-  );
+  throw layerError(layer, `the input [${inputs[0]}] is smaller than its window; use a larger model.input.size`);
 }
 
 /** How a window slides along one axis. */

@@ -2,6 +2,7 @@
 // updates unfrozen layers at every step; `adapt` re-estimates frozen layers once at the start of the stage (AdaBN).
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { Graph } from '../graph.ts';
@@ -68,7 +69,7 @@ export function statisticsLayout(layers: readonly Layer[]): StatisticsLayout {
       variance: `${path}/moving_variance`,
       channels,
       offset,
-      valuesPerSample: outputShape.slice(0, -1).reduce((product, size) => product * size, 1),
+      valuesPerSample: elementsOf(outputShape.slice(0, -1)),
       momentum: numberOf(layer, 'momentum', 0.99),
       epsilon: numberOf(layer, 'epsilon', 1e-3),
     });

@@ -3,6 +3,7 @@
 // `block_16_project`; `block5_conv1`, `block5_conv2`) form one block.
 
 import type { Block, Graph } from '../graph.ts';
+import { backboneName } from '../keras-name.ts';
 import type { Layer } from '../layers/layer.ts';
 
 const backbonePrefix = 'backbone/';
@@ -22,7 +23,12 @@ export function blocksOf(graph: Graph): Block[] {
     const last = blocks.at(-1);
     const belongsToLast = last && (layers.every(onlyAdjusts) || (stem !== null && stem === last.stem));
     if (belongsToLast) last.layers.push(...layers);
-    else blocks.push({ stem, name: stem ?? commonParentModule(layers) ?? nameOf(layers[0] as Layer), layers });
+    else
+      blocks.push({
+        stem,
+        name: stem ?? commonParentModule(layers) ?? backboneName((layers[0] as Layer).path),
+        layers,
+      });
   }
   return blocks.map(({ name, layers }) => ({ name, layers: layers.map(({ path }) => path) }));
 }
@@ -67,7 +73,7 @@ function commonParentModule(layers: readonly Layer[]): string | null {
 /** Returns a layer's block in the source model, from its `block` option or its name. */
 function stemOf(layer: Layer): string | null {
   const { block } = layer.config;
-  return typeof block === 'string' ? block : (blockStem.exec(nameOf(layer))?.[1] ?? null);
+  return typeof block === 'string' ? block : (blockStem.exec(backboneName(layer.path))?.[1] ?? null);
 }
 
 /**
@@ -81,8 +87,4 @@ function isRawInput({ kind }: Layer): boolean {
 /** Returns whether a layer's weights only scale or shift another layer's output. */
 function onlyAdjusts({ kind }: Layer): boolean {
   return /^((Batch|Layer|RMS)Normalization|Scale|Table|Arithmetic)$/.test(kind);
-}
-
-function nameOf({ path }: Layer): string {
-  return path.slice(backbonePrefix.length);
 }

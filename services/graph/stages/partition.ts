@@ -4,6 +4,7 @@
 // cache boundary move to the suffix.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { StageBoundary } from '@thaw/schedule/resolved-stage.ts';
 import { adapterKernels } from '../adapters/adapters.ts';
 import type { Graph, Partition } from '../graph.ts';
@@ -110,7 +111,7 @@ function deferEnlargingLayers(graph: Graph, suffix: Set<string>): void {
 }
 
 export function floatsOf({ outputShape }: Layer): number {
-  return outputShape.reduce((product, size) => product * size, 1);
+  return elementsOf(outputShape);
 }
 
 /**

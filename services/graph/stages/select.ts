@@ -115,15 +115,16 @@ function matchesNothing(graph: Graph, pattern: string): ThawError {
     });
   }
   const weighted = graph.layers.filter((layer) => trainableOf(layer).length > 0).map(({ path }) => path);
-  const near = [
-    ...nearest(pattern, weighted, suggestionsMax),
-    ...nearest(`backbone/${pattern}`, weighted, suggestionsMax),
-  ];
-  const names = near.length > 0 ? near : [...weighted.slice(-suggestionsMax)];
   return new ThawError(
     'JobInvalid',
     `trainable: "${pattern}" matches no layer with trainable tensors; candidates include ` +
-      `${[...new Set(names)].slice(0, suggestionsMax).join(', ')} (patterns match whole paths: \`backbone/block5_*\`, \`head/**\`, \`last(2)\`)`,
+      `${suggestedLayers(pattern, weighted).join(', ')} (patterns match whole paths: \`backbone/block5_*\`, \`head/**\`, \`last(2)\`)`,
     { data: { pattern } },
   );
+}
+
+/** The paths that resemble a pattern without matches, or else the last ones. */
+export function suggestedLayers(pattern: string, paths: readonly string[]): string[] {
+  const near = [pattern, `backbone/${pattern}`].flatMap((name) => nearest(name, paths, suggestionsMax));
+  return [...new Set(near.length > 0 ? near : paths.slice(-suggestionsMax))].slice(0, suggestionsMax);
 }

@@ -13,7 +13,7 @@ export interface ChannelOrder {
   readonly order: readonly number[] | 'reversed';
 }
 
-interface Model {
+export interface Model {
   readonly graph: Graph;
   readonly weights: Weights;
 }

@@ -3,7 +3,7 @@
 // gammas and variances at 1.
 
 import { keyedStream, type RandomStream } from '@thaw/common/random/stream.ts';
-import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Layer, WeightSpec } from '../layers/layer.ts';
 import { badConfig } from '../layers/layer-config.ts';
 
@@ -14,7 +14,7 @@ export function initialWeights(layers: readonly Layer[], seed: number): Weights 
 }
 
 function initialTensor(layer: Layer, { name, shape, role }: WeightSpec, seed: number): Tensor {
-  const data = new Float32Array(shape.reduce((product, size) => product * size, 1));
+  const data = new Float32Array(elementsOf(shape));
   if (role === 'gamma' || role === 'movingVariance') data.fill(1);
   if (role === 'kernel') {
     const sample = samplerOf(layer, name, shape);
@@ -71,7 +71,7 @@ function distribution({ scale, mode, distribution }: Scaling, shape: readonly nu
 /** Returns fan-in and fan-out, like Keras' compute_fans. A convolution's kernel size multiplies both. */
 function fansOf(shape: readonly number[]): readonly [fanIn: number, fanOut: number] {
   const [inputs = 1, outputs = 1] = shape.slice(-2);
-  const window = shape.slice(0, -2).reduce((product, size) => product * size, 1);
+  const window = elementsOf(shape.slice(0, -2));
   return [inputs * window, outputs * window];
 }
 

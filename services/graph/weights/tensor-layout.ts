@@ -1,6 +1,7 @@
 // The layout of a set of named tensors in one flat float32 (or int32) vector: in byte order of the names, no padding.
 // Gradients, optimizer slots, all-reduce messages and checkpoints of one stage all share one layout.
 
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { WeightSpec } from '../layers/layer.ts';
 
@@ -22,7 +23,7 @@ export function tensorLayout(specs: readonly Pick<WeightSpec, 'name' | 'shape'>[
   const entries: LayoutEntry[] = [];
   let offset = 0;
   for (const { name, shape } of sorted) {
-    const length = shape.reduce((product, size) => product * size, 1);
+    const length = elementsOf(shape);
     entries.push({ name, shape, offset, length });
     offset += length;
   }

@@ -1,11 +1,9 @@
 // Reads the `spec.model.weights` file and groups its weights by layer name. Any topology in the file is ignored.
 
 import path from 'node:path';
-import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
-import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import { isRemote } from '@thaw/fetching/source-url.ts';
 import { requireFinite } from '@thaw/graph/weights/finite-weights.ts';
 import { isKerasFile, readKerasWeights } from '../keras/keras-file.ts';
@@ -15,6 +13,7 @@ import { decodeWeights } from '../keras/weights-manifest.ts';
 import { exampleWeights } from '../sources/example-weights.ts';
 import { fetchSource } from '../sources/fetch-source.ts';
 import { readModelFile } from '../sources/model-file.ts';
+import type { OpenOptions } from '../sources/model-source.ts';
 import { isTorchBuffer } from '../torch/torch-weights.ts';
 
 export interface StoredWeights {
@@ -27,16 +26,8 @@ export interface StoredWeights {
   readonly what: string;
 }
 
-export interface WeightsLocations extends WithDownloadListener {
-  /** Folder against which relative `file:` paths are resolved. */
-  readonly baseDirectory: string;
-  /** Cache folder for examples and downloads. */
-  readonly cacheDirectory?: string | undefined;
-  readonly s3?: S3Environment | undefined;
-}
-
 /** Reads weights from file:PATH, the web, S3 or example:NAME. Throws SourceNotFound or ModelInvalid. */
-export async function readStoredWeights(source: string, locations: WeightsLocations): Promise<StoredWeights> {
+export async function readStoredWeights(source: string, locations: OpenOptions): Promise<StoredWeights> {
   const { baseDirectory, cacheDirectory, s3, fetching } = locations;
   const [, example] = /^example:(.*)$/.exec(source) ?? [];
   if (example !== undefined) {

@@ -22,7 +22,7 @@ export function withDetectorHeads(source: ModelSource, classes: readonly string[
 }
 
 /** Selects columns. Column -1 is the mean of all but the last. */
-function classColumns({ shape, data }: Tensor, columns: readonly number[]): Tensor {
+export function classColumns({ shape, data }: Tensor, columns: readonly number[]): Tensor {
   const width = shape.at(-1) as number;
   const rows = Array.from({ length: data.length / width }, (_, index) => {
     const row = data.subarray(index * width, (index + 1) * width);

@@ -1,7 +1,7 @@
 // Parses the config.json of DETR. A setting that would change the model's outputs is rejected by name.
 
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
+import { parseConfig } from '../sources/model-file.ts';
 import { resnet, resnetConfig } from '../torch/families/resnet.ts';
 import type { TorchArchitecture } from '../torch/torch-architecture.ts';
 import { common, count, dropoutRate } from '../transformers/config-fields.ts';
@@ -41,8 +41,5 @@ export type DetrConfig = z.infer<typeof detrSchema>;
 /** Returns null for another architecture. Throws NotSupported; `what` names the model in errors. */
 export function detrConfig(json: unknown, what: string): DetrConfig | null {
   if (!z.object({ model_type: z.literal('detr') }).safeParse(json).success) return null;
-  const { success, data, error } = detrSchema.safeParse(json);
-  if (success) return data;
-  const [issue] = error.issues;
-  throw new ThawError('NotSupported', `${what}: config.json: ${issue?.path.join('.')}: ${issue?.message}`);
+  return parseConfig(detrSchema, json, `${what}: config.json`);
 }

@@ -6,7 +6,7 @@ import type { Graph } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { modelOutput } from '@thaw/graph/model-output.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
-import type { ExportableModel } from '../exportable-model.ts';
+import { type ExportableModel, labelMaps } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';
 import type { TorchGraph } from '../torch/torch-architecture.ts';
 import { readTorchWeights, torchTensors } from '../torch/torch-weights.ts';
@@ -23,8 +23,7 @@ export function detrForm({ graph, weights, classes, preprocessing, transformersC
     torch_dtype: 'float32',
     // transformers 4 would otherwise download ImageNet weights and then overwrite them.
     use_pretrained_backbone: false,
-    id2label: Object.fromEntries(classes.entries()),
-    label2id: Object.fromEntries(classes.map((label, id) => [label, id])),
+    ...labelMaps(classes),
   };
   const parsed = detrConfig(config, 'the trained model');
   const settings = preprocessing as ImageSettings;

@@ -1,6 +1,7 @@
 // Builds DETR (Carion et al., ECCV 2020): a ResNet, a transformer encoder over its last feature map, and a decoder that
 // turns learned object queries into detections. Tensor names are those of the published checkpoints.
 
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { addLayer } from '@thaw/graph/infer.ts';
 import { addQueryHeads } from '@thaw/graph/query-heads.ts';
@@ -10,7 +11,6 @@ import type { TorchGraph } from '../torch/torch-architecture.ts';
 import type { ModuleSettings } from '../torch/torch-builder.ts';
 import { plainWeight, sameWeight } from '../torch/torch-weights.ts';
 import { renamed } from '../torch/transformers-names.ts';
-import type { ImageSize } from '../transformers/image-graph.ts';
 import type { DetrConfig } from './detr-config.ts';
 
 type Add = (name: string, kind: string, inputs: readonly string[], settings?: ModuleSettings) => string;
@@ -24,7 +24,7 @@ const headModules: Readonly<Record<string, string>> = {
 const epsilon = 1e-5;
 
 /** Builds the model for one image size. The class and box heads are under `headScope`. */
-export function detrGraph(config: DetrConfig, size: ImageSize, headScope: 'backbone' | 'head'): TorchGraph {
+export function detrGraph(config: DetrConfig, size: SampleSize, headScope: 'backbone' | 'head'): TorchGraph {
   const build = config.backbone_config ?? config.backbone ?? resnet50;
   const resnet = renamed(build(size), [[/^(resnet\.)?/, 'model.backbone.conv_encoder.model.']]);
   const layers = new Map(resnet.graph.layers.map((layer) => [layer.path, layer]));

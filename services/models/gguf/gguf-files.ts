@@ -7,7 +7,7 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { writeAtomicWith, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
-import type { ExportableModel } from '../exportable-model.ts';
+import { doing, type ExportableModel } from '../exportable-model.ts';
 import { transformerFamilies } from '../families.ts';
 import { writePieces } from '../large-fields.ts';
 import { exportedConfig } from '../transformers/exported-config.ts';
@@ -17,7 +17,6 @@ import { type GgufLayout, ggufTensors } from './gguf-layout.ts';
 import { vocabularyProblem } from './gguf-vocabulary.ts';
 import { modelfile } from './modelfile.ts';
 
-const doing = 'writing the model';
 /** The value of `general.file_type` for a file whose tensors all are float32. */
 const allFloat32 = 0;
 

@@ -41,38 +41,19 @@ export async function shardedModelFiles(snapshot: Snapshot): Promise<string[] | 
 /** Throws JobInvalid, SettingInvalid, SourceNotFound, NotSupported, ModelInvalid or StorageFailed. */
 export async function openHubModel(
   source: string,
-  {
-    inputShape = [],
-    frames,
-    arePairs,
-    poolsMean,
-    isChat,
-    dataRules,
-    ...options
-  }: OpenOptions & { readonly cacheDirectory: string },
+  options: OpenOptions & { readonly cacheDirectory: string },
 ): Promise<ModelSource> {
   const snapshot = await openSnapshot(source, options);
   const { repository, warning } = snapshot;
   const what = `spec.model.source: hf:${repository}`;
   const { file: onnx } = parseHubName(source);
   if (onnx !== undefined) {
-    const { files, ...model } = await openHubOnnx(snapshot, onnx, inputShape, dataRules);
+    const { files, ...model } = await openHubOnnx(snapshot, onnx, options.inputShape ?? [], options.dataRules);
     return { ...model, origin: originOf(snapshot, onnx), pretrained: filesOf(snapshot, files) };
   }
   const config = await required(snapshot, configName, what);
   const fetch = (name: string) => snapshot.fetch(name);
-  const { cacheDirectory, keepsDigests } = options;
-  const openOptions = {
-    what,
-    inputShape,
-    frames,
-    arePairs,
-    poolsMean,
-    isChat,
-    dataRules,
-    cacheDirectory,
-    keepsDigests,
-  };
+  const openOptions = { ...options, what };
   const transformer = await openTransformer(fetch, openOptions);
   const opened = transformer ? { ...transformer, kind: undefined } : await openTorchModel(config, fetch, openOptions);
   const { kind, files, warnings: modelWarnings = [], ...model } = opened;

@@ -5,6 +5,7 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DeclaredSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { z } from 'zod';
+import { parseConfig } from '../sources/model-file.ts';
 
 export interface ImageProcessor {
   /** Height and width of the model's input images, in pixels. */
@@ -50,11 +51,7 @@ export function readImageProcessor(file: unknown, what: string): ImageProcessor 
     const remedy = 'create it with `processor.save_pretrained(FOLDER)` in transformers';
     throw new ThawError('NotSupported', `${what}: file not found next to config.json; ${remedy}`);
   }
-  const { success, data, error } = processorSchema.safeParse(withoutNulls(file));
-  if (!success) {
-    const [issue] = error.issues;
-    throw new ThawError('NotSupported', `${what}: ${issue?.path.join('.')}: ${issue?.message}`);
-  }
+  const data = parseConfig(processorSchema, withoutNulls(file), what);
   const { do_normalize: isNormalized, image_mean: mean, image_std: std, rescale_factor: scale } = data;
   const { size, ...fit } = isConvNextProcessor(data) ? fitOfConvNext(data) : fitOfOthers(data);
   return {

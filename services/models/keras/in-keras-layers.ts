@@ -3,7 +3,7 @@
 // input.
 
 import type { Graph } from '@thaw/graph/graph.ts';
-import { addLayer } from '@thaw/graph/infer.ts';
+import { addingTo, addLayer } from '@thaw/graph/infer.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { axesOf, type ConfiguredLayer, paddingOf, repeatsFrames, sizesOf } from '@thaw/graph/layers/layer-config.ts';
 import { edgePadding, sameSliding } from '@thaw/graph/layers/window.ts';
@@ -24,17 +24,16 @@ function addPadded(layers: Map<string, Layer>, layer: Layer): void {
   const { time_padding: _, ...settings } = config;
   const [input = ''] = layer.inputs;
   const [frames = 0, ...image] = layers.get(input)?.outputShape ?? [];
-  const add = (part: string, layerClass: string, how: object, from: readonly string[]): string =>
-    addLayer(layers, { path: `${path}_${part}`, kind: layerClass, config: { ...how }, inputs: from }).path;
+  const add = addingTo(layers, `${path}_`);
   const without = (before: number, after: number): object => ({ cropping: [[before, after], [0, 0], [0, 0]] }); // biome-ignore format: one pair an axis
-  const first = add('first', 'Cropping3D', without(0, frames - 1), [input]);
-  const last = add('last', 'Cropping3D', without(frames - 1, 0), [input]);
+  const first = add('first', 'Cropping3D', [input], without(0, frames - 1));
+  const last = add('last', 'Cropping3D', [input], without(frames - 1, 0));
   const [window = 1] = extentsOf(layer);
   const [before, after] = edgePadding(window);
   const edges = [...Array<string>(before).fill(first), input, ...Array<string>(after).fill(last)];
-  let x = add('frames', 'Concatenate', { axis: 1 }, edges);
+  let x = add('frames', 'Concatenate', edges, { axis: 1 });
   if (paddingOf(layer) === 'same')
-    x = add('pad', 'ZeroPadding3D', { padding: [[0, 0], ...samePads(layer, image)] }, [x]);
+    x = add('pad', 'ZeroPadding3D', [x], { padding: [[0, 0], ...samePads(layer, image)] });
   addLayer(layers, { path, kind, config: { ...settings, padding: 'valid' }, inputs: [x] });
 }
 

@@ -5,6 +5,7 @@
 import { crc32 } from 'node:zlib';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import yauzl from 'yauzl';
+import { invalid } from '../model-invalid.ts';
 import { parseModelJson } from '../sources/model-file.ts';
 import { type Bytes, bytesInMemory, type OpenFile } from './keras-bytes.ts';
 
@@ -116,8 +117,4 @@ async function reportingCorruption<T>(what: string, read: () => Promise<T>): Pro
 
 function tooLarge(what: string, { fileName, uncompressedSize }: yauzl.Entry, max: number): ThawError {
   return invalid(`${what}: ${fileName}: found ${uncompressedSize} bytes; expected at most ${max}`);
-}
-
-function invalid(message: string): ThawError {
-  return new ThawError('ModelInvalid', message);
 }

@@ -2,9 +2,10 @@
 // read from disk one at a time, in chunks. The HDF5 library has access to this file only.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { elementsOf, type Tensor } from '@thaw/common/tensors/tensor.ts';
 import { requireFinite } from '@thaw/graph/weights/finite-weights.ts';
 import * as hdf5 from 'h5wasm';
+import { invalid } from '../model-invalid.ts';
 import type { Bytes } from './keras-bytes.ts';
 
 const chunkBytes = 16 * 1024 * 1024;
@@ -158,7 +159,7 @@ class CheckedGroup implements Group {
       throw this.#unfit(key, 'an array stored in other files', 'values in this file');
     const { shape } = found;
     if (!shape) throw this.#unfit(key, 'an array without a shape', 'float32 values');
-    const count = shape.reduce((product, length) => product * length, 1);
+    const count = elementsOf(shape);
     const bytes = count * 4;
     this.#budget.bytesLeft -= found.filters.length > 0 ? bytes / inflationMax : bytes;
     if (this.#budget.bytesLeft < 0) {
@@ -197,8 +198,4 @@ function readFloats(dataset: hdf5.Dataset, shape: readonly number[], count: numb
     data.set(dataset.slice([[row, Math.min(rows, row + rowsPerChunk)]]) as Float32Array, row * rowFloats);
   }
   return data;
-}
-
-function invalid(message: string): ThawError {
-  return new ThawError('ModelInvalid', message);
 }

@@ -1,12 +1,13 @@
 // Reads the topology of a tfjs layers-model (Keras functional or Sequential, as in model.json) into a Graph. Nested
 // models are inlined as `backbone/outer/inner`. Training-only layers are skipped. Weight values are read elsewhere.
 
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
 import { addLayer } from '@thaw/graph/infer.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { isOnlyInTraining } from '@thaw/graph/layers/only-in-training.ts';
 import type { ChannelOrder } from '@thaw/graph/weights/channel-order.ts';
+import { invalid } from '../model-invalid.ts';
 import { channelOrderKind, type KerasLayer, withoutOperations } from './keras-operations.ts';
 
 export interface ReadOptions {
@@ -211,8 +212,4 @@ function asModel(raw: unknown, where: string): KerasLayer {
     return layer as KerasLayer;
   }
   throw invalid(`${where}: found no class_name and config; expected a Keras model as in a tfjs layers-model`);
-}
-
-function invalid(message: string): ThawError {
-  return new ThawError('ModelInvalid', message);
 }

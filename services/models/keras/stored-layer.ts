@@ -1,6 +1,7 @@
 // A layer's weights as stored in a Keras file, before they are matched to a graph.
 
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { numberedName } from '@thaw/graph/keras-name.ts';
 
 export interface StoredLayer {
   /**
@@ -37,10 +38,7 @@ export function snakeCase(className: string): string {
 
 /** The name that Keras gives to a layer without one, as keras.src.utils.naming.auto_name does. */
 export function autoName(counts: Map<string, number>, kind: string): string {
-  const base = snakeCase(kind);
-  const count = counts.get(base) ?? 0;
-  counts.set(base, count + 1);
-  return count === 0 ? base : `${base}_${count}`;
+  return numberedName(counts, snakeCase(kind));
 }
 
 /** Splits a name into base and counter: `conv2d_3` is `conv2d` and 3, `conv2d` is `conv2d` and 0. */

@@ -1,9 +1,10 @@
 // Decodes the weights of a tfjs layers-model: named tensors concatenated in one buffer, as float32, float16, or
 // quantized to 8 or 16 bits with a scale and a minimum per tensor.
 
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import { fromFloat16 } from '@thaw/common/tensors/half-precision.ts';
+import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
 import { requireFinite } from '@thaw/graph/weights/finite-weights.ts';
+import { invalid } from '../model-invalid.ts';
 
 export interface StoredWeight {
   readonly name: string;
@@ -33,7 +34,7 @@ export function decodeWeights(stored: readonly StoredWeight[], bytes: Uint8Array
     const size = bytesPerElement.get(type);
     if (size === undefined)
       throw invalid(`${what}: ${weight.name}: found type ${type}; expected float32 or a quantized type`);
-    const count = weight.shape.reduce((product, length) => product * length, 1);
+    const count = elementsOf(weight.shape);
     const end = offset + count * size;
     if (end > bytes.length) {
       throw invalid(`${what} is truncated: ${weight.name} ends at byte ${end}, the file has ${bytes.length}`);
@@ -68,7 +69,7 @@ function decode({ quantization }: StoredWeight, type: string, bytes: Uint8Array<
     case 'uint16':
       return converted(new Uint16Array(bytes.buffer), (value) => value * scale + min);
     case 'float16':
-      return converted(new Uint16Array(bytes.buffer), halfToFloat);
+      return fromFloat16(bytes);
     default:
       return new Float32Array(bytes.buffer);
   }
@@ -79,18 +80,4 @@ function converted(stored: Uint8Array | Uint16Array, toValue: (stored: number) =
   const values = new Float32Array(stored.length);
   for (let i = 0; i < values.length; i++) values[i] = toValue(stored[i] as number);
   return values;
-}
-
-/** Converts a number from IEEE 754 binary16. */
-function halfToFloat(half: number): number {
-  const sign = half & 0x8000 ? -1 : 1;
-  const exponent = (half >> 10) & 0x1f;
-  const fraction = half & 0x3ff;
-  if (exponent === 0x1f) return fraction ? Number.NaN : sign * Number.POSITIVE_INFINITY;
-  if (exponent === 0) return sign * fraction * 2 ** -24;
-  return sign * (1 + fraction / 1024) * 2 ** (exponent - 15);
-}
-
-function invalid(message: string): ThawError {
-  return new ThawError('ModelInvalid', message);
 }

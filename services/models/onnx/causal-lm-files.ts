@@ -5,14 +5,12 @@ import path from 'node:path';
 import { makeFolder, writeAtomicWith } from '@thaw/common/system/write-file.ts';
 import { parametersOf } from '@thaw/graph/weights/parameters.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import type { ExportableModel } from '../exportable-model.ts';
+import { doing, type ExportableModel } from '../exportable-model.ts';
 import { protobufBytesMax, writePieces } from '../large-fields.ts';
 import { causalLmProgram } from '../program/causal-lm-program.ts';
 import { transformersForm, writeConfig } from '../transformers/transformers-files.ts';
 import { externalData } from './external-data.ts';
 import { onnxFile } from './write-onnx.ts';
-
-const doing = 'writing the model';
 
 export interface CausalLmOptions {
   readonly metadata: Readonly<Record<string, string>>;

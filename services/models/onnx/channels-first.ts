@@ -2,8 +2,7 @@
 // transposed once and stays channels-first as long as operations allow, so a CNN needs no transposes between layers.
 
 import { transposed } from '@thaw/common/tensors/layouts.ts';
-import type { Tensor } from '@thaw/common/tensors/tensor.ts';
-import { channelsFirst } from '../transformers/layouts.ts';
+import { elementsOf, type Tensor } from '@thaw/common/tensors/tensor.ts';
 
 /** Position of the channel axis. Only values with height and width can be channels-first. */
 export type Layout = 'last' | 'first';
@@ -41,11 +40,8 @@ export function channelsFirstConstant({ shape, data }: Tensor): Tensor {
   return { shape: [...others.toReversed(), channels, height, width], data: permuted };
 }
 
-/** Converts a kernel [height, width, inputs, outputs] to ONNX's [outputs, inputs, height, width]. */
-export const channelsFirstKernel = channelsFirst;
-
 /** Converts a depthwise kernel [height, width, channels, multiplier] to ONNX's [outputs, 1, height, width]. */
 export function depthwiseKernel({ shape: [height = 0, width = 0, ...outputs], data }: Tensor): Tensor {
-  const count = outputs.reduce((product, size) => product * size, 1);
+  const count = elementsOf(outputs);
   return { shape: [count, 1, height, width], data: transposed({ shape: [height * width, count], data }).data };
 }

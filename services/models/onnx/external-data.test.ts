@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import { externalData } from './external-data.ts';
 
 interface Place {
-  readonly externalData: readonly { readonly value: string }[];
+  readonly external: readonly { readonly value: string }[];
 }
 
 test('large ONNX tensors are split across external data files at the recorded offsets', () => {
   const external = externalData('model.onnx', 4000);
   assert.equal(external.put(new Uint8Array(1020)), undefined);
   const constants = [1028, 2000, 1024, 9000, 1024].map((length, i) => new Uint8Array(length).fill(i + 1));
-  const places = constants.map((bytes) => (external.put(bytes) as Place).externalData.map(({ value }) => value));
+  const places = constants.map((bytes) => (external.put(bytes) as Place).external.map(({ value }) => value));
   assert.deepEqual(
     places.map(([file, offset]) => `${file} ${offset}`),
     ['model.onnx_data 0', 'model.onnx_data 1088', 'model.onnx_data_1 0', 'model.onnx_data_2 0', 'model.onnx_data_3 0'],
@@ -32,7 +32,7 @@ test('ONNX export starts a new external data file if a tensor would not fit afte
   external.put(new Uint8Array(1028));
   assert.deepEqual(external.put(new Uint8Array(1024)), {
     dataLocation: 1,
-    externalData: [
+    external: [
       { key: 'location', value: 'model.onnx_data_1' },
       { key: 'offset', value: '0' },
       { key: 'length', value: '1024' },

@@ -36,7 +36,7 @@ export function externalData(model: string, fileBytesMax: number): ExternalData 
       const entries = Object.entries({ location, offset, length: bytes.length });
       return {
         dataLocation: externalLocation,
-        externalData: entries.map(([key, value]) => ({ key, value: String(value) })),
+        external: entries.map(([key, value]) => ({ key, value: String(value) })),
       };
     },
   };

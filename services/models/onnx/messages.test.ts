@@ -7,7 +7,7 @@ const hexOf = (message: MessageName, content: object): string => Buffer.from(enc
 
 test('an encoded ONNX attribute declares its type, such as float or int', () => {
   const ends = [{ float: 1 }, 1, [1]].map((value) =>
-    hexOf('Graph', { node: [{ attribute: [attributeMessage('a', value)] }] }).slice(-6),
+    hexOf('Graph', { nodes: [{ attribute: [attributeMessage('a', value)] }] }).slice(-6),
   );
   assert.deepEqual(ends, ['a00101', 'a00102', 'a00107']);
 });
@@ -15,6 +15,6 @@ test('an encoded ONNX attribute declares its type, such as float or int', () => 
 test('ONNX messages are encoded with the protobuf field numbers of the ONNX specification', () => {
   assert.equal(hexOf('Model', { irVersion: 8 }), '0808');
   assert.equal(hexOf('Tensor', { dataLocation: 1 }), '7001');
-  const input = [{ type: { tensorType: { shape: { dim: [{ dimParam: 'n' }] } } } }];
-  assert.equal(hexOf('Graph', { name: 'g', input }), '120167' + '5a0b12090a0712050a03' + '12016e');
+  const inputs = [{ type: { tensor: { shape: { dims: [{ name: 'n' }] } } } }];
+  assert.equal(hexOf('Graph', { name: 'g', inputs }), '120167' + '5a0b12090a0712050a03' + '12016e');
 });

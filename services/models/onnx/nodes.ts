@@ -2,8 +2,17 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { sameSliding } from '@thaw/graph/layers/window.ts';
-import type { ConvPoolOperation, MathOperation, Result, Value } from '../program/program.ts';
-import { axisIn, channelsFirstKernel, depthwiseKernel, type Layout } from './channels-first.ts';
+import {
+  type ConvPoolOperation,
+  isConvOrPool,
+  isShapeOperation,
+  type MathOperation,
+  type Result,
+  unaryOperators,
+  type Value,
+} from '../program/program.ts';
+import { channelsFirst } from '../transformers/layouts.ts';
+import { axisIn, depthwiseKernel, type Layout } from './channels-first.ts';
 import type { GraphBuilder, NewNode } from './graph-builder.ts';
 import { elementTypes } from './messages.ts';
 import { type ResultInLayout, shapeNode } from './shape-nodes.ts';
@@ -27,12 +36,8 @@ function layoutOf(builder: GraphBuilder, { shape, producer: { operation, inputs 
   const isChannelsFirst = activations.some(
     (input) => builder.hasLayout(input, 'first') && !builder.hasLayout(input, 'last'),
   );
+  if (isConvOrPool(operation)) return 'first';
   switch (operation.kind) {
-    case 'conv':
-    case 'convByChannel':
-    case 'maxPool':
-    case 'averagePool':
-      return 'first';
     case 'onnx':
       return operation.hasChannelsFirst ? 'first' : 'last';
     case 'matMul':
@@ -54,46 +59,16 @@ function layoutOf(builder: GraphBuilder, { shape, producer: { operation, inputs 
 
 function nodeOf(builder: GraphBuilder, result: Result, layout: Layout): NewNode {
   const { operation, inputs } = result.producer;
-  switch (operation.kind) {
-    case 'conv':
-    case 'convByChannel':
-    case 'maxPool':
-    case 'averagePool':
-      return convPoolNode(builder, operation, inputs);
-    case 'onnx': {
-      const names = inputs.map((input, i) => (i === 0 ? builder.nameOf(input, layout) : builder.constant(input)));
-      return { type: operation.type, inputs: names, attributes: operation.attributes };
-    }
-    case 'shape':
-    case 'reshape':
-    case 'transpose':
-    case 'slice':
-    case 'take':
-    case 'concat':
-    case 'pad':
-    case 'gather':
-    case 'above':
-      return shapeNode(builder, operation, { result, layout });
-    default:
-      return mathNode(builder, operation, { result, layout });
-  }
+  if (isConvOrPool(operation)) return convPoolNode(builder, operation, inputs);
+  if (isShapeOperation(operation)) return shapeNode(builder, operation, { result, layout });
+  if (operation.kind !== 'onnx') return mathNode(builder, operation, { result, layout });
+  const names = inputs.map((input, i) => (i === 0 ? builder.nameOf(input, layout) : builder.constant(input)));
+  return { type: operation.type, inputs: names, attributes: operation.attributes };
 }
 
 /** Operations with a direct ONNX equivalent. */
 const plainTypes = {
-  relu: 'Relu',
-  sigmoid: 'Sigmoid',
-  tanh: 'Tanh',
-  elu: 'Elu',
-  erf: 'Erf',
-  abs: 'Abs',
-  exp: 'Exp',
-  log: 'Log',
-  softplus: 'Softplus',
-  sqrt: 'Sqrt',
-  neg: 'Neg',
-  sin: 'Sin',
-  cos: 'Cos',
+  ...unaryOperators,
   add: 'Add',
   sub: 'Sub',
   mul: 'Mul',
@@ -168,7 +143,7 @@ function convPoolNode(
   if (kind === 'averagePool') return { type: 'AveragePool', inputs: [image], attributes };
   invariant(kernel !== undefined, 'a convolution has a kernel');
   const isDepthwise = kind === 'convByChannel';
-  const weights = builder.constant(kernel, isDepthwise ? depthwiseKernel : channelsFirstKernel);
+  const weights = builder.constant(kernel, isDepthwise ? depthwiseKernel : channelsFirst);
   const group = (x.shape[3] as number) / (isDepthwise ? 1 : (kernel.shape[2] as number));
   const inputs = [image, weights, ...(bias ? [builder.constant(bias)] : [])];
   return { type: 'Conv', inputs, attributes: { ...attributes, dilations, group } };

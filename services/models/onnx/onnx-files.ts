@@ -7,7 +7,7 @@ import { parametersOf } from '@thaw/graph/weights/parameters.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { labelRulesOf } from '@thaw/tasks/tasks.ts';
-import type { ExportableModel } from '../exportable-model.ts';
+import { doing, type ExportableModel, labelMaps } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';
 import { protobufBytesMax, writePieces } from '../large-fields.ts';
 import { isCausalLm } from '../program/causal-lm-program.ts';
@@ -17,8 +17,6 @@ import { writeCausalLm } from './causal-lm-files.ts';
 import { onnxProgram } from './onnx-program.ts';
 import { sourceInput } from './source-names.ts';
 import { onnxFile } from './write-onnx.ts';
-
-const doing = 'writing the model';
 
 export async function writeOnnx(out: string, model: ExportableModel): Promise<void> {
   const { classes, task, preprocessing, weightsDigest } = model;
@@ -78,9 +76,5 @@ function browserConfig({ graph, task, classes }: ExportableModel): object | null
   const { name = 'pixel_values', areChannelsLast = false } = sourceInput(graph) ?? {};
   if (name !== 'pixel_values' || areChannelsLast) return null;
   if (!isImageModel || (stored !== 'class' && region !== 'pixels') || endsInSigmoid(graph)) return null;
-  return {
-    model_type: browserModelType,
-    id2label: Object.fromEntries(classes.entries()),
-    label2id: Object.fromEntries(classes.map((label, id) => [label, id])),
-  };
+  return { model_type: browserModelType, ...labelMaps(classes) };
 }

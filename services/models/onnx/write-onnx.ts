@@ -33,15 +33,15 @@ export function onnxFile(
   }));
   const graph = encoded('Graph', {
     name: 'thaw',
-    node: [...builder.nodes, ...outputNodes],
-    input: inputs.map((input) => valueInfo(input.name, input, program)),
-    output: outputs.map(([name, value]) => valueInfo(name, value, program)),
+    nodes: [...builder.nodes, ...outputNodes],
+    inputs: inputs.map((input) => valueInfo(input.name, input, program)),
+    outputs: outputs.map(([name, value]) => valueInfo(name, value, program)),
   });
   const model = encoded('Model', {
-    irVersion: irVersion,
-    producerName: 'thaw',
-    opsetImport: [{ domain: '', version: opsetVersion }],
-    metadataProps: Object.entries(metadata).map(([key, value]) => ({ key, value })),
+    irVersion,
+    producer: 'thaw',
+    sets: [{ domain: '', version: opsetVersion }],
+    metadata: Object.entries(metadata).map(([key, value]) => ({ key, value })),
   });
   const constants = builder.constants.flatMap((constant) => constantField(constant, external));
   return [model, ...largeField(fieldNumbers.graphOfModel, [graph, ...constants])];
@@ -53,11 +53,11 @@ function layoutIn({ keepsAxes, takesChannelsLast }: Program, { rank, producer }:
 }
 
 function valueInfo(name: string, value: Value, program: Program): object {
-  const dim = byAxis(value.shape, layoutIn(program, value)).map((size) => {
+  const dims = byAxis(value.shape, layoutIn(program, value)).map((size) => {
     const axisName = program.dynamicAxes.get(size);
-    return axisName === undefined ? { dimValue: size } : { dimParam: axisName };
+    return axisName === undefined ? { size } : { name: axisName };
   });
-  return { name, type: { tensorType: { elemType: elementTypes[value.type], shape: { dim } } } };
+  return { name, type: { tensor: { dataType: elementTypes[value.type], shape: { dims } } } };
 }
 
 function constantField({ name, shape, type, data }: StoredConstant, external: ExternalData | undefined): Pieces {

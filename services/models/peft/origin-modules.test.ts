@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { fromOriginLayout, toOriginLayout } from '../transformers/layouts.ts';
 import { transformerFacts } from '../transformers/read-config.ts';
-import { fromOriginLayout, loadedName, originShape, toOriginLayout, transformersOrigin } from './origin-modules.ts';
+import { loadedName, originShape, transformersOrigin } from './origin-modules.ts';
 
 const sizes = { patch_size: 8, image_size: 32, hidden_size: 16, num_hidden_layers: 2, num_attention_heads: 2 };
 

@@ -1,10 +1,7 @@
 // Maps layers to PyTorch module names and weight layouts, for reading and writing PEFT files.
 
-import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
-import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import type { TransformerFacts } from '../transformers/family.ts';
-import { channelsFirst } from '../transformers/layouts.ts';
 import { originName } from '../transformers/tensor-names.ts';
 import type { OriginModule, OriginModuleOf } from './peft-modules.ts';
 
@@ -53,17 +50,6 @@ export function wholeModule({ path, kind }: Layer, { moduleOf }: Origin): string
 /** Returns a weight's PyTorch parameter name. */
 export function parameterName(weight: string): 'weight' | 'bias' {
   return /\/(bias|beta)$/.test(weight) ? 'bias' : 'weight';
-}
-
-export function toOriginLayout(tensor: Tensor, { hasInputsFirst }: Pick<Origin, 'hasInputsFirst'>): Tensor {
-  if (tensor.shape.length === 4) return channelsFirst(tensor);
-  return tensor.shape.length === 2 && !hasInputsFirst ? transposed(tensor) : tensor;
-}
-
-/** The reverse of toOriginLayout(). */
-export function fromOriginLayout(tensor: Tensor, { hasInputsFirst }: Pick<Origin, 'hasInputsFirst'>): Tensor {
-  if (tensor.shape.length === 4) return channelsLast(tensor);
-  return tensor.shape.length === 2 && !hasInputsFirst ? transposed(tensor) : tensor;
 }
 
 /** The shape that toOriginLayout() gives a weight of `shape`. */

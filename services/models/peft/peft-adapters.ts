@@ -13,10 +13,10 @@ import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { requireFinite } from '@thaw/graph/weights/finite-weights.ts';
 import { readModelFile, readModelJson } from '../sources/model-file.ts';
 import type { ModelSource } from '../sources/model-source.ts';
+import { fromOriginLayout } from '../transformers/layouts.ts';
 import { transformerFacts } from '../transformers/read-config.ts';
 import { canonicalName } from '../transformers/tensor-names.ts';
 import {
-  fromOriginLayout,
   loadedName,
   type Origin,
   originByModules,

@@ -3,6 +3,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
+import { parseConfig } from '../sources/model-file.ts';
 
 /** The remedy for adapters that only PEFT can apply. */
 export const mergeFirst =
@@ -45,11 +46,7 @@ export interface PeftConfig {
 
 /** Validates the parsed content of the file named `what`. Throws NotSupported. */
 export function readPeftConfig(content: unknown, what: string): PeftConfig {
-  const { success, data: config, error } = configSchema.safeParse(content);
-  if (!success) {
-    const [issue] = error.issues;
-    throw new ThawError('NotSupported', `${what}: ${issue?.path.join('.')}: ${issue?.message}`);
-  }
+  const config = parseConfig(configSchema, content, what);
   const { rank_pattern: ranks, init_lora_weights: _, ...stated } = config;
   const rankOverride = byPattern(ranks, `${what}: rank_pattern`);
   const alphaOverride = byPattern(stated.alpha_pattern, `${what}: alpha_pattern`);

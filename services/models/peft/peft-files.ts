@@ -10,15 +10,9 @@ import type { Layer } from '@thaw/graph/layers/layer.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { exportedConfig } from '../transformers/exported-config.ts';
+import { toOriginLayout } from '../transformers/layouts.ts';
 import { configWithoutPooling, hasMeanPooling } from '../transformers/pooling-block.ts';
-import {
-  type Origin,
-  originByModules,
-  parameterName,
-  toOriginLayout,
-  transformersOrigin,
-  wholeModule,
-} from './origin-modules.ts';
+import { type Origin, originByModules, parameterName, transformersOrigin, wholeModule } from './origin-modules.ts';
 import { type OriginModule, toPeftModules } from './peft-modules.ts';
 
 const doing = 'writing the adapters';
@@ -58,11 +52,11 @@ export async function writeForPeft(
   for (const { name, down, up } of modules) {
     tensors.set(`${prefix}${name}.lora_A.weight`, down).set(`${prefix}${name}.lora_B.weight`, up);
   }
-  for (const [name, own] of saved)
-    for (const [parameter, tensor] of own) tensors.set(`${prefix}${name}.${parameter}`, tensor);
+  for (const [name, parameters] of saved)
+    for (const [parameter, tensor] of parameters) tensors.set(`${prefix}${name}.${parameter}`, tensor);
   const isUniform = modules.every(({ rank, scale }) => rank === first.rank && scale === first.scale);
   // PEFT keys match by suffix and the first match wins, so longer names come first.
-  const own = isUniform ? [] : modules.toSorted((a, b) => b.name.length - a.name.length);
+  const overrides = isUniform ? [] : modules.toSorted((a, b) => b.name.length - a.name.length);
   const config = {
     ...sourceOf(model),
     peft_type: 'LORA',
@@ -74,8 +68,8 @@ export async function writeForPeft(
     bias: 'none',
     fan_in_fan_out: origin.hasInputsFirst,
     target_modules: [...names],
-    rank_pattern: Object.fromEntries(own.map(({ name, rank }) => [name, rank])),
-    alpha_pattern: Object.fromEntries(own.map(({ name, rank, scale }) => [name, scale * rank])),
+    rank_pattern: Object.fromEntries(overrides.map(({ name, rank }) => [name, rank])),
+    alpha_pattern: Object.fromEntries(overrides.map(({ name, rank, scale }) => [name, scale * rank])),
     modules_to_save: saved.size > 0 ? [...new Set(Array.from(saved.keys(), savedAs))] : null,
   };
   const { adapterConfig, adapterWeights } = resultFiles(out);

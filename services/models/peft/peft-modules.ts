@@ -1,11 +1,11 @@
 // Converts adapters to and from PEFT format losslessly. PEFT stores a pair of matrices per PyTorch module, with
 // PyTorch's names and layout. One module can map to several Thaw layers: GPT-2 fuses query, key and value.
 
-import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
+import { transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { adapterKernels } from '@thaw/graph/adapters/adapters.ts';
 import type { Adapter } from '@thaw/graph/graph.ts';
-import { channelsFirst, splitColumns } from '../transformers/layouts.ts';
+import { fromOriginLayout, splitColumns, toOriginLayout } from '../transformers/layouts.ts';
 
 /** The PyTorch module that a layer corresponds to, fully or in part. */
 export interface OriginModule {
@@ -56,9 +56,9 @@ interface Part {
 /** Combines the adapters of a fused module. Their ranks add up, and each one affects only its own outputs. */
 function joined(name: string, parts: readonly Part[]): PeftModule {
   const [first] = parts as readonly [Part];
-  const { scale, rank: own } = first.adapter;
+  const { scale, rank: firstRank } = first.adapter;
   if (first.count === 1)
-    return { name, rank: own, scale, down: toTorchLayout(first.down), up: toTorchLayout(first.up) };
+    return { name, rank: firstRank, scale, down: toOriginLayout(first.down), up: toOriginLayout(first.up) };
   const rank = parts.reduce((sum, { adapter }) => sum + adapter.rank, 0);
   const outputs = first.up.shape.at(-1) as number;
   const up = { shape: [rank, first.count * outputs], data: new Float32Array(rank * first.count * outputs) };
@@ -70,16 +70,12 @@ function joined(name: string, parts: readonly Part[]): PeftModule {
     }
   }
   const down = { shape: [rank, first.down.shape[0] as number], data: joinedRows(parts.map((part) => part.down)) };
-  return { name, rank, scale, down, up: toTorchLayout(up) };
+  return { name, rank, scale, down, up: toOriginLayout(up) };
 }
 
 /** Stacks the transposed matrices vertically. */
 function joinedRows(matrices: readonly Tensor[]): Float32Array {
   return Float32Array.from(matrices.flatMap((matrix) => [...transposed(matrix).data]));
-}
-
-function toTorchLayout(tensor: Tensor): Tensor {
-  return tensor.shape.length === 4 ? channelsFirst(tensor) : transposed(tensor);
 }
 
 export interface ReadAdapters {
@@ -102,19 +98,15 @@ export function fromPeftModules(
     const origin = moduleOf(layer);
     const module = origin && modules.get(origin.name);
     if (!module) continue;
-    const [down, up] = [module.down, module.up].map(fromTorchLayout) as [Tensor, Tensor];
-    const own = origin.part ? adapterSlice(down, up, origin.part) : { rank: module.rank, down, up };
-    if (!own) continue;
-    const adapter = { layer, rank: own.rank, scale: module.scale };
+    const [down, up] = [fromOriginLayout(module.down), fromOriginLayout(module.up)];
+    const slice = origin.part ? adapterSlice(down, up, origin.part) : { rank: module.rank, down, up };
+    if (!slice) continue;
+    const adapter = { layer, rank: slice.rank, scale: module.scale };
     adapters.push(adapter);
     const [downKernel, upKernel] = adapterKernels(adapter);
-    weights.set(downKernel, own.down).set(upKernel, own.up);
+    weights.set(downKernel, slice.down).set(upKernel, slice.up);
   }
   return { adapters, weights };
-}
-
-function fromTorchLayout(tensor: Tensor): Tensor {
-  return tensor.shape.length === 4 ? channelsLast(tensor) : transposed(tensor);
 }
 
 /**
@@ -126,11 +118,11 @@ function adapterSlice(
   up: Tensor,
   { index, count }: NonNullable<OriginModule['part']>,
 ): { readonly rank: number; readonly down: Tensor; readonly up: Tensor } | null {
-  const own = splitColumns(up, count)[index] as Tensor;
-  const [fusedRank = 0, outputs = 0] = own.shape;
+  const slice = splitColumns(up, count)[index] as Tensor;
+  const [fusedRank = 0, outputs = 0] = slice.shape;
   const isUntrained = up.data.every((value) => value === 0);
   const affectsSlice = (row: number): boolean =>
-    isUntrained || own.data.subarray(row * outputs, (row + 1) * outputs).some((value) => value !== 0);
+    isUntrained || slice.data.subarray(row * outputs, (row + 1) * outputs).some((value) => value !== 0);
   const rows = Array.from({ length: fusedRank }, (_, row) => row).filter(affectsSlice);
   const rank = rows.length;
   if (rank === 0) return null;
@@ -138,7 +130,7 @@ function adapterSlice(
   const slicedDown = { shape: [inputs, rank], data: new Float32Array(inputs * rank) };
   const slicedUp = { shape: [rank, outputs], data: new Float32Array(rank * outputs) };
   for (const [at, row] of rows.entries()) {
-    slicedUp.data.set(own.data.subarray(row * outputs, (row + 1) * outputs), at * outputs);
+    slicedUp.data.set(slice.data.subarray(row * outputs, (row + 1) * outputs), at * outputs);
     for (let i = 0; i < inputs; i++) slicedDown.data[i * rank + at] = down.data[i * fusedRank + row] as number;
   }
   return { rank, down: slicedDown, up: slicedUp };

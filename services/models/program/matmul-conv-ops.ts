@@ -1,18 +1,13 @@
 // Tracing versions of tfjs' matmul, convolution and pooling operations.
 
+import { type Padding, type Pair, slidingLength } from '@thaw/graph/layers/layer-config.ts';
 import type { Value, Window } from './program.ts';
 import type { Recording } from './recording.ts';
 import type { shapeOps } from './shape-ops.ts';
 
-type Pair = readonly [number, number];
-type Padding = Window['padding'];
-
 export function matmulConvOps({ add }: Recording, { reshape }: Pick<ReturnType<typeof shapeOps>, 'reshape'>) {
   const outputSize = ({ shape }: Value, extent: Pair, { strides, padding }: Window): number[] =>
-    extent.map((length, i) => {
-      const [size = 0, stride = 1] = [shape[i + 1], strides[i]];
-      return Math.ceil((padding === 'same' ? size : size - length + 1) / stride);
-    });
+    extent.map((length, i) => slidingLength(shape[i + 1] ?? 0, length, { stride: strides[i] ?? 1, padding }));
   const pool =
     (kind: 'maxPool' | 'averagePool') =>
     (x: Value, size: Pair, strides: Pair, padding: Padding): Value => {

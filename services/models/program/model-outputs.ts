@@ -78,7 +78,7 @@ function decodeBoxes(ops: RecordingOps, output: Value, extraChannels = 0): Progr
   };
 }
 
-/** Returns `scores` and `boxes` as for a grid, with one row per object query, and the two outputs of transformers. */
+/** Returns `scores` and `boxes` per object query, and the raw `logits` and `pred_boxes` that transformers outputs. */
 function decodeQueries(ops: RecordingOps, output: Value): Program['outputs'] {
   const part = (of: Value, first: number, count: number): Value =>
     ops.slice(of, [0, 0, first], of.shape.with(2, count));

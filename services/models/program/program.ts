@@ -85,20 +85,34 @@ export type ConvPoolOperation =
   | ({ readonly kind: 'conv' | 'convByChannel'; readonly dilations: readonly [number, number] } & Window)
   | ({ readonly kind: 'maxPool' | 'averagePool'; readonly size: readonly [number, number] } & Window);
 
-export type Unary =
-  | 'abs'
-  | 'log'
-  | 'softplus'
-  | 'relu'
-  | 'sigmoid'
-  | 'tanh'
-  | 'elu'
-  | 'erf'
-  | 'exp'
-  | 'sqrt'
-  | 'neg'
-  | 'sin'
-  | 'cos';
+export function isConvOrPool(operation: Operation): operation is ConvPoolOperation {
+  return 'strides' in operation;
+}
+
+const shapeKinds = ['shape', 'reshape', 'transpose', 'slice', 'take', 'concat', 'pad', 'gather', 'above'] as const;
+
+export function isShapeOperation(operation: Operation): operation is ShapeOperation {
+  return shapeKinds.some((kind) => kind === operation.kind);
+}
+
+/** ONNX and TensorFlow have the same names for these. */
+export const unaryOperators = {
+  relu: 'Relu',
+  sigmoid: 'Sigmoid',
+  tanh: 'Tanh',
+  elu: 'Elu',
+  erf: 'Erf',
+  abs: 'Abs',
+  exp: 'Exp',
+  log: 'Log',
+  softplus: 'Softplus',
+  sqrt: 'Sqrt',
+  neg: 'Neg',
+  sin: 'Sin',
+  cos: 'Cos',
+} as const;
+
+export type Unary = keyof typeof unaryOperators;
 export type Binary = 'add' | 'sub' | 'mul' | 'div' | 'maximum' | 'minimum';
 
 export interface Program {

@@ -1,6 +1,7 @@
 // Records a program operation by operation, with readable names and dynamic dimensions.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { numberedName } from '@thaw/graph/keras-name.ts';
 import { samples } from './dynamic-axes.ts';
 import type { Operation, Value, ValueType } from './program.ts';
 import { constantValue, integers, resultValue } from './values.ts';
@@ -43,12 +44,7 @@ export function startRecording({ input, tokens }: RecordingOptions): Recording {
     known.set(key, found);
     return found;
   };
-  const nameOf = (kind: string): string => {
-    const name = layer === '' ? kind : `${layer}/${kind}`;
-    const count = counts.get(name) ?? 0;
-    counts.set(name, count + 1);
-    return count === 0 ? name : `${name}_${count}`;
-  };
+  const nameOf = (kind: string): string => numberedName(counts, layer === '' ? kind : `${layer}/${kind}`);
   const add: Recording['add'] = (operation, inputs, shape, type = 'float32') =>
     resultValue({ name: nameOf(operation.kind), shape, type }, operation, inputs);
   const sizeOf = (value: Value, axis: number): Value => {

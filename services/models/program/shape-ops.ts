@@ -1,6 +1,7 @@
 // Tracing versions of tfjs' data movement operations (reshape, slice, gather and others) and constants.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Value } from './program.ts';
 import type { Recording, Shape } from './recording.ts';
 import { constantValue, isConstant, rowsOf } from './values.ts';
@@ -57,8 +58,7 @@ export function shapeOps(recording: Recording) {
 }
 
 function reshaped({ add, shapeValue }: Recording, x: Value, targetShape: Shape): Value {
-  const elementCount = (shape: Shape): number => shape.reduce((product, size) => product * size, 1);
-  const rest = elementCount(x.shape) / -elementCount(targetShape);
+  const rest = elementsOf(x.shape) / -elementsOf(targetShape);
   const shape = targetShape.map((size) => (size === -1 ? rest : size));
   if (x.producer.kind === 'constant') return { ...x, shape, rank: shape.length };
   const { producer } = x;

@@ -1,6 +1,7 @@
 // Creates the values of a program. Operations on constants, such as the scale of a normalization, are folded here and
 // do not appear in exported files.
 
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Binary, Operation, Producer, Result, Value, Values, ValueType } from './program.ts';
 
 type ValueSpec = Pick<Value, 'name' | 'shape'> & { readonly type?: ValueType };
@@ -37,7 +38,7 @@ export function isConstant({ producer, type }: Value): boolean {
   return producer.kind === 'constant' && type === 'float32';
 }
 
-const computed: Readonly<Record<Binary, (a: number, b: number) => number>> = {
+export const binaryFunctions: Readonly<Record<Binary, (a: number, b: number) => number>> = {
   add: (a, b) => a + b,
   sub: (a, b) => a - b,
   mul: (a, b) => a * b,
@@ -55,7 +56,7 @@ export function foldBinary(spec: ValueSpec, kind: Binary, inputs: readonly [Valu
   return constantValue(spec, () => {
     const [left, right] = [constantIn(a) as Float32Array, constantIn(b) as Float32Array];
     return Float32Array.from({ length: Math.max(left.length, right.length) }, (_, i) =>
-      computed[kind](left[i % left.length] as number, right[i % right.length] as number),
+      binaryFunctions[kind](left[i % left.length] as number, right[i % right.length] as number),
     );
   });
 }
@@ -67,7 +68,7 @@ export function foldUnary(spec: ValueSpec, input: Value, compute: (value: number
 
 /** Slices a constant along its first axis. */
 export function rowsOf(spec: ValueSpec, input: Value, first: number): Value {
-  const elementCount = spec.shape.reduce((product, size) => product * size, 1);
+  const elementCount = elementsOf(spec.shape);
   const width = elementCount / (spec.shape[0] as number);
   return constantValue(spec, () =>
     (constantIn(input) as Float32Array).subarray(first * width, first * width + elementCount),

@@ -1,7 +1,17 @@
 // Converts the operations of a traced program to TensorFlow nodes. Shapes, axes and sizes are always int64.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { ConvPoolOperation, MathOperation, Result, ShapeOperation, Value } from '../program/program.ts';
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import {
+  type ConvPoolOperation,
+  isConvOrPool,
+  isShapeOperation,
+  type MathOperation,
+  type Result,
+  type ShapeOperation,
+  unaryOperators,
+  type Value,
+} from '../program/program.ts';
 import { constantIn, constantValue } from '../program/values.ts';
 import type { GraphBuilder, NewNode } from './graph-builder.ts';
 
@@ -13,25 +23,8 @@ export function addResult(builder: GraphBuilder, result: Result): void {
 function nodeOf(builder: GraphBuilder, result: Result): NewNode {
   const { operation, inputs } = result.producer;
   invariant(operation.kind !== 'onnx', 'ONNX nodes are recorded only for ONNX export');
-  switch (operation.kind) {
-    case 'conv':
-    case 'convByChannel':
-    case 'maxPool':
-    case 'averagePool':
-      return convPoolNode(builder, operation, inputs);
-    case 'shape':
-    case 'reshape':
-    case 'transpose':
-    case 'slice':
-    case 'take':
-    case 'concat':
-    case 'pad':
-    case 'gather':
-    case 'above':
-      return shapeNode(builder, operation, result);
-    default:
-      return mathNode(builder, operation, result);
-  }
+  if (isConvOrPool(operation)) return convPoolNode(builder, operation, inputs);
+  return isShapeOperation(operation) ? shapeNode(builder, operation, result) : mathNode(builder, operation, result);
 }
 
 const convPoolTypes = {
@@ -63,19 +56,7 @@ function convPoolNode(builder: GraphBuilder, operation: ConvPoolOperation, value
 
 /** Operations with a direct TensorFlow equivalent. */
 const plainTypes = {
-  relu: 'Relu',
-  sigmoid: 'Sigmoid',
-  tanh: 'Tanh',
-  elu: 'Elu',
-  erf: 'Erf',
-  abs: 'Abs',
-  exp: 'Exp',
-  log: 'Log',
-  softplus: 'Softplus',
-  sqrt: 'Sqrt',
-  neg: 'Neg',
-  sin: 'Sin',
-  cos: 'Cos',
+  ...unaryOperators,
   softmax: 'Softmax',
   add: 'AddV2',
   sub: 'Sub',
@@ -175,7 +156,7 @@ function shapeNode(builder: GraphBuilder, operation: ShapeOperation, { name, typ
 export function dilateKernel(kernel: Value, [dilationY, dilationX]: readonly [number, number]): Value {
   if (dilationY === 1 && dilationX === 1) return kernel;
   const [height = 0, width = 0, ...outputs] = kernel.shape;
-  const valuesPerTap = outputs.reduce((product, size) => product * size, 1);
+  const valuesPerTap = elementsOf(outputs);
   const [rows, columns] = [(height - 1) * dilationY + 1, (width - 1) * dilationX + 1];
   return constantValue({ name: kernel.name, shape: [rows, columns, ...outputs] }, () => {
     const values = constantIn(kernel) ?? new Float32Array();

@@ -6,7 +6,6 @@ import { copyFile, link, readFile, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { makeFolder, temporaryName, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { downloadBytesMax } from '@thaw/fetching/download.ts';
 import {
@@ -19,6 +18,7 @@ import {
 } from '@thaw/fetching/fetch-file.ts';
 import { isFileName, type SourceUrl, siblingUrl } from '@thaw/fetching/source-url.ts';
 import { weightFileNames } from '../keras/layers-model-file.ts';
+import { invalid } from '../model-invalid.ts';
 
 const modelBytesMax = 64 * 1024 * 1024;
 /** Maximum number of weight files. tfjs writes one for every 4 MiB. */
@@ -123,8 +123,4 @@ function requireDigest({ shown, sha256: expected }: SourceUrl, found: string, li
   throw invalid(
     `${shown}: found sha256=${found} for the sha256sum listing of its ${files} files; expected sha256=${expected}`,
   );
-}
-
-function invalid(message: string): ThawError {
-  return new ThawError('ModelInvalid', message);
 }

@@ -4,6 +4,8 @@
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { z } from 'zod';
+import { invalid } from '../model-invalid.ts';
 
 /** Maximum size that Node can read in one call. */
 const fileBytesMax = 2 ** 31 - 1;
@@ -58,6 +60,10 @@ function notFound(message: string, cause?: unknown): ThawError {
   return new ThawError('SourceNotFound', message, { cause });
 }
 
-function invalid(message: string, cause?: unknown): ThawError {
-  return new ThawError('ModelInvalid', message, { cause });
+/** Validates a model's configuration. Throws an error that names the first field that the schema rejects. */
+export function parseConfig<T>(schema: z.ZodType<T>, config: unknown, what: string): T {
+  const { success, data, error } = schema.safeParse(config);
+  if (success) return data;
+  const [issue] = error.issues;
+  throw new ThawError('NotSupported', `${what}: ${issue?.path.join('.')}: ${issue?.message}`);
 }

@@ -3,9 +3,9 @@
 
 import { digestOf, digestOfJson } from '@thaw/common/data/digest.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
-import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
-import { withDetectorHeads } from '../detr/detector-heads.ts';
+import { classColumns, withDetectorHeads } from '../detr/detector-heads.ts';
 import type { ModelSource } from './model-source.ts';
 
 interface HeadTask {
@@ -26,8 +26,8 @@ export function withPretrainedHead(source: ModelSource, { labels, classes, hasOw
   const { ownHead, weights, digest } = source;
   const outputs = pretrainedOutputs(source, { labels, classes });
   if (!ownHead || !outputs || hasOwnLayers) return source;
-  const kernel = columnsOf(ownHead.kernel, outputs);
-  const bias = columnsOf(ownHead.bias, outputs);
+  const kernel = classColumns(ownHead.kernel, outputs);
+  const bias = classColumns(ownHead.bias, outputs);
   const head = new Map([...weights, ['head/output/kernel', kernel], ['head/output/bias', bias]]);
   return {
     ...source,
@@ -52,15 +52,4 @@ export function startingWeights(graph: Graph, { weights }: Pick<ModelSource, 'we
   const names = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
   const pretrained = [...weights].filter(([name]) => names.has(name));
   return new Map([...pretrained, ...[...random].filter(([name]) => !weights.has(name))]);
-}
-
-/** Selects columns of a matrix, or elements of a vector. */
-function columnsOf({ shape, data }: Tensor, columns: readonly number[]): Tensor {
-  const width = shape.at(-1) as number;
-  const rows = data.length / width;
-  const taken = Float32Array.from({ length: rows * columns.length }, (_, i) => {
-    const row = Math.floor(i / columns.length);
-    return data[row * width + (columns[i % columns.length] as number)] as number;
-  });
-  return { shape: [...shape.slice(0, -1), columns.length], data: taken };
 }

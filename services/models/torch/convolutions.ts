@@ -67,13 +67,13 @@ export interface SqueezeExcite {
   readonly modules: readonly [string, string];
   /** Number of bottleneck channels. */
   readonly filters: number;
-  readonly activation: ActivationName;
-  readonly gate: ActivationName;
+  readonly activation?: ActivationName;
+  readonly gate?: ActivationName;
 }
 
 /** Squeeze-and-excitation (Hu et al., 2018): scales each channel by a gate computed from the channel means. */
 export function squeezeExcite(net: TorchBuilder, input: string, how: SqueezeExcite): string {
-  const { name, modules, filters, activation, gate } = how;
+  const { name, modules, filters, activation = 'relu', gate = 'sigmoid' } = how;
   const means = net.add('GlobalAveragePooling2D', input, { keepdims: true, name: `${name}_se_squeeze` });
   const pointwise = (x: string, part: string, settings: object): string =>
     net.add('Conv2D', x, { kernel_size: [1, 1], ...settings, name: `${name}_se_${part}` });

@@ -6,6 +6,8 @@ import { nearest } from '@thaw/common/text/nearest.ts';
 import { z } from 'zod';
 import { timmArchitectures, torchFamilies, transformersClasses } from '../families.ts';
 import { channels, cropFraction, deviations, type ImageProcessor, pixelCount } from '../hub/image-processor.ts';
+import { parseConfig } from '../sources/model-file.ts';
+import { common } from '../transformers/config-fields.ts';
 import { transformerTitles } from '../transformers/read-config.ts';
 import type { TorchArchitecture } from './torch-architecture.ts';
 
@@ -38,10 +40,7 @@ const timmSchema = z.object({
   }),
 });
 
-const labelsSchema = z.object({
-  // transformers omits this field for two classes with default names.
-  id2label: z.record(z.string(), z.string()).default({ 0: 'LABEL_0', 1: 'LABEL_1' }),
-});
+const labelsSchema = z.object({ id2label: common.id2label });
 
 /** Finds the architecture that a config describes; `what` names the model in errors. Throws NotSupported. */
 export function readTorchConfig(config: unknown, what: string): TorchConfig {
@@ -51,8 +50,8 @@ export function readTorchConfig(config: unknown, what: string): TorchConfig {
     return { build: timmArchitecture, kind: architecture, ...timmSettings(architecture, config, what) };
   const known = transformersClasses.find((one) => one.type === type);
   if (known) {
-    const classes = Object.keys(read(labelsSchema, config, what).id2label).length;
-    return { build: read(known.config, config, what), kind: known.type, classes, prefix: known.prefix };
+    const classes = Object.keys(parseConfig(labelsSchema, config, what).id2label).length;
+    return { build: parseConfig(known.config, config, what), kind: known.type, classes, prefix: known.prefix };
   }
   const named = [architecture, Array.isArray(architectures) ? architectures[0] : undefined, type];
   const found = named.find((name) => typeof name === 'string') ?? 'an unnamed architecture';
@@ -74,7 +73,7 @@ function transformersSuggestions(): string {
 }
 
 function timmSettings(kind: string, config: unknown, what: string): Pick<TorchConfig, 'classes' | 'processor'> {
-  const { num_classes: classes, model_args: given, pretrained_cfg: pretrained } = read(timmSchema, config, what);
+  const { num_classes: classes, model_args: given, pretrained_cfg: pretrained } = parseConfig(timmSchema, config, what);
   // The preprocessing config repeats the image size.
   const changed = Object.keys(given ?? {}).filter((name) => name !== 'img_size');
   if (changed.length > 0) {
@@ -88,11 +87,4 @@ function timmSettings(kind: string, config: unknown, what: string): Pick<TorchCo
   const fit = isCropped ? ({ resize: 'crop', cropFraction: cropPct } as const) : ({ resize: uncroppedMode } as const);
   const preprocessing = { channelOrder: 'rgb', scale: 1 / 255, mean, std, ...fit } as const;
   return { classes, processor: { size: shape[1], preprocessing } };
-}
-
-function read<T>(schema: z.ZodType<T>, config: unknown, what: string): T {
-  const { success, data, error } = schema.safeParse(config);
-  if (success) return data;
-  const [issue] = error.issues;
-  throw new ThawError('NotSupported', `${what}: ${issue?.path.join('.')}: ${issue?.message}`);
 }

@@ -8,14 +8,13 @@ import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
 import { outputShapeOf } from '@thaw/graph/grid.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
-import type { ExportableModel } from '../exportable-model.ts';
+import { doing, type ExportableModel, labelMaps } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';
 import { cropModes } from './read-config.ts';
 import { timmForm, transformersClassForm } from './torch-form.ts';
 
 type Model = Pick<ExportableModel, 'graph' | 'preprocessing' | 'transformersConfig'>;
 
-const doing = 'writing the model';
 const mismatchCauses = 'the backbone differs, or the head is more than one output layer';
 
 function channelProblem({ preprocessing }: Model): string | null {
@@ -80,11 +79,6 @@ export async function writeTransformersFolder(out: string, model: ExportableMode
   await writeSafetensorsFile(files.classifierWeights, form.tensorsOf(weights), { format: 'pt' });
   await writeJsonAtomic(files.classifierProcessor, processor, doing);
   const labels = Array.from({ length: outputShapeOf(graph)[0] as number }, (_, id) => classes[id] ?? `LABEL_${id}`);
-  const config = {
-    ...form.config,
-    problem_type: problemTypes[task],
-    id2label: Object.fromEntries(labels.entries()),
-    label2id: Object.fromEntries(labels.map((label, id) => [label, id])),
-  };
+  const config = { ...form.config, problem_type: problemTypes[task], ...labelMaps(labels) };
   await writeJsonAtomic(files.classifierConfig, config, doing);
 }

@@ -4,8 +4,8 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
 import { weightMismatchError } from '@thaw/graph/weights/match-weights.ts';
 import { lastName } from '../keras/stored-layer.ts';
-import { fromOriginLayout, toOriginLayout } from '../peft/origin-modules.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
+import { fromOriginLayout, toOriginLayout } from '../transformers/layouts.ts';
 import type { StoredTensor, StoredWeight, TorchGraph } from './torch-architecture.ts';
 
 /** PyTorch parameter names, keyed by the last part of Thaw's weight name. */
@@ -18,8 +18,6 @@ const parameters: Readonly<Record<string, string>> = {
   moving_mean: 'running_mean',
   moving_variance: 'running_var',
 };
-
-const outputsFirst = { hasInputsFirst: false };
 
 /** Whether a tensor is a buffer to ignore: a batch counter, or a constant that older files store. */
 export function isTorchBuffer(name: string): boolean {
@@ -40,11 +38,11 @@ export function plainWeight(weight: string, module: OriginModule): StoredWeight 
   return {
     tensors: [{ ...module, name: `${module.name}.${parameter}` }],
     read(tensor) {
-      const graphWeight = fromOriginLayout(tensor, outputsFirst);
+      const graphWeight = fromOriginLayout(tensor);
       return isDepthwise ? swapped(graphWeight, 2) : graphWeight;
     },
     write(graphWeight) {
-      const tensor = toOriginLayout(graphWeight, outputsFirst);
+      const tensor = toOriginLayout(graphWeight);
       return [isDepthwise ? swapped(tensor, 0) : tensor];
     },
   };

@@ -1,17 +1,8 @@
 // Adds standard transformer blocks (Vaswani et al., 2017): attention and an MLP, each with a residual connection. All
 // layers of a block are named `block_N_…`, so that the block is unfrozen as a whole.
 
-import { addLayer } from '@thaw/graph/infer.ts';
-import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { Add } from '@thaw/graph/infer.ts';
 import type { PatchGrid } from '@thaw/graph/layers/rope-3d.ts';
-
-/** Adds a layer to the backbone and returns its path. */
-export type Add = (name: string, kind: string, inputs: readonly string[], config?: object) => string;
-
-export function addingTo(layers: Map<string, Layer>): Add {
-  return (name, kind, inputs, config = {}) =>
-    addLayer(layers, { path: `backbone/${name}`, kind, config: { ...config }, inputs }).path;
-}
 
 export interface BlockSizes {
   readonly blocks: number;
@@ -87,4 +78,9 @@ export function addMlp(
 ): string {
   const hidden = add('mlp1', 'Dense', [x], { units: inner, activation });
   return add('mlp2', 'Dense', [hidden], { units: width, activation: 'linear' });
+}
+
+/** Adds a classifier if the model has labels. */
+export function addPredictions(add: Add, features: string, { length: units }: readonly string[]): string {
+  return units === 0 ? features : add('predictions', 'Dense', [features], { units, activation: 'softmax' });
 }

@@ -3,9 +3,10 @@
 // any feature map, or the probabilities of the pretrained classes.
 
 import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
+import { type Add, addingTo } from '@thaw/graph/infer.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import type { PatchGrid } from '@thaw/graph/layers/rope-3d.ts';
-import { type Add, addBlocks, addingTo } from './add-blocks.ts';
+import { addBlocks } from './add-blocks.ts';
 import type { ClipEncoding, ClipFacts } from './family.ts';
 
 export interface ClipSize {

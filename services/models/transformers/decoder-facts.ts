@@ -44,7 +44,7 @@ export interface SlidingBlocks {
 }
 
 const count = z.int().min(1).max(100_000_000);
-const positive = z.number().gt(0);
+export const positive = z.number().gt(0);
 
 const ropeType = z.enum(['default', 'linear', 'llama3'], {
   error: ({ input }) =>

@@ -1,6 +1,6 @@
 // Adds Llama-style decoder blocks: pre-norm with RMSNorm, RoPE on queries and keys, and a gated MLP.
 
-import type { Add } from './add-blocks.ts';
+import type { Add } from '@thaw/graph/infer.ts';
 import type { DecoderFacts } from './decoder-facts.ts';
 
 /** Adds the decoder after the layer `embedded`, up to the next-token probabilities. Returns the last layer's path. */

@@ -3,6 +3,7 @@
 
 import type { Graph } from '@thaw/graph/graph.ts';
 import { inputShapeOf, outputShapeOf } from '@thaw/graph/grid.ts';
+import { labelMaps } from '../exportable-model.ts';
 import {
   type ClipFacts,
   isImageTransformer,
@@ -43,10 +44,7 @@ export function exportedConfig(graph: Graph, source: object, labels: readonly st
     torch_dtype: 'float32',
     ...(isImageTransformer(sourceFacts) && { image_size: height }),
     ...(/For(Sequence|Image)/.test(suffix) && { problem_type: 'single_label_classification' }),
-    ...(names.length > 0 && {
-      id2label: Object.fromEntries(names.entries()),
-      label2id: Object.fromEntries(names.map((label, id) => [label, id])),
-    }),
+    ...(names.length > 0 && labelMaps(names)),
   };
   const facts = transformerFacts(config, what) as Exclude<TransformerFacts, ClipFacts>;
   const referenceGraph = isImageTransformer(facts)

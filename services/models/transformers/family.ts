@@ -4,12 +4,13 @@
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { DropoutRates } from '@thaw/graph/dropout.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
+import type { Add } from '@thaw/graph/infer.ts';
 import type { PatchGrid } from '@thaw/graph/layers/rope-3d.ts';
 import type { z } from 'zod';
 import type { GgufLayout } from '../gguf/gguf-layout.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
 import type { ModelSource } from '../sources/model-source.ts';
-import type { Add, BlockSizes } from './add-blocks.ts';
+import type { BlockSizes } from './add-blocks.ts';
 
 export type Family = TextFamily | ImageFamily | ClipFamily;
 

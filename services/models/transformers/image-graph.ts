@@ -2,21 +2,18 @@
 // token's position starts as zeros, because the token is folded into the position embeddings.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
+import { type Add, addingTo } from '@thaw/graph/infer.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
-import { type Add, addBlocks, addingTo } from './add-blocks.ts';
+import { addBlocks, addPredictions } from './add-blocks.ts';
 import type { ImageFacts } from './family.ts';
-
-export interface ImageSize {
-  readonly height: number;
-  readonly width: number;
-}
 
 /**
  * Returns the number of patches along height and width, ignoring any remainder. Throws JobInvalid if the image is
  * smaller than one patch.
  */
-export function requirePatches(patch: number, { height, width }: ImageSize): readonly [number, number] {
+export function requirePatches(patch: number, { height, width }: SampleSize): readonly [number, number] {
   if (Math.min(height, width) >= patch) return [Math.floor(height / patch), Math.floor(width / patch)];
   throw new ThawError(
     'JobInvalid',
@@ -47,7 +44,7 @@ export function addPatches(add: Add, image: string, { patch, width, grid: [rows,
 }
 
 /** Builds the graph. Its output is a feature vector, or the probabilities of the pretrained classes. */
-export function imageGraph(facts: ImageFacts, size: ImageSize): Graph {
+export function imageGraph(facts: ImageFacts, size: SampleSize): Graph {
   const layers = new Map<string, Layer>();
   const add = addingTo(layers);
   const { width, patch, epsilon, labels } = facts;
@@ -58,9 +55,6 @@ export function imageGraph(facts: ImageFacts, size: ImageSize): Graph {
   const encoded = addBlocks(add, embedded, facts, { norms: 'before', activation: 'gelu' });
   const normed = add('norm', 'LayerNormalization', [encoded], { epsilon });
   const features = facts.family.features(add, normed, [positions, width]);
-  const output =
-    labels.length === 0
-      ? features
-      : add('predictions', 'Dense', [features], { units: labels.length, activation: 'softmax' });
+  const output = addPredictions(add, features, labels);
   return { version: graphVersion, layers: [...layers.values()], input, output };
 }

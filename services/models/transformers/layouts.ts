@@ -1,8 +1,9 @@
 // Converts kernels to PyTorch's layout, and splits and joins fused matrices.
 
 import { filledTensor, largeTensor, rowPieces, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
-import { transposed } from '@thaw/common/tensors/layouts.ts';
-import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
+import { elementsOf, type Tensor } from '@thaw/common/tensors/tensor.ts';
+import { channelsFirstConstant } from '../onnx/channels-first.ts';
 
 /** Converts [height, width, in, out] to [out, in, height, width]. Large kernels are converted lazily. */
 export function channelsFirst(kernel: Tensor): Tensor {
@@ -15,14 +16,7 @@ export function channelsFirst(kernel: Tensor): Tensor {
 function valuesByChannel({ shape, data }: Tensor): Float32Array {
   const [height = 0, width = 0, inputs = 0, outputs = 0] = shape;
   const flat = { shape: [height * width * inputs, outputs], data };
-  const byOutput = transposed(flat).data;
-  const size = height * width * inputs;
-  const permuted = new Float32Array(data.length);
-  for (let output = 0; output < outputs; output++) {
-    const kernel = { shape: [height * width, inputs], data: byOutput.subarray(output * size, (output + 1) * size) };
-    permuted.set(transposed(kernel).data, output * size);
-  }
-  return permuted;
+  return channelsFirstConstant({ shape: [outputs, height, width, inputs], data: transposed(flat).data }).data;
 }
 
 /**
@@ -30,7 +24,7 @@ function valuesByChannel({ shape, data }: Tensor): Float32Array {
  * change a weight of -0.
  */
 export function negativeZeros(shape: readonly number[]): Tensor {
-  return { shape, data: new Float32Array(shape.reduce((product, size) => product * size, 1)).fill(-0) };
+  return filled(shape, -0);
 }
 
 /** Splits a matrix's columns, or a vector, into `count` equal parts. */
@@ -63,4 +57,19 @@ export function joinColumns(parts: readonly Tensor[]): Tensor {
     }
   };
   return filledTensor([...first.shape.slice(0, -1), totalColumns], { type: 'F32' }, { isInParts: false, fill });
+}
+
+/** Converts a weight to PyTorch's layout. A model with `hasInputsFirst`, such as GPT-2, stores matrices as Thaw does. */
+export function toOriginLayout(tensor: Tensor, { hasInputsFirst = false } = {}): Tensor {
+  if (tensor.shape.length === 4) return channelsFirst(tensor);
+  return tensor.shape.length === 2 && !hasInputsFirst ? transposed(tensor) : tensor;
+}
+
+export function fromOriginLayout(tensor: Tensor, { hasInputsFirst = false } = {}): Tensor {
+  if (tensor.shape.length === 4) return channelsLast(tensor);
+  return tensor.shape.length === 2 && !hasInputsFirst ? transposed(tensor) : tensor;
+}
+
+export function filled(shape: readonly number[], value: number): Tensor {
+  return { shape, data: new Float32Array(elementsOf(shape)).fill(value) };
 }

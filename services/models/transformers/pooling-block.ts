@@ -7,6 +7,7 @@ import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { z } from 'zod';
 import type { Tensors, TextFacts } from './family.ts';
+import { filled } from './layouts.ts';
 import { originName } from './tensor-names.ts';
 
 /** Weight of the block's residual connection relative to the mean. A smaller one could overflow in float16. */
@@ -84,10 +85,6 @@ export function restoreClassifier(tensors: Tensors, facts: TextFacts, what: stri
   const bias = Float32Array.from(facts.meanPoolingBias ?? []);
   tensors.set(nameOf(facts, 'predictions/kernel'), scaled(kernel, scale));
   tensors.set(nameOf(facts, 'predictions/bias'), { shape: [bias.length], data: bias });
-}
-
-function filled(shape: readonly number[], value: number): Tensor {
-  return { shape, data: new Float32Array(shape.reduce((a, b) => a * b)).fill(value) };
 }
 
 function diagonal(size: number, value: number): Tensor {

@@ -3,6 +3,7 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
 import { transformerFamilies } from '../families.ts';
+import { parseConfig } from '../sources/model-file.ts';
 import type { Family, TransformerFacts } from './family.ts';
 import { configWithoutPooling } from './pooling-block.ts';
 
@@ -25,10 +26,8 @@ export function transformerFacts(config: unknown, what: string): TransformerFact
     return null;
   }
   const { config: encoder, bias } = configWithoutPooling(config as object);
-  const { success, data, error } = family.config.safeParse(encoder);
-  if (success) return { family, ...data, ...(bias && { meanPoolingBias: bias }) } as TransformerFacts;
-  const [issue] = error.issues;
-  throw new ThawError('NotSupported', `${what}: config.json: ${issue?.path.join('.')}: ${issue?.message}`);
+  const facts = parseConfig<object>(family.config, encoder, `${what}: config.json`);
+  return { family, ...facts, ...(bias && { meanPoolingBias: bias }) } as TransformerFacts;
 }
 
 const otherConfig = z.object({

@@ -1,8 +1,8 @@
 // Builds the graph of a text transformer: the token embedding, followed by the family's layers.
 
 import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
+import { addingTo } from '@thaw/graph/infer.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
-import { addingTo } from './add-blocks.ts';
 import type { TextBuildOptions, TextFacts } from './family.ts';
 
 export interface TextGraphOptions extends Omit<TextBuildOptions, 'text'> {

@@ -7,14 +7,12 @@ import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { detrForm } from '../detr/detr-files.ts';
-import type { ExportableModel } from '../exportable-model.ts';
+import { doing, type ExportableModel } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';
 import { type ExportedConfig, exportedConfig } from './exported-config.ts';
 import { isImageTransformer } from './family.ts';
 import { configWithPooling, hasMeanPooling } from './pooling-block.ts';
 import { originTensors } from './write-weights.ts';
-
-const doing = 'writing the model';
 
 interface TransformersForm extends Pick<ExportedConfig, 'config'> {
   /** Returns the weights under their transformers names. */

@@ -5,6 +5,7 @@ import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { addLayer } from '@thaw/graph/infer.ts';
+import { backboneName } from '@thaw/graph/keras-name.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { kindOf } from '@thaw/graph/layers/layers.ts';
 import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
@@ -26,12 +27,13 @@ export function withFeatures(graph: Graph, dataRules?: EarlierRules): WithFeatur
   while (pooling.has(pooled.kind) && isVector(pooled)) pooled = before(pooled);
   const isPooledMap = pooled.outputShape.length === 3 && isAveraged(pooled, graph);
   const cut = isPooledMap ? pooled : classifierInput;
-  if (cut.outputShape.length === 1 || cut.outputShape.length === 3) return { graph, defaultCut: nameOf(cut) };
+  if (cut.outputShape.length === 1 || cut.outputShape.length === 3)
+    return { graph, defaultCut: backboneName(cut.path) };
   // Tokens are reshaped to a one-column feature map, which the default head averages.
   const config = { target_shape: [-1, 1, cut.outputShape.at(-1)] };
   const column = addLayer(layers, { path: `${cut.path}.as-map`, kind: 'Reshape', config, inputs: [cut.path] });
   const at = graph.layers.indexOf(cut) + 1;
-  return { graph: { ...graph, layers: graph.layers.toSpliced(at, 0, column) }, defaultCut: nameOf(column) };
+  return { graph: { ...graph, layers: graph.layers.toSpliced(at, 0, column) }, defaultCut: backboneName(column.path) };
 }
 
 /** Returns the last cut point before the classifier, or the output if the model has no classifier. */
@@ -63,8 +65,4 @@ function isAveraged(map: Layer, { layers }: Graph): boolean {
   return (
     isVector(map) || layers.some(({ kind, inputs }) => kind === 'GlobalAveragePooling2D' && inputs[0] === map.path)
   );
-}
-
-function nameOf({ path }: Layer): string {
-  return path.replace(/^backbone\//, '');
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeModel, modelMessage } from './onnx-model.ts';
+import { modelMessage } from '../messages.ts';
+import { decodeModel } from './onnx-model.ts';
 
 const named = (...names: readonly string[]) => names.map((name) => ({ name }));
 const decoded = (graph: object, sets: readonly object[] = []) =>

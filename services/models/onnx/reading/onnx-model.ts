@@ -1,8 +1,7 @@
-// Decodes the nodes of an ONNX file without reading tensor values. Field numbers:
-// https://github.com/onnx/onnx/blob/main/onnx/onnx.proto
+// Decodes the nodes of an ONNX file without reading tensor values.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import protobuf from 'protobufjs';
+import { modelMessage } from '../messages.ts';
 
 export interface OnnxModel {
   /** Opset version of the default domain. */
@@ -65,54 +64,6 @@ interface Entry {
   readonly value: string;
 }
 
-const one = (type: string, id: number) => ({ type, id });
-const list = (type: string, id: number) => ({ rule: 'repeated', type, id });
-
-const messages = {
-  Model: { producer: one('string', 2), graph: one('Graph', 7), sets: list('Set', 8), metadata: list('Entry', 14) },
-  Set: { domain: one('string', 1), version: one('int64', 2) },
-  Entry: { key: one('string', 1), value: one('string', 2) },
-  Graph: { nodes: list('Node', 1), tensors: list('Tensor', 5), inputs: list('Value', 11), outputs: list('Value', 12) },
-  Node: {
-    input: list('string', 1),
-    output: list('string', 2),
-    name: one('string', 3),
-    opType: one('string', 4),
-    attribute: list('Attribute', 5),
-    domain: one('string', 7),
-    metadata: list('Entry', 9),
-  },
-  Attribute: {
-    name: one('string', 1),
-    float: one('float', 2),
-    int: one('int64', 3),
-    text: one('string', 4),
-    tensor: one('Tensor', 5),
-    floats: list('float', 7),
-    ints: list('int64', 8),
-  },
-  Tensor: {
-    dims: list('int64', 1),
-    dataType: one('int32', 2),
-    floats: list('float', 4),
-    ints: list('int32', 5),
-    longs: list('int64', 7),
-    name: one('string', 8),
-    raw: one('bytes', 9),
-    doubles: list('double', 10),
-    external: list('Entry', 13),
-  },
-  Value: { name: one('string', 1), type: one('Type', 2) },
-  Type: { tensor: one('TensorType', 1) },
-  TensorType: { dataType: one('int32', 1), shape: one('Shape', 2) },
-  Shape: { dims: list('Dimension', 1) },
-  Dimension: { size: one('int64', 1) },
-};
-
-export const modelMessage = protobuf.Root.fromJSON({
-  nested: Object.fromEntries(Object.entries(messages).map(([name, fields]) => [name, { fields }])),
-}).lookupType('Model');
-
 interface Decoded {
   readonly producer: string;
   readonly sets: readonly { readonly domain: string; readonly version: number }[];
@@ -137,7 +88,7 @@ const preferredOutputs = ['logits', 'image_embeds', 'pooler_output'];
 
 /** Decodes the file; `what` names it in errors. Throws ModelInvalid. */
 export function decodeModel(file: Uint8Array, what: string): OnnxModel {
-  const { producer, sets, metadata, graph } = decoded(file, what);
+  const { producer, sets, metadata, graph } = decodeMessage(file, what);
   const outputs = graph?.outputs.map(({ name }) => name) ?? [];
   const output = preferredOutputs.find((name) => outputs.includes(name)) ?? outputs[0];
   if (!graph || output === undefined) {
@@ -167,7 +118,7 @@ export function byKey(entries: readonly Entry[]): ReadonlyMap<string, string> {
   return new Map(entries.map(({ key, value }) => [key, value]));
 }
 
-function decoded(file: Uint8Array, what: string): Decoded {
+export function decodeMessage(file: Uint8Array, what: string): Decoded {
   try {
     return modelMessage.toObject(modelMessage.decode(file), { longs: Number, defaults: true }) as Decoded;
   } catch (cause) {

@@ -3,6 +3,7 @@
 
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Model } from '@thaw/graph/weights/channel-order.ts';
 import type { DeclaredSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { readImageProcessor, requireKnownProcessor } from '../../hub/image-processor.ts';
 import { digestOfModel } from '../../sources/model-digest.ts';
@@ -14,7 +15,7 @@ import { type ImageInput, imageInput } from './image-input.ts';
 import { decodeModel, type OnnxModel } from './onnx-model.ts';
 import { requireOperations } from './operations/operations.ts';
 import { dataFileNames } from './stored-tensors.ts';
-import { type Translated, type TranslateOptions, translate } from './translate.ts';
+import { type TranslateOptions, translate } from './translate.ts';
 
 /** Location of an ONNX file and its companion files. All paths are local. */
 export interface OnnxLocation {
@@ -35,11 +36,6 @@ interface OnnxPreprocessing {
   /** Input image height and width. */
   readonly size?: number;
   readonly warnings: readonly string[];
-}
-
-interface ProcessorLocation {
-  readonly what: string;
-  processor(): Promise<string | null>;
 }
 
 /** `inputShape` is the sample shape, if the job sets it. Throws SourceNotFound, ModelInvalid or NotSupported. */
@@ -71,7 +67,7 @@ export async function openOnnx(
   return { ...stated, graph, weights, defaultCut, modelName, digest: digestOfModel(graph, weights) };
 }
 
-function translateFile(model: OnnxModel, options: TranslateOptions, what: string): Translated {
+function translateFile(model: OnnxModel, options: TranslateOptions, what: string): Model {
   try {
     return translate(model, options);
   } catch (cause) {
@@ -91,7 +87,7 @@ function sizeAdvice({ size: exportedSize }: ImageInput, size: readonly number[])
  */
 export async function readOnnxPreprocessing(
   model: OnnxModel,
-  { what, processor }: ProcessorLocation,
+  { what, processor }: Pick<OnnxLocation, 'what' | 'processor'>,
   dataRules?: EarlierRules,
 ): Promise<OnnxPreprocessing> {
   if (model.producer === 'thaw' && model.metadata.has('preprocessing')) return fromThawMetadata(model, what);

@@ -5,6 +5,7 @@ import { fromBfloat16, fromFloat16 } from '@thaw/common/tensors/half-precision.t
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { isFileName } from '@thaw/fetching/source-url.ts';
+import { invalid } from '../../model-invalid.ts';
 import { byKey, type OnnxModel, type StoredTensor } from './onnx-model.ts';
 import type { Constant, Numbers } from './values/value.ts';
 
@@ -85,8 +86,4 @@ function bytesOf({ name, raw, external, dims, dataType }: StoredTensor, files: D
   throw invalid(
     `${name}: found ${file.length} bytes in ${location}; expected tensor data from byte ${offset} to ${end}`,
   );
-}
-
-function invalid(message: string): ThawError {
-  return new ThawError('ModelInvalid', message);
 }

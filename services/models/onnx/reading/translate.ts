@@ -1,10 +1,10 @@
 // Translates an ONNX graph into Thaw layers, node by node, for a fixed image size.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Weights } from '@thaw/common/tensors/tensor.ts';
-import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
+import { graphVersion } from '@thaw/graph/graph.ts';
 import { ancestorsOf } from '@thaw/graph/head.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
+import type { Model } from '@thaw/graph/weights/channel-order.ts';
 import type { ImageInput } from './image-input.ts';
 import { withBlocks } from './named-blocks.ts';
 import type { OnnxModel, OnnxNode } from './onnx-model.ts';
@@ -17,11 +17,6 @@ import { type ModelBuilder, modelBuilder } from './values/model-builder.ts';
 import { isConstant, malformed, type Value } from './values/value.ts';
 import { memoryOrder, viewOf } from './values/views.ts';
 
-export interface Translated {
-  readonly graph: Graph;
-  readonly weights: Weights;
-}
-
 export interface TranslateOptions {
   readonly input: ImageInput;
   /** Image height and width. */
@@ -33,7 +28,7 @@ export interface TranslateOptions {
  * Translates a model whose operations are all known. Throws NotSupported or ModelInvalid, naming the node and not the
  * file.
  */
-export function translate(model: OnnxModel, { input, size, files }: TranslateOptions): Translated {
+export function translate(model: OnnxModel, { input, size, files }: TranslateOptions): Model {
   const net = modelBuilder();
   const { name, areChannelsLast } = input;
   const onnx = { name, areChannelsLast };
@@ -97,7 +92,7 @@ function atNode<T>({ name, opType, output }: OnnxNode, work: () => T): T {
 }
 
 /** Prunes the layers that were used only for their shape. */
-function pruned({ layers: all, weights, modules }: ModelBuilder, input: Layer, output: Layer): Translated {
+function pruned({ layers: all, weights, modules }: ModelBuilder, input: Layer, output: Layer): Model {
   const layers = withBlocks(ancestorsOf({ layers: [...all.values()] }, output.path), modules);
   const names = new Set(layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
   return {

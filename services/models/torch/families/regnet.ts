@@ -81,13 +81,7 @@ function addBlock(net: TorchBuilder, input: string, { name, within, filters, gro
   let x = step(step(input, 1, { activation: 'relu' }), 2, { size: 3, stride, groups, activation: 'relu' });
   if (excites) {
     const modules = [`${within}.se.fc1`, `${within}.se.fc2`] as const;
-    x = squeezeExcite(net, x, {
-      name,
-      modules,
-      filters: net.channelsOf(input) / 4,
-      activation: 'relu',
-      gate: 'sigmoid',
-    });
+    x = squeezeExcite(net, x, { name, modules, filters: net.channelsOf(input) / 4 });
   }
   const sum = net.add('Add', [shortcut, step(x, 3, {})], { name: `${name}_add` });
   return net.add('Activation', sum, { activation: 'relu', name: `${name}_out` });

@@ -105,13 +105,7 @@ function addBlock(net: TorchBuilder, input: string, { design, stage, index }: Bl
   }
   if (design.excites) {
     const modules = [`${within}.se.fc1`, `${within}.se.fc2`] as const;
-    x = squeezeExcite(net, x, {
-      name,
-      modules,
-      filters: roundedFilters(filters / 16, 0),
-      activation: 'relu',
-      gate: 'sigmoid',
-    });
+    x = squeezeExcite(net, x, { name, modules, filters: roundedFilters(filters / 16, 0) });
   }
   const sum = net.add('Add', [shortcut, x], { name: `${name}_add` });
   return net.add('Activation', sum, { activation: 'relu', name: `${name}_out` });

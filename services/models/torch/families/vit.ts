@@ -2,8 +2,9 @@
 // vision towers of CLIP and SigLIP. The transformers versions of ViT and DINOv2 are in transformers/families/.
 
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import type { Add } from '@thaw/graph/infer.ts';
 import { z } from 'zod';
-import { type Add, addBlocks, type BlockSizes, type BlockStyle } from '../../transformers/add-blocks.ts';
+import { addBlocks, type BlockSizes, type BlockStyle } from '../../transformers/add-blocks.ts';
 import { count } from '../../transformers/config-fields.ts';
 import { addPatches, requirePatches } from '../../transformers/image-graph.ts';
 import { negativeZeros } from '../../transformers/layouts.ts';

@@ -1,7 +1,7 @@
 // BERT (Devlin et al., 2018), a text encoder. Related families reuse its config parser and graph builder.
 
 import { z } from 'zod';
-import { addBlocks } from '../add-blocks.ts';
+import { addBlocks, addPredictions } from '../add-blocks.ts';
 import { count, encoder, encoderFacts } from '../config-fields.ts';
 import type { TextFacts, TextFamily } from '../family.ts';
 import { negativeZeros } from '../layouts.ts';
@@ -58,10 +58,7 @@ export const bert: TextFamily = {
       const [units, activation] = ofTokens.kind === 'answers' ? [2, 'linear'] : [ofTokens.labels.length, 'softmax'];
       return add('predictions', 'Dense', [encoded], { units, activation });
     }
-    const classify = (pooled: string): string =>
-      labels.length === 0
-        ? pooled
-        : add('predictions', 'Dense', [pooled], { units: labels.length, activation: 'softmax' });
+    const classify = (pooled: string): string => addPredictions(add, pooled, labels);
     if (poolsMean) return classify(add('mean_tokens', 'MeanTokens', [encoded, text], { residual: residualShare }));
     const first = add('first_token', 'TakeToken', [encoded]);
     if (!isPooled) return first;

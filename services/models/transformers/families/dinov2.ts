@@ -5,7 +5,7 @@ import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { z } from 'zod';
 import { count, dropoutRate, encoderFacts, epsilon, patchEncoder } from '../config-fields.ts';
 import type { ImageFacts, ImageFamily } from '../family.ts';
-import { negativeZeros } from '../layouts.ts';
+import { filled, negativeZeros } from '../layouts.ts';
 import { attentionAsLoaded, vit } from './vit.ts';
 
 /** For each LayerScale, the preceding module, into whose weights Thaw folds it. */
@@ -70,8 +70,7 @@ export const dinov2: ImageFamily = {
     tensors.set(`${backbone}embeddings.mask_token`, negativeZeros([1, width]));
     for (let index = 0; index < blocks; index++) {
       for (const scale of Object.keys(scaledModules)) {
-        const ones = { shape: [width], data: new Float32Array(width).fill(1) };
-        tensors.set(`${backbone}${block}${index}.${scale}.lambda1`, ones);
+        tensors.set(`${backbone}${block}${index}.${scale}.lambda1`, filled([width], 1));
       }
     }
   },

@@ -5,14 +5,20 @@
 import { z } from 'zod';
 import type { GgufLayout } from '../../gguf/gguf-layout.ts';
 import { count } from '../config-fields.ts';
-import { type DecoderFacts, decoderConfig, decoderFacts, rotaryConfig, rotaryFacts } from '../decoder-facts.ts';
+import {
+  type DecoderFacts,
+  decoderConfig,
+  decoderFacts,
+  positive,
+  rotaryConfig,
+  rotaryFacts,
+} from '../decoder-facts.ts';
 import { decoderGguf } from '../decoder-gguf.ts';
 import type { TextFamily } from '../family.ts';
 import { llama } from './llama.ts';
 
 type Facts = Omit<DecoderFacts, 'family'>;
 
-const positive = z.number().gt(0);
 const gelu = 'gelu_pytorch_tanh';
 
 const gemma1Config = decoderConfig.extend({

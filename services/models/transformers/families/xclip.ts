@@ -2,8 +2,9 @@
 // attend to each other in every block. The text encoder is dropped, and exports keep Thaw's weight names.
 
 import type { Graph } from '@thaw/graph/graph.ts';
+import type { Add } from '@thaw/graph/infer.ts';
 import { z } from 'zod';
-import { type Add, addAttention, addMlp } from '../add-blocks.ts';
+import { addAttention, addMlp } from '../add-blocks.ts';
 import { count, dropoutRate, epsilon } from '../config-fields.ts';
 import type { ClipEncoding, ClipFacts, ClipFamily } from '../family.ts';
 import { resizePositionEmbeddings, withClassToken } from '../position-embeddings.ts';
@@ -114,7 +115,7 @@ function addBlock(add: Add, x: string, facts: ClipFacts, layout: TokenLayout): s
   const extended = reshape('extended', appended, frames * (tokens + 1), width);
   const attention = addAttention(add, norm('norm1', extended), facts, { config: { sequences: frames } });
   const byFrame = reshape('attended_by_frame', add('add1', 'Add', [extended, attention]), frames, tokens + 1, width);
-  const own = add('without_message', 'Take', [byFrame], { axis: 1, indices: [...Array(tokens).keys()] });
-  const attended = reshape('attended', own, frames * tokens, width);
+  const frameTokens = add('without_message', 'Take', [byFrame], { axis: 1, indices: [...Array(tokens).keys()] });
+  const attended = reshape('attended', frameTokens, frames * tokens, width);
   return add('add2', 'Add', [attended, addMlp(add, norm('norm2', attended), facts, 'quick_gelu')]);
 }

@@ -3,7 +3,6 @@
 
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
-import type { Settings } from '@thaw/graph/layers/layer-kind.ts';
 import { sameSliding } from '@thaw/graph/layers/window.ts';
 import { product } from '../values/arithmetic.ts';
 import { arranged } from '../values/arrange.ts';
@@ -11,7 +10,7 @@ import { floats, transposedConstant } from '../values/constants.ts';
 import type { NewLayer } from '../values/model-builder.ts';
 import { meanAlong } from '../values/reduce.ts';
 import { gathered, reshaped } from '../values/shape-ops.ts';
-import { isConstant, malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
+import { clampedIndex, isConstant, malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
 import { viewOf } from '../values/views.ts';
 import {
   type Call,
@@ -104,9 +103,7 @@ function maxPooling(call: Call, x: Value): Value {
   // Zero padding cannot change a maximum after a ReLU. Edge padding never changes it.
   if (isSame(axes) || (!isConstant(x) && x.layer.kind === 'ReLU')) return addWindowLayer(call, x, axes, layer);
   const edgePadded = axes.reduce((image, { size, before, after }, i) => {
-    const positions = range(before + size + after, -before).map((position) =>
-      Math.max(0, Math.min(size - 1, position)),
-    );
+    const positions = range(before + size + after, -before).map((position) => clampedIndex(position, size));
     return gathered(call.net, image, i + 2, positions);
   }, x);
   const inside = axes.map((axis) => ({ ...axis, size: axis.before + axis.size + axis.after, before: 0, after: 0 }));
@@ -120,10 +117,7 @@ function averagePooling(call: Call, x: Value): Value {
   const countsPadding = intOf(call, 'count_include_pad', 0) === 1;
   const layer = { kind: 'AveragePooling2D', config: { pool_size: axes.map(({ extent }) => extent) } };
   if (isSame(axes) && !countsPadding) return addWindowLayer(call, x, axes, layer);
-  const pooled = added(call, zeroPadded(call, x, axes), {
-    ...layer,
-    config: { ...layer.config, ...strideSettings(axes, 'valid') },
-  });
+  const pooled = addWindowLayer(call, x, axes, layer, false);
   // The layer divides by the full window size, so correct the windows that include uncounted padding.
   const [rows = [], columns = []] = axes.map(({ size, extent, stride, before, after, beyond }, i) => {
     const [first, end] = countsPadding ? [-before, size + after - beyond] : [0, size];
@@ -153,30 +147,20 @@ function isSame(axes: readonly SlidingAxis[]): boolean {
   );
 }
 
-function strideSettings(axes: readonly SlidingAxis[], padding: 'same' | 'valid'): Settings {
-  return { strides: axes.map(({ stride }) => stride), padding };
-}
-
 /** Adds a convolution or pooling layer with the padding of `axes`. */
-function addWindowLayer(call: Call, x: Value, axes: readonly SlidingAxis[], layer: Omit<NewLayer, 'inputs'>): Value {
-  const padsItself = isSame(axes) && !isUnpadded(axes);
+function addWindowLayer(call: Call, x: Value, axes: readonly SlidingAxis[], layer: WindowLayer, mayPad = true): Value {
+  const padsItself = mayPad && isSame(axes) && !isUnpadded(axes);
   const input = padsItself ? arranged(call.net, x, channelsLast) : zeroPadded(call, x, axes);
-  return added(call, input, {
-    ...layer,
-    config: { ...layer.config, ...strideSettings(axes, padsItself ? 'same' : 'valid') },
-  });
+  const config = { ...layer.config, strides: axes.map(({ stride }) => stride), padding: padsItself ? 'same' : 'valid' };
+  const output = call.net.add({ ...layer, config, inputs: [input] });
+  const [height = 0, width = 0, channels = 0] = output.outputShape;
+  return viewOf(output, [1, channels, height, width], channelsLast);
 }
 
 function zeroPadded({ net }: Call, x: Value, axes: readonly SlidingAxis[]): Layer {
   const image = arranged(net, x, channelsLast);
   if (isUnpadded(axes)) return image;
   return net.shared('ZeroPadding2D', { padding: axes.map(({ before, after }) => [before, after]) }, image);
-}
-
-function added({ net }: Call, input: Layer, layer: Omit<NewLayer, 'inputs'>): Value {
-  const output = net.add({ ...layer, inputs: [input] });
-  const [height = 0, width = 0, channels = 0] = output.outputShape;
-  return viewOf(output, [1, channels, height, width], channelsLast);
 }
 
 /**
@@ -207,3 +191,5 @@ function slidingAxes(call: Call, x: Value, window: readonly number[]): SlidingAx
     return { size, extent, stride, dilation, before, after: after + beyond, beyond };
   });
 }
+
+type WindowLayer = Omit<NewLayer, 'inputs'>;

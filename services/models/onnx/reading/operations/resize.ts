@@ -4,7 +4,7 @@
 import { product, sum } from '../values/arithmetic.ts';
 import { floats } from '../values/constants.ts';
 import { gathered } from '../values/shape-ops.ts';
-import { malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
+import { clampedIndex, malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
 import { type Call, floatOf, inputOf, intOf, intsOf, normalizeAxis, optionalConstant, stringOf } from './call.ts';
 
 interface Lengths {
@@ -80,7 +80,7 @@ function resizedAlong(call: Call, x: Value, axis: number, lengths: Lengths): Val
   const { net } = call;
   const positionOf = chosen(call, 'coordinate_transformation_mode', coordinates);
   const positions = range(lengths.to).map((entry) => Math.fround(positionOf(entry, lengths)));
-  const inside = (entry: number): number => Math.max(0, Math.min(lengths.from - 1, entry));
+  const inside = (entry: number): number => clampedIndex(entry, lengths.from);
   const at = (entries: readonly number[]): Value => gathered(net, x, axis, entries.map(inside));
   const filter = chosen(call, 'mode', filters);
   if (!filter) return at(positions.map(chosen(call, 'nearest_mode', roundings)));

@@ -4,7 +4,7 @@ import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { broadcastTo, sum } from '../values/arithmetic.ts';
 import { floats, integers } from '../values/constants.ts';
 import { concatenated, gathered, padded, reshaped, transposed } from '../values/shape-ops.ts';
-import { isConstant, malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
+import { clampedIndex, isConstant, malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
 import {
   allInputs,
   axisOf,
@@ -118,7 +118,7 @@ function split(call: Call): Value[] {
 
 /** Maps an out-of-range position to a source index, for each padding mode that copies the tensor's own values. */
 export const paddingModes: Readonly<Record<string, (position: number, size: number) => number>> = {
-  edge: (position, size) => Math.max(0, Math.min(size - 1, position)),
+  edge: clampedIndex,
   reflect: (position, size) => size - 1 - Math.abs(size - 1 - Math.abs(position)),
   wrap: (position, size) => ((position % size) + size) % size,
 };

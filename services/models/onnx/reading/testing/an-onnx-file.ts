@@ -1,12 +1,13 @@
 // Builds small ONNX files for tests, and runs imported models.
 
 import * as tf from '@tensorflow/tfjs-core';
+import { modelMessage } from '../../messages.ts';
 import '@tensorflow/tfjs-backend-cpu';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { layerOutput } from '../../../../../test/support/layer-gradients.ts';
-import { modelMessage, type StoredTensor } from '../onnx-model.ts';
+import type { StoredTensor } from '../onnx-model.ts';
 
 /** The node name is also its output name. An operator of another domain is written `DOMAIN:OPERATION`. */
 export type NodeRow = readonly [name: string, operation: string, inputs: string, attributes?: Record<string, number[]>];

@@ -4,6 +4,7 @@ import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { FunctionName } from '@thaw/graph/layers/elementwise.ts';
 import type { Shape } from '@thaw/graph/layers/layer-kind.ts';
 import type { ArithmeticOperation } from '@thaw/graph/layers/tables.ts';
+import { binaryFunctions } from '../../../program/values.ts';
 import { addElementwise, arranged, learns, tableOf } from './arrange.ts';
 import { broadcastConstant, computed, erf, scalar, zeros } from './constants.ts';
 import type { ModelBuilder } from './model-builder.ts';
@@ -12,15 +13,6 @@ import { broadcastShape, type Constant, isConstant, range, type SymbolicTensor, 
 import { memoryOrder, sizesAlong, viewOf } from './views.ts';
 
 type Operand = Value | number;
-
-const scalarOperations: Readonly<Record<ArithmeticOperation, (a: number, b: number) => number>> = {
-  add: (a, b) => a + b,
-  sub: (a, b) => a - b,
-  mul: (a, b) => a * b,
-  div: (a, b) => a / b,
-  maximum: (a, b) => Math.max(a, b),
-  minimum: (a, b) => Math.min(a, b),
-};
 
 /** Operations for which Keras has a layer of two inputs. */
 const kerasKinds: Partial<Record<ArithmeticOperation, string>> = { add: 'Add', mul: 'Multiply' };
@@ -33,7 +25,7 @@ export const quotient = (net: ModelBuilder, a: Operand, b: Operand): Value => co
 /** Applies a binary operation with NumPy-style broadcasting. */
 export function combined(net: ModelBuilder, operation: ArithmeticOperation, left: Operand, right: Operand): Value {
   const given = [left, right].map((one) => (typeof one === 'number' ? scalar(one) : one));
-  if (given.every(isConstant)) return computed(given, scalarOperations[operation]);
+  if (given.every(isConstant)) return computed(given, binaryFunctions[operation]);
   const shape = broadcastShape(given.map((one) => one.shape));
   const operands = given.map((one) => withRank(net, one, shape.length));
   const largest = largestOf(operands);

@@ -69,3 +69,5 @@ export function broadcastShape(shapes: readonly Shape[]): Shape {
     throw malformed(`the shapes ${shapes.map((shape) => `[${shape}]`).join(' and ')}`, 'shapes that can be broadcast');
   });
 }
+
+export const clampedIndex = (index: number, size: number): number => Math.max(0, Math.min(size - 1, index));
