@@ -1,5 +1,6 @@
 // Cross-field validation of a job file that needs neither the model nor the data.
 
+import { sumOf } from '@thaw/common/data/sum.ts';
 import type { Problem } from '@thaw/common/schema/problem.ts';
 import { isEncoding } from '@thaw/common/text/decode-text.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
@@ -99,11 +100,8 @@ function splitProblems({ data: { split } }: Spec): Problem[] {
   if (split.folders) return [...problems, ...folderProblems(split)];
   if (given.length > 0 && given.length < 3) {
     problems.push({ path, message: 'found only some of train, validation and test; expected all three' });
-  } else if (given.length === 3 && Math.abs(given.reduce((sum, value) => sum + value, 0) - 1) > 1e-6) {
-    problems.push({
-      path,
-      message: `found fractions that add up to ${given.reduce((sum, value) => sum + value, 0)}; expected 1`,
-    });
+  } else if (given.length === 3 && Math.abs(sumOf(given) - 1) > 1e-6) {
+    problems.push({ path, message: `found fractions that add up to ${sumOf(given)}; expected 1` });
   }
   return problems;
 }

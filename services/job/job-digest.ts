@@ -14,30 +14,15 @@ export function digestedFields(job: ResolvedJob): Readonly<Record<string, unknow
   return decisiveFields({ ...job, data: { ...job.data, maxBadSamples: limitInDigests(job.data) } });
 }
 
-/** A job's new adapters, for digests. Adapters loaded from a file are already covered by the model digest. */
-export function adapterRules(adapters: ResolvedJob['model']['adapters']): object {
-  return adapters && 'rank' in adapters ? { adapters } : {};
-}
-
 /** The job fields that affect the trained model. */
 export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknown>> {
-  const { apiVersion, task, model, data, train, stages, trainers, output, retention } = job;
-  const { source: _model, weights: _weights, adapters, ...modelRules } = model;
-  const {
-    source: _data,
-    format: _format,
-    columns: _columns,
-    encoding: _encoding,
-    ignore: _ignore,
-    badSampleFloor: _floor,
-    split,
-    ...dataRules
-  } = data;
+  const { apiVersion, task, train, stages, trainers, output } = job;
+  const { model, data, retention } = withoutSources(job);
   return {
     apiVersion,
     task,
-    model: { ...modelRules, ...adapterRules(adapters) },
-    data: { ...dataRules, split: split.kind === 'explicit' ? { kind: split.kind } : split },
+    model,
+    data,
     train,
     stages,
     threads: trainers.threads,
@@ -48,6 +33,20 @@ export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknow
     metric: output.metric,
     // Included only if enabled, so that the digests of jobs without it stay stable.
     ...(output.calibrate !== 'none' && { calibrate: output.calibrate }),
-    ...(retention && { retention: { maxDrop: retention.maxDrop, onExceed: retention.onExceed } }),
+    ...(retention && { retention }),
+  };
+}
+
+/** Omits the fields that only locate the model and samples or describe their format. The contents have digests. */
+export function withoutSources({ model, data, retention }: ResolvedJob) {
+  const { source: _model, weights: _weights, adapters, ...modelRules } = model;
+  const { source: _data, format: _format, columns: _columns, encoding: _encoding, ...dataSettings } = data;
+  const { ignore: _ignore, badSampleFloor: _floor, split, ...dataRules } = dataSettings;
+  return {
+    // Adapters loaded from a file are already covered by the model digest.
+    model: { ...modelRules, ...(adapters && 'rank' in adapters && { adapters }) },
+    data: { ...dataRules, split: split.kind === 'explicit' ? { kind: split.kind } : split },
+    // The data digest covers the previous task's samples.
+    retention: retention && { maxDrop: retention.maxDrop, onExceed: retention.onExceed },
   };
 }

@@ -102,42 +102,32 @@ function withoutHead(stage: StageInput, options: PresetOptions): StageInput {
 
 function stagesWithHead(preset: Preset, options: PresetOptions): StageInput[] {
   const { epochs, learningRate, blocks, learnsClasses, plateau = lossPlateau } = options;
+  const probe: StageInput = { name: 'head', trainable: [head], epochs: epochs ?? 20, advanceOn: plateau };
+  const unfreezing: StageInput = { ...probe, onEnter: 'restoreBest', learningRate: learningRate / 10 };
   switch (preset) {
     case 'linear-probe':
-      return [{ name: 'head', trainable: [head], epochs: epochs ?? 20, advanceOn: plateau }];
+      return [probe];
     // The first stage equals that of a job without a schedule, so its cached weights are reused.
     case 'last-blocks':
       return [
-        { name: 'head', trainable: [head], epochs: epochs ?? defaultEpochs, advanceOn: plateau },
+        { ...probe, epochs: epochs ?? defaultEpochs },
         ...lastBlocks.slice(0, blocks).map(
           (name, index): StageInput => ({
+            ...unfreezing,
             name,
             trainable: [head, `last(${index + 1})`],
-            epochs: epochs ?? 20,
             advanceOn: learnsClasses ? unfrozenPlateau : plateau,
-            onEnter: 'restoreBest',
             onWorse: 'rollback',
-            learningRate: learningRate / 10,
           }),
         ),
       ];
     // Kumar et al., ICLR 2022: train the head to convergence, then all layers at a tenth of the learning rate.
     case 'lp-ft':
-      return [
-        { name: 'head', trainable: [head], epochs: epochs ?? 20, advanceOn: plateau },
-        {
-          name: 'all',
-          trainable: everything,
-          epochs: epochs ?? 20,
-          advanceOn: plateau,
-          onEnter: 'restoreBest',
-          learningRate: learningRate / 10,
-        },
-      ];
+      return [probe, { ...unfreezing, name: 'all', trainable: everything }];
     // lora-preset.ts fits the second stage to the dataset.
     case 'lp-lora':
       return [
-        ...stagesWithHead('linear-probe', options),
+        probe,
         {
           name: 'lora',
           trainable: [head, allAdapters],
@@ -174,16 +164,13 @@ function stagesWithHead(preset: Preset, options: PresetOptions): StageInput[] {
     // gradient.
     case 'auto':
       return [
-        { name: 'head', trainable: [head], epochs: epochs ?? 20, advanceOn: plateau },
+        probe,
         ...Array.from(
           { length: Math.min(rankedStagesMax, blocks) },
           (_, index): StageInput => ({
+            ...unfreezing,
             name: `ranked-${index + 1}`,
             trainable: [head, `ranked(${index + 1})`],
-            epochs: epochs ?? 20,
-            advanceOn: plateau,
-            onEnter: 'restoreBest',
-            learningRate: learningRate / 10,
           }),
         ),
       ];

@@ -2,12 +2,13 @@
 
 import { badSampleLimitOf } from '@thaw/common/data/bad-sample-limit.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
-import { assertNever, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { bytesOfQuantity } from '@thaw/common/text/byte-quantity.ts';
 import type { AdvanceRule, Optimizer, ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { type TestViews, viewCount } from '@thaw/tasks/modalities/test-views.ts';
 import { resolveClassWeights, trainingClasses } from '@thaw/tasks/objectives/classification/class-weights.ts';
 import { isLowerBetter, labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
+import type { z } from 'zod';
 import { hasFirstDefaults, hasFourthDefaults } from './defaults-version.ts';
 import { fineTuningBatch, hasFineTuningStage } from './fine-tuning-stage.ts';
 import { epochStepsMin, fitPreset } from './fit-preset.ts';
@@ -264,12 +265,7 @@ function resolveLocalSteps(localSteps: number, spec: JobSpec): Pick<ResolvedStag
   return { localSteps, ...(hasFourthDefaults(spec) && { normalizesRounds: true }) };
 }
 
-function advanceRule(rule: {
-  metric: string;
-  mode?: 'min' | 'max' | undefined;
-  patience: number;
-  minDelta: number;
-}): AdvanceRule {
+function advanceRule(rule: NonNullable<z.infer<typeof stageSchema>['advanceOn']>): AdvanceRule {
   return { ...rule, mode: rule.mode ?? (isLowerBetter(rule.metric) ? 'min' : 'max') };
 }
 
@@ -279,25 +275,9 @@ function defaultOptimizer({ usualRate: learningRate = 1e-3 }: Pick<JobFacts, 'us
 
 function resolveOptimizer(choice: OptimizerChoice): { kind: Optimizer; learningRate: number } {
   const [name] = Object.keys(choice) as (keyof typeof choice)[];
-  switch (name) {
-    case 'sgd':
-      return split({ kind: 'sgd' }, choice.sgd);
-    case 'momentum':
-    case 'adam':
-    case 'adamw':
-    case 'rmsprop':
-      return split({ kind: name }, choice[name]);
-    case undefined:
-      throw new ThawError('Internal', 'an optimizer without a key passed the schema');
-    default:
-      return assertNever(name, 'optimizer');
-  }
-}
-
-/** Separates the learning rate, which belongs to stages, from the optimizer's other settings. */
-function split(kind: { kind: Optimizer['kind'] }, options: ({ learningRate: number } & object) | undefined) {
-  const { learningRate = 0, ...rest } = options ?? {};
-  return { kind: { ...kind, ...rest } as Optimizer, learningRate };
+  invariant(name !== undefined, 'an optimizer without a key passed the schema');
+  const { learningRate = 0, ...settings } = choice[name] ?? {};
+  return { kind: { kind: name, ...settings } as Optimizer, learningRate };
 }
 
 function resolveCache({ memory, disk, shared, alsoFor }: NonNullable<ParsedJob['job']['spec']['trainers']['cache']>) {

@@ -2,6 +2,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { FieldPath } from '@thaw/common/schema/problem.ts';
+import { isFields } from '@thaw/common/text/parsed-fields.ts';
 import { parse } from 'yaml';
 import { valueAt } from './problems.ts';
 
@@ -89,7 +90,6 @@ function replaced(value: unknown, field: SetField, depth: number): unknown {
     const found = Array.isArray(value) ? `a list of ${value.length}` : 'no list';
     throw new ThawError('JobInvalid', `${field.text}: found ${found}; expected one with an item [${key}]`);
   }
-  const fields = value !== null && typeof value === 'object' && !Array.isArray(value) ? value : {};
-  const inner = (fields as Readonly<Record<string, unknown>>)[key];
-  return { ...fields, [key]: replaced(inner, field, depth + 1) };
+  const fields = isFields(value) ? value : {};
+  return { ...fields, [key]: replaced(fields[key], field, depth + 1) };
 }

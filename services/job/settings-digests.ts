@@ -4,7 +4,7 @@
 
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
-import { adapterRules } from './job-digest.ts';
+import { withoutSources } from './job-digest.ts';
 import type { ResolvedJob } from './resolved-job.ts';
 
 /**
@@ -19,22 +19,12 @@ export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
   // not affect training.
   const { name: _name, stages: _stages, output: _output, snapshot: _snapshot, ...jobSettings } = job;
   // Which run is served is decided after training, and retries only delay it.
-  const { repeat: _repeat, bucket: _bucket, retention, ...rest } = jobSettings;
-  const { model, data, train, trainers } = rest;
-  // These fields only locate the model and weights, whose contents have their own digest.
-  const { source: _model, weights: _weights, adapters, ...modelRules } = model;
-  // These fields only locate the samples and describe their format; the contents have their own digest. A reused
-  // stage's bad samples are checked against the job's own limit.
-  const {
-    source: _data,
-    format: _format,
-    columns: _columns,
-    encoding: _encoding,
-    ignore: _ignore,
-    ...dataSettings
-  } = data;
+  const { repeat: _repeat, bucket: _bucket, retention: _retention, ...rest } = jobSettings;
+  const { train, trainers } = rest;
+  const { model, data, retention } = withoutSources(job);
+  // A reused stage's bad samples are checked against the job's own limit.
   // Test views apply only after the last stage. Validation uses a single view.
-  const { maxBadSamples: _limit, badSampleFloor: _floor, testViews: _testViews, split, ...dataRules } = dataSettings;
+  const { maxBadSamples: _limit, testViews: _testViews, ...dataRules } = data;
   // `microBatch` is only a default here; each stage's digest includes its resolved value.
   const { microBatch: _microBatch, ...trainRules } = train;
   // These fields set the trainers' number, device and cache sizes. The engine class and the determinism check cover
@@ -44,12 +34,11 @@ export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
   return digestOfJson({
     ...rest,
     rules,
-    model: { ...modelRules, ...adapterRules(adapters) },
-    data: { ...dataRules, split: split.kind === 'explicit' ? { kind: split.kind } : split },
+    model,
+    data: dataRules,
     train: trainRules,
     trainers: trainerRules,
-    // The data digest covers the previous task's samples.
-    ...(retention && { retention: { maxDrop: retention.maxDrop, onExceed: retention.onExceed } }),
+    ...(retention && { retention }),
   });
 }
 

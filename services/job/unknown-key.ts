@@ -47,19 +47,16 @@ function objectsWith(key: string, schema: z.ZodType | undefined): string[] {
 
 function schemaAt(path: FieldPath): z.ZodType | undefined {
   let schema: z.ZodType | undefined = jobSchema;
-  for (const key of path) schema = inside(unwrapped(schema), key);
+  for (const key of path) {
+    const outer = unwrapped(schema);
+    schema = outer && 'element' in outer ? (outer.element as z.ZodType) : shapeOf(outer)[key];
+  }
   return schema;
 }
 
 function shapeOf(schema: z.ZodType | undefined): Record<string, z.ZodType> {
   const object = unwrapped(schema);
   return object && 'shape' in object ? (object.shape as Record<string, z.ZodType>) : {};
-}
-
-function inside(schema: z.ZodType | undefined, key: string | number): z.ZodType | undefined {
-  if (!schema) return undefined;
-  if ('element' in schema) return schema.element as z.ZodType;
-  return 'shape' in schema ? (schema.shape as Record<string, z.ZodType>)[key] : undefined;
 }
 
 /** The type inside of optional, default and prefault. */

@@ -1,5 +1,6 @@
 // The building blocks of a section: its frame, tables in a box that scrolls on a narrow page, and lists of facts.
 
+import { none } from '@thaw/common/text/number-text.ts';
 import { type Insert, type Markup, markup } from './markup.ts';
 
 export interface Section {
@@ -25,6 +26,17 @@ export interface Column<Row> {
   /** Value by which the column is sorted, where that differs from the text shown. */
   readonly value?: (row: Row) => number;
 }
+
+/** A column of numbers, with a dash in the rows that have none. */
+export function numberColumn<Row>(title: string, of: NumberOf<Row>, textOf: (value: number) => Insert): Column<Row> {
+  return { title, isNumber: true, cell: (row) => (of(row) === undefined ? none : textOf(of(row) as number)) };
+}
+
+export function sortableColumn<Row>(title: string, of: NumberOf<Row>, textOf: (value: number) => Insert): Column<Row> {
+  return { ...numberColumn(title, of, textOf), value: (row) => of(row) || 0 };
+}
+
+type NumberOf<Row> = (row: Row) => number | undefined;
 
 export interface Table<Row> {
   readonly caption: string;

@@ -68,7 +68,7 @@ export function runHistory(stages: readonly StageEpochs[], logged: ReadonlyMap<n
 
 type Trained = Extract<LogEntry, { readonly kind: 'epochTrained' }>;
 
-function metricsFromEvent(event: Trained): EpochMetrics {
+function metricsFromEvent(event: Pick<Trained, (keyof EpochMetrics & keyof Trained) | 'secondsByPart'>): EpochMetrics {
   const { epoch, stage, loss, accuracy, learningRate, seconds, secondsByPart, reducedBytes } = event;
   const parts = secondsByPart ?? null;
   return {
@@ -86,17 +86,6 @@ function metricsFromEvent(event: Trained): EpochMetrics {
 }
 
 function metricsFromRecord(record: EpochRecord, stage: number): EpochMetrics {
-  const { epoch, loss, accuracy, learningRate, trainSeconds, seconds, reducedBytes, validation, retention } = record;
-  return {
-    epoch,
-    stage,
-    loss,
-    ...(accuracy !== undefined && { accuracy }),
-    learningRate,
-    seconds: trainSeconds,
-    parts: seconds,
-    reducedBytes,
-    validation,
-    retention: retention ?? null,
-  };
+  const { trainSeconds: seconds, seconds: secondsByPart, validation, retention = null } = record;
+  return { ...metricsFromEvent({ ...record, stage, seconds, secondsByPart }), validation, retention };
 }

@@ -1,7 +1,7 @@
 // Warns about a center crop that hides much of the typical training image or video frame from the model.
 
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
-import type { ImageGeometry } from '@thaw/tasks/modalities/images/decoding/decode-image.ts';
+import type { ImageGeometry } from '@thaw/tasks/modalities/images/settings.ts';
 import type { Modality, UnreadSample } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 

@@ -8,6 +8,7 @@ import { ignoreIndex } from '@thaw/common/labels/label.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { ImagePoint } from '@thaw/inference/process/messages.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
+import { meanOf } from '@thaw/tasks/evaluation/mean.ts';
 import { sparseOfMap } from '@thaw/tasks/evaluation/sparse-counts.ts';
 import { argmax } from '@thaw/tasks/objectives/classification/argmax.ts';
 import { confusionMetrics } from '@thaw/tasks/objectives/classification/metrics.ts';
@@ -17,7 +18,6 @@ import type { Matrix } from '@thaw/tasks/probes/matrix.ts';
 import {
   canCrossValidate,
   type Example,
-  meanOf,
   predictLabels,
   probeAccuracy,
   probeAveragePrecision,

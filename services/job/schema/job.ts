@@ -24,25 +24,17 @@ export const alsoForMax = 64;
 
 /** The most trainers of any job. */
 export const trainersLimit = 4096;
+const trainerCount = z.int().min(1).max(trainersLimit);
 
 export const trainersSchema = z
   .strictObject({
-    replicas: z
-      .int()
-      .min(1)
-      .max(trainersLimit)
+    replicas: trainerCount
       .default(1)
       .describe('Initial number of trainers. If omitted, a local run scales automatically, as with `autoscale`.'),
-    min: z
-      .int()
-      .min(1)
-      .max(trainersLimit)
+    min: trainerCount
       .default(1)
       .describe('Minimum number of trainers; training pauses below it. `thaw plan` estimates memory for this number.'),
-    max: z
-      .int()
-      .min(1)
-      .max(trainersLimit)
+    max: trainerCount
       .optional()
       .describe(
         'Maximum number of trainers. Trainers beyond data.shards extract features and are then released. Default: ' +

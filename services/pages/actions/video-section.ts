@@ -6,7 +6,7 @@ import { timeText } from '@thaw/common/text/number-text.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import type { ActionSegment, PredictedSegment } from '@thaw/tasks/objectives/action-detection/action-segment.ts';
 import { type Markup, markup } from '../markup.ts';
-import { type Column, collapsible, note, tableMarkup } from '../parts.ts';
+import { type Column, collapsible, note, sortableColumn, tableMarkup } from '../parts.ts';
 import type { ShownVideo, VideoSegments } from './video-segments.ts';
 
 /** Returns the anchor id of a video's section from its zero-based index. */
@@ -63,7 +63,7 @@ function columnsOf(classes: readonly string[]): readonly Column<ActionSegment>[]
       cell: ({ start }) => markup`<button type="button" tabindex="-1">${timeText(start)}</button>`,
       value: ({ start }) => start,
     },
-    { title: 'End', isNumber: true, cell: ({ end }) => timeText(end), value: ({ end }) => end },
+    sortableColumn('End', ({ end }) => end, timeText),
     { title: 'Class', cell: (one) => one.class, value: (one) => trackOf.get(one.class) as number },
   ];
 }

@@ -2,13 +2,9 @@
 
 import { type Insert, type Markup, markup } from '../markup.ts';
 import { axisOf, scaleOf } from './axis.ts';
-import { chartWidth } from './line-chart.ts';
+import { type ChartText, chartWidth, px } from './line-chart.ts';
 
-export interface DotChart {
-  /** Id that is unique in the whole page. */
-  readonly id: string;
-  readonly title: string;
-  readonly description: string;
+export interface DotChart extends ChartText {
   readonly dots: readonly Dot[];
   /** Category labels in order; null for a continuous axis. */
   readonly columns: readonly string[] | null;
@@ -76,9 +72,4 @@ function numberTicks(dots: readonly Dot[], x: (value: number) => number): Insert
     (value, end) =>
       markup`<text class="tick" x="${px(x(value))}" y="${plot.bottom + 16}" text-anchor="${end === 0 ? 'start' : 'end'}">${Number(value.toPrecision(3))}</text>`,
   );
-}
-
-/** Rounds pixels to a tenth. */
-function px(value: number): number {
-  return Math.round(value * 10) / 10;
 }

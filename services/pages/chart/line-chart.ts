@@ -5,12 +5,15 @@ import { type Insert, type Markup, markup } from '../markup.ts';
 import { type Axis, axisOf, integerTicks, scaleOf } from './axis.ts';
 import { type Point, thinPoints } from './thin-points.ts';
 
-export interface LineChart {
-  /** Id that is unique in the whole page; the title and the description are referred to by it. */
+export interface ChartText {
+  /** Unique in the whole page, because the title and the description are referred to by it. */
   readonly id: string;
   readonly title: string;
-  /** One-sentence description for screen readers. */
+  /** Describes the data for screen readers. */
   readonly description: string;
+}
+
+export interface LineChart extends ChartText {
   readonly series: readonly Series[];
   /** Stages, in order. Points may lie before the first one. */
   readonly bands: readonly Band[];
@@ -146,6 +149,6 @@ function seriesMarkup(
 }
 
 /** Rounds pixels to a tenth. */
-function px(value: number): number {
+export function px(value: number): number {
   return Math.round(value * 10) / 10;
 }

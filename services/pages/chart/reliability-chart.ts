@@ -4,11 +4,9 @@
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type Markup, markup } from '../markup.ts';
 import { scaleOf } from './axis.ts';
+import type { ChartText } from './line-chart.ts';
 
-export interface ReliabilityChart {
-  readonly id: string;
-  readonly title: string;
-  readonly description: string;
+export interface ReliabilityChart extends ChartText {
   /** Equal-width confidence bins from 0 to 1. */
   readonly cells: readonly { readonly count: number; readonly correct: number; readonly confidence: number }[];
 }

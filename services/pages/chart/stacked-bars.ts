@@ -3,11 +3,9 @@
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { type Insert, type Markup, markup } from '../markup.ts';
 import { scaleOf } from './axis.ts';
+import type { ChartText } from './line-chart.ts';
 
-export interface StackedBars {
-  readonly id: string;
-  readonly title: string;
-  readonly description: string;
+export interface StackedBars extends ChartText {
   readonly rows: readonly { readonly name: string; readonly values: readonly number[]; readonly total: string }[];
   /** Names of the values, in their order; value i has color i + 1 of chart-style.ts. */
   readonly parts: readonly string[];

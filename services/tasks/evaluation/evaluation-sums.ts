@@ -3,7 +3,7 @@
 
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import { sparseProblem } from './sparse-counts.ts';
-import { addTotals, type Totals } from './totals.ts';
+import { addTotals, retainedSamplesProblem, type Totals } from './totals.ts';
 
 /** Maximum number of groups that jackknife.ts divides a split into. */
 export const jackknifeGroupsMax = 30;
@@ -66,4 +66,20 @@ function sumJackknives(all: readonly Evaluated__Output[]): Pick<EvaluationSums, 
   const numbers = [...new Set(pieces.map(({ part }) => part))].sort((a, b) => a - b);
   const groups = numbers.map((number) => sumsOfAll(pieces.filter(({ part }) => part === number)));
   return { jackknife: { units: reported[0].units, groups } };
+}
+
+/** Checks each part for its loss, then with the task's own `check`, and then its retained samples. */
+export function problemInParts(
+  { parts }: Evaluated__Output,
+  samples: number,
+  check?: (part: Evaluated__Output['parts'][number]) => string | null,
+): string | null {
+  for (const part of parts) {
+    const problem =
+      (part.count > 0 && !('loss' in part.sums) ? 'has no sum of loss' : null) ??
+      check?.(part) ??
+      retainedSamplesProblem(part.kept.mistakes?.samples ?? [], samples);
+    if (problem) return `reported part ${part.part}, which ${problem}`;
+  }
+  return null;
 }

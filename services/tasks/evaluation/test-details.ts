@@ -1,6 +1,7 @@
 // The details of a test result that objectives compute. They are part of report.json, so fields are only ever added.
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { none } from '@thaw/common/text/number-text.ts';
 import type { ClassMetrics } from './measurements.ts';
 
 /** Test results other than scalar metrics. The fields depend on the task. */
@@ -108,4 +109,9 @@ export interface ConfusedPair {
   readonly count: number;
   /** The fraction of the true class's samples. */
   readonly share: number;
+}
+
+/** A ratio as a cell of a MetricTable. NaN and null mean that the ratio is undefined. */
+export function metricCell(value: number | null | undefined): string | number {
+  return typeof value === 'number' && !Number.isNaN(value) ? Number(value.toFixed(3)) : none;
 }

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { identityAffine } from '@thaw/common/labels/affine.ts';
 import sharp from 'sharp';
 import { resizeFilters } from './clips/frame-size.ts';
 import { firstErrorOf, headerOf, loggedTimestamps, videoStreamsOf } from './ffmpeg/ffmpeg-cli.ts';
-import { identityWarp, rotation, warped } from './images/augmentation/warp.ts';
+import { rotation, warped } from './images/augmentation/warp.ts';
 import { tiffTag } from './images/decoding/open-image.ts';
 import { colorOf } from './images/draw-annotations.ts';
 import { imageFingerprints } from './images/fingerprint.ts';
@@ -116,10 +117,10 @@ test('image warping rotates clockwise for a positive angle, and fills uncovered 
   const pixels = Uint8Array.from([1, 2, 3, 4].flatMap((grey) => [grey, grey, grey]));
   const size = { width: 2, height: 2 } as Parameters<typeof warped>[1];
   const greys = (warp: Parameters<typeof warped>[2]) => [...warped(pixels, size, warp)].filter((_, i) => i % 3 === 0);
-  assert.deepEqual(greys(identityWarp), [1, 2, 3, 4]);
-  assert.deepEqual(greys({ ...identityWarp, left: 1 }), [2, 0, 4, 0]);
-  assert.deepEqual(greys({ ...identityWarp, left: -1 }), [0, 1, 0, 3]);
-  assert.deepEqual(greys({ ...identityWarp, top: -0.5 }), [1, 1, 2, 3]);
+  assert.deepEqual(greys(identityAffine), [1, 2, 3, 4]);
+  assert.deepEqual(greys({ ...identityAffine, left: 1 }), [2, 0, 4, 0]);
+  assert.deepEqual(greys({ ...identityAffine, left: -1 }), [0, 1, 0, 3]);
+  assert.deepEqual(greys({ ...identityAffine, top: -0.5 }), [1, 1, 2, 3]);
   assert.deepEqual(greys(rotation(90)), [3, 1, 4, 2]);
 });
 

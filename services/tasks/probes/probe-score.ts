@@ -1,6 +1,6 @@
 // Scores frozen features by the out-of-fold predictions of a linear probe, for classes and tags.
 
-import { sumOf } from '@thaw/common/data/sum.ts';
+import { meanOf } from '../evaluation/mean.ts';
 import { argmax } from '../objectives/classification/argmax.ts';
 import { type HeadSample, outOfFoldPredictions, type ProbeOptions } from './linear-probe.ts';
 import type { Matrix } from './matrix.ts';
@@ -36,8 +36,4 @@ export function probeAveragePrecision(examples: readonly Example[], predictions:
     return meanOf(ranks.map((rank, found) => (found + 1) / rank));
   };
   return meanOf([...new Set(examples.flatMap(({ labels }) => labels))].map(averagePrecision));
-}
-
-export function meanOf(values: readonly number[]): number {
-  return sumOf(values) / Math.max(1, values.length);
 }

@@ -1,6 +1,6 @@
 // Describes the frames to extract from a video: time, crop and size.
 
-import type { ImageSettings } from '../images/settings.ts';
+import type { ImageGeometry } from '../images/settings.ts';
 import type { Sample } from '../modality.ts';
 import type { Framing } from '../test-views.ts';
 import type { ClipSampling } from './sampling.ts';
@@ -8,7 +8,7 @@ import type { ClipSampling } from './sampling.ts';
 export type ClipFrames = FrameGeometry & ClipSampling & Pick<Sample, 'concealsDamage'>;
 
 /** The size and crop of the decoded frames. */
-export interface FrameGeometry extends Pick<ImageSettings, 'height' | 'width' | 'resize' | 'cropFraction'>, ClipPart {}
+export interface FrameGeometry extends ImageGeometry, ClipPart {}
 
 /** The temporal and spatial crop of a clip. The default is whole frames, centered in time. */
 export interface ClipPart extends Framing {

@@ -44,7 +44,7 @@ const videoExtensions = [
 ];
 
 const [count, rate] = [z.int().positive(), z.number().positive()];
-const storedClip = storedSettingsSchema.extend({ frames: count });
+const clipSettingsSchema = storedSettingsSchema.extend({ frames: count });
 
 export const clipModality = {
   noun: 'clip',
@@ -75,9 +75,9 @@ export const clipModality = {
   },
   likely: (model) => (clipSizeOf(model.graph)?.frames === undefined ? null : likelySettings(model)),
   stored: z.union([
-    storedClip.extend({ framesPerSecond: rate }),
-    storedClip.extend({ framesPerSecond: rate, sampling: z.literal('dense'), segments: count }),
-    storedClip.extend({ sampling: z.literal('uniform'), segments: count }),
+    clipSettingsSchema.extend({ framesPerSecond: rate }),
+    clipSettingsSchema.extend({ framesPerSecond: rate, sampling: z.literal('dense'), segments: count }),
+    clipSettingsSchema.extend({ sampling: z.literal('uniform'), segments: count }),
   ]),
   describe: clipSettingsText,
   resizing: (settings) => `${samplingSentences(settings)} ${frameResizing}`,

@@ -23,19 +23,9 @@ const middleFrame = { frames: 1, framesPerSecond: 3 } as const;
 export async function clipThumbnail(bytes: Content, timeRange?: TimeRange): Promise<Thumbnail> {
   const clip = await decodeClip(bytes, timeRange ?? {}, { ...frameSize, ...thumbnailFrames, resize: 'pad' });
   const frameBytes = side * side * 3;
-  const frames = Array.from({ length: thumbnailFrames.frames }, (_, i) => ({
-    input: Buffer.from(clip.subarray(i * frameBytes, (i + 1) * frameBytes)),
-    raw: { width: side, height: side, channels: 3 as const },
-    left: (i % framesPerSide) * side,
-    top: Math.floor(i / framesPerSide) * side,
-  }));
-  const sheet = {
-    width: framesPerSide * side,
-    height: framesPerSide * side,
-    channels: 3 as const,
-    background: '#000000',
-  };
-  return imageThumbnail(await sharp({ create: sheet }).composite(frames).png().toBuffer());
+  const frameAt = (i: number) => clip.subarray(i * frameBytes, (i + 1) * frameBytes);
+  const frames = Array.from({ length: thumbnailFrames.frames }, (_, i) => frameAt(i));
+  return imageThumbnail(await inputPreview(frames, frameSize, framesPerSide));
 }
 
 /** Renders a preprocessed clip as an image of evenly spaced frames, from the first to the last. */

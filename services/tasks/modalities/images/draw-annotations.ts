@@ -3,6 +3,7 @@
 // the table next to the image identify the classes.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
+import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { isSpatial } from '@thaw/common/labels/annotations.ts';
 import { ignoreIndex, type Mask, type Pose } from '@thaw/common/labels/label.ts';
 import { formOf } from '@thaw/common/labels/packed-objects.ts';
@@ -33,13 +34,8 @@ export async function drawAnnotations(
     .toBuffer();
 }
 
-interface Size {
-  readonly width: number;
-  readonly height: number;
-}
-
 interface Canvas {
-  readonly size: Size;
+  readonly size: SampleSize;
   readonly names: readonly string[];
   readonly open: (pixels: Uint8Array, options: object) => Sharp;
 }
@@ -60,7 +56,7 @@ function layersOf(overlay: Overlay, { size, names, open }: Canvas): (Buffer | Pr
   }
 }
 
-function boxLayer(overlay: Overlay, { width, height }: Size, names: readonly string[]): Buffer {
+function boxLayer(overlay: Overlay, { width, height }: SampleSize, names: readonly string[]): Buffer {
   const { regions, isTruth } = overlay;
   const lineWidth = Math.max(1, Math.round(Math.max(width, height) / 250));
   const boxes = regions.kind === 'boxes' ? regions.boxes : [];
@@ -111,7 +107,7 @@ function poseShapes({ points }: Pose, { skeleton, isTruth }: Overlay, lineWidth:
 
 function maskLayer(
   { mask, isTruth }: { readonly mask: Mask; readonly isTruth: boolean },
-  { width, height }: Size,
+  { width, height }: SampleSize,
   open: Canvas['open'],
 ): Promise<Buffer> {
   const pixels = isTruth ? contours(mask) : colorMask(mask);

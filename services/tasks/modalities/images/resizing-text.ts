@@ -1,8 +1,6 @@
 // Generates PIL, Keras and sharp snippets that reproduce Thaw's resizing to within one or two levels of 255.
 
-import type { ImageSettings } from './settings.ts';
-
-type Geometry = Pick<ImageSettings, 'height' | 'width' | 'resize' | 'cropFraction'>;
+import type { ImageGeometry, ImageSettings } from './settings.ts';
 
 interface ResizeSnippets {
   /** A Python expression that resizes `image`. */
@@ -11,7 +9,7 @@ interface ResizeSnippets {
   readonly sharp: string;
 }
 
-export function resizeSnippets({ height, width, resize, cropFraction = 1 }: Geometry): ResizeSnippets {
+export function resizeSnippets({ height, width, resize, cropFraction = 1 }: ImageGeometry): ResizeSnippets {
   const [resizedWidth, resizedHeight] = [Math.floor(width / cropFraction), Math.floor(height / cropFraction)];
   const [left, top] = [Math.round((resizedWidth - width) / 2), Math.round((resizedHeight - height) / 2)];
   const isWhole = cropFraction === 1 || resize !== 'crop';

@@ -141,3 +141,5 @@ export function likelySettings({ source, name, graph }: ModelFacts): string {
   }
   return "Look it up in the model's documentation.";
 }
+
+export type ImageGeometry = Pick<ImageSettings, 'height' | 'width' | 'resize' | 'cropFraction'>;

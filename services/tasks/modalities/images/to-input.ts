@@ -1,6 +1,7 @@
 // Normalizes bytes to floats: value = (byte * scale - mean) / std per channel. A lookup table gives every engine the
 // same float32 values.
 
+import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { ToInput } from '../modality.ts';
 import type { ImageSettings, PixelNormalization } from './settings.ts';
 
@@ -12,7 +13,7 @@ export function imageInput(settings: ImageSettings): ToInput {
 /** Builds the model's input from samples of RGB bytes with this shape. */
 export function pixelInput(normalization: PixelNormalization, sampleShape: readonly number[]): ToInput {
   const floatsOf = pixelNormalizer(normalization);
-  const sampleBytes = sampleShape.reduce((product, size) => product * size, 1);
+  const sampleBytes = elementsOf(sampleShape);
   const toInput: ToInput = (ops, rows) => ops.tensor(floatsOf(rows), [rows.length / sampleBytes, ...sampleShape]);
   const pixels = { sampleShape, table: tableOf(normalization), isBgr: normalization.channelOrder !== 'rgb' };
   return Object.assign(toInput, { pixels });

@@ -56,14 +56,12 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
   // The loss of question answering is a softmax over all positions, so it depends on the padding.
   const hasBuckets = (requested.mayBucket && !isConcatenated && !hasQuestions) || undefined;
   const counted = { texts: 0, cutOff: 0 };
-  const single: ChunkSample = (id, bytes, regions) => {
-    const ids = encode(bytes);
-    counted.texts += 1;
-    if (ids.length > tokens) counted.cutOff += 1;
-    return [{ id, bytes: viewBytes(padOrTruncate(ids, tokens)), ...(regions && { regions }) }];
+  const encodeSingle = (text: string) => {
+    const ids = tokenizer.encode(text);
+    return { ids: padOrTruncate(ids, tokens), isCutOff: ids.length > tokens };
   };
-  const paired: ChunkSample = (id, bytes, regions) => {
-    const { ids, isCutOff } = encodePair(read(bytes), tokens, tokenizer);
+  const whole: ChunkSample = (id, bytes, regions) => {
+    const { ids, isCutOff } = arePairs ? encodePair(read(bytes), tokens, tokenizer) : encodeSingle(read(bytes));
     counted.texts += 1;
     if (isCutOff) counted.cutOff += 1;
     return [{ id, bytes: viewBytes(ids), ...(regions && { regions }) }];
@@ -105,7 +103,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
     begin(set) {
       if (hasQuestions) return questionChunker({ ...options, areJudged: set !== 'train' });
       if (isConcatenated) return concatenatingChunker({ ...tokenizer, ...joined, tokens, areParts, read });
-      const chunk = hasEntities ? tagged : arePairs ? paired : single;
+      const chunk = hasEntities ? tagged : whole;
       return hasBuckets ? inBuckets(chunk) : chunk;
     },
     warnings() {

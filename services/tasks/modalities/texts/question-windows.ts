@@ -5,7 +5,7 @@
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { type Annotations, packAnnotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
-import type { ContextWindow, WordTokens } from '@thaw/common/labels/label.ts';
+import type { ContextWindow, TextWord, WordTokens } from '@thaw/common/labels/label.ts';
 import { charactersIn } from '@thaw/common/text/characters.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { ChunkSample } from '../modality.ts';
@@ -94,26 +94,21 @@ export function questionChunker({
   };
 }
 
-interface Span {
-  readonly start: number;
-  readonly end: number;
-}
-
-function spansIn(regions: Uint8Array, offset: number): Span[] {
+function spansIn(regions: Uint8Array, offset: number): TextWord[] {
   const { boxes } = unpackAnnotations(regions) as Extract<Annotations, { kind: 'boxes' }>;
   const spans = boxes.map(({ edges: [start, , end] }) => ({ start: start - offset, end: end - offset }));
   return spans.filter(({ start, end }) => end > start);
 }
 
 /** Returns the answer's first and last token position, or 0 for both if the window does not contain all of it. */
-function answerPositions(words: readonly WordTokens[], answer: Span | undefined): { first: number; last: number } {
+function answerPositions(words: readonly WordTokens[], answer: TextWord | undefined): { first: number; last: number } {
   const answerWords = answer ? words.filter(({ start, end }) => start < answer.end && end > answer.start) : [];
   const [first, last] = [answerWords[0], answerWords.at(-1)];
   const isWhole = answer && first && last && words[0] && isIn(words, answer);
   return isWhole ? { first: first.token, last: last.token + last.tokens - 1 } : { first: 0, last: 0 };
 }
 
-function isIn(words: readonly WordTokens[], { start, end }: Span): boolean {
+function isIn(words: readonly WordTokens[], { start, end }: TextWord): boolean {
   return start >= (words[0]?.start ?? 0) && end <= (words.at(-1)?.end ?? 0);
 }
 

@@ -1,6 +1,6 @@
 // Checks that the tokenizer knows most of a dataset. Emoji and other scripts can all become the same unknown token.
 
-import { BadSample } from '@thaw/common/errors/bad-sample.ts';
+import { unlessRefused } from './chat-template.ts';
 
 const [textsMax, charactersMax, examplesMax, exampleCharactersMax] = [200, 1000, 3, 12];
 /** A warning needs one of these: the fraction of texts with an unknown token, or the fraction of unknown tokens. */
@@ -25,7 +25,8 @@ export async function unknownTokenWarnings(
   const examples = new Set<string>();
   for await (const bytes of some(textsMax)) {
     // Some corpora, such as WikiText, contain the token itself.
-    const text = beginningOf(bytes, read).replaceAll(name, '');
+    // An unreadable text counts as empty.
+    const text = (unlessRefused(() => read(bytes)) ?? '').slice(0, charactersMax).replaceAll(name, '');
     const ids = encodePart(text);
     const { length } = ids.filter((id) => id === unknown);
     counts.texts += 1;
@@ -41,14 +42,4 @@ export async function unknownTokenWarnings(
   const found = `${counts.affected} of ${counts.texts} sampled texts have words that are unknown to the tokenizer`;
   const remedy = 'if they matter, use a multilingual model or one with a byte-level tokenizer, such as RoBERTa';
   return [`${found}, such as ${[...examples].join(', ')}, and the model reads them all as ${name}; ${remedy}`];
-}
-
-function beginningOf(bytes: Uint8Array, read: (bytes: Uint8Array) => string): string {
-  try {
-    return read(bytes).slice(0, charactersMax);
-  } catch (thrown) {
-    // Tokenizing the dataset reports a bad sample.
-    if (thrown instanceof BadSample) return '';
-    throw thrown;
-  }
 }

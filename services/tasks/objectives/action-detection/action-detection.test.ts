@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { newTally } from '../../evaluation/totals.ts';
+import { baseDistance, priorBias } from '../object-detection/fcos.ts';
 import { actionDetection } from './action-detection.ts';
-import { baseDistance, priorBias } from './targets.ts';
 
 type Found = readonly [step: number, label: number, score: number];
 

@@ -1,6 +1,5 @@
 // Temporal action detection: predicts the class, start and end of each action in a long video.
 
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { identityAffine } from '@thaw/common/labels/affine.ts';
 import type { Boxes } from '@thaw/common/labels/label.ts';
 import { notNegative } from '@thaw/common/schema/fields.ts';
@@ -8,9 +7,10 @@ import type { HeadChoice } from '@thaw/common/schema/head-layer.ts';
 import { timeText } from '@thaw/common/text/number-text.ts';
 import type { GridSize, OutputSpec } from '@thaw/graph/output-spec.ts';
 import { z } from 'zod';
+import { meanOf } from '../../evaluation/mean.ts';
 import { spatialHeadLayers } from '../convolutional-head.ts';
+import { requireFiniteOutputs } from '../finite-outputs.ts';
 import { gridOf } from '../grid-of.ts';
-import { meanPrecision } from '../object-detection/average-precision.ts';
 import { boxIouMatching, matchPredictedBoxes, type SampleMatches } from '../object-detection/detection-task.ts';
 import { detectionEvaluation } from '../object-detection/evaluation.ts';
 import { detectionsMax } from '../object-detection/match-boxes.ts';
@@ -62,8 +62,8 @@ export const actionDetection: Objective<Boxes> = {
     matchVideo,
     averaged,
     metrics: (precisions) => ({
-      momentMap: meanPrecision(precisions.flatMap(averaged)),
-      map50: meanPrecision(precisions.map((one) => one[iouThresholds.indexOf(0.5)] as number)),
+      momentMap: meanOf(precisions.flatMap(averaged)),
+      map50: meanOf(precisions.map((one) => one[iouThresholds.indexOf(0.5)] as number)),
     }),
   }),
   predictions: {
@@ -73,8 +73,7 @@ export const actionDetection: Objective<Boxes> = {
       ['score', ''],
     ],
     format(sample, outputs, names, context) {
-      if (!outputs.every(Number.isFinite))
-        throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
+      requireFiniteOutputs(sample, outputs);
       const found = predictedSegments(outputs, context as PredictionContext).map(({ label, score, start, end }) => {
         return { class: names[label] as string, score, start, end };
       });

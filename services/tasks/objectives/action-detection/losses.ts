@@ -2,8 +2,9 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import type { Ops } from '@thaw/graph/layers/layer-kind.ts';
+import { baseDistance } from '../object-detection/fcos.ts';
+import { focalLosses } from '../object-detection/losses.ts';
 import type { Batch } from '../objective.ts';
-import { baseDistance, priorBias } from './targets.ts';
 
 /** Sigmoid focal loss for classes (Lin et al., ICCV 2017), plus 1 - temporal IoU for segments. */
 export function actionDetectionLosses(ops: Ops, { outputs, targets: flat }: Batch, gamma: number): tf.Tensor {
@@ -13,19 +14,9 @@ export function actionDetectionLosses(ops: Ops, { outputs, targets: flat }: Batc
   const targets = ops.reshape(flat, [samples, timeSteps, classes + 4]);
   const sliceChannels = (of: tf.Tensor, from: number, size: number) =>
     ops.slice(of, [0, 0, from], [samples, timeSteps, size]);
-  const logits = ops.sub(sliceChannels(predicted, 0, classes), priorBias);
-  const classTargets = sliceChannels(targets, 0, classes);
-  const bce = ops.sub(ops.softplus(logits), ops.mul(logits, classTargets));
-  const scores = ops.sigmoid(logits);
-  const errorProbability = ops.add(
-    ops.mul(scores, ops.sub(1, classTargets)),
-    ops.mul(ops.sub(1, scores), classTargets),
-  );
-  const focalWeight = ops.mul(
-    ops.pow(ops.maximum(errorProbability, 1e-7), gamma),
-    ops.sub(0.75, ops.mul(0.5, classTargets)),
-  );
-  const classLoss = ops.mul(ops.sum(ops.mul(bce, focalWeight), -1, true), sliceChannels(targets, classes + 3, 1));
+  const classOutputs = sliceChannels(predicted, 0, classes);
+  const focal = focalLosses(ops, { outputs: classOutputs, wanted: sliceChannels(targets, 0, classes), gamma });
+  const classLoss = ops.mul(ops.sum(focal, -1, true), sliceChannels(targets, classes + 3, 1));
   const distances = ops.mul(baseDistance, ops.exp(ops.clipByValue(sliceChannels(predicted, classes, 2), -6, 6)));
   const segmentLoss = ops.mul(
     temporalIouLoss(ops, distances, sliceChannels(targets, classes, 2)),

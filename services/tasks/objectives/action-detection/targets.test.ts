@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
+import { baseDistance, priorBias } from '../object-detection/fcos.ts';
 import { actionDetection } from './action-detection.ts';
-import { addSegmentTargets, baseDistance, decodeSegments, priorBias, targetChannels } from './targets.ts';
+import { addSegmentTargets, decodeSegments, targetChannels } from './targets.ts';
 
 const classes = 3;
 const grid = { height: 1, width: 64 };

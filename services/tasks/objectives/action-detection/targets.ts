@@ -3,18 +3,12 @@
 
 import type { Boxes } from '@thaw/common/labels/label.ts';
 import type { GridSize } from '@thaw/graph/output-spec.ts';
-import type { DetectedObject } from '../object-detection/fcos.ts';
+import { type DetectedObject, distanceOf, priorBias } from '../object-detection/fcos.ts';
 import { type Candidate, scoreMin, softNms } from './soft-nms.ts';
 
 /** The center-sampling radius, in time steps and as a fraction of the segment. The larger one applies. */
 const radius = 1.5;
 const radiusFraction = 0.25;
-/**
- * Prior bias subtracted from class logits, so that initial scores are near 1/50, because few time steps are positive.
- */
-export const priorBias = 4;
-/** The distance in time steps that an output of 0 represents. */
-export const baseDistance = 4;
 /** The typical fraction of positive time steps, used to normalize the loss. */
 const positiveFraction = 1 / 8;
 
@@ -74,8 +68,7 @@ export function decodeSegments(output: Float32Array, { width }: GridSize): Detec
     for (let label = 0; label < classes; label++) {
       const score = 1 / (1 + Math.exp(priorBias - (output[step * channels + label] as number)));
       if (!(score >= scoreMin)) continue;
-      const distanceAt = (i: number): number =>
-        baseDistance * Math.exp(Math.min(6, output[step * channels + classes + i] as number));
+      const distanceAt = (i: number): number => distanceOf(output[step * channels + classes + i] as number);
       const start = Math.max(0, step + 0.5 - distanceAt(0));
       all.push({ label, score, start, end: Math.min(width, step + 0.5 + distanceAt(1)) });
     }

@@ -2,6 +2,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ClassWeightsChoice } from '@thaw/common/schema/class-weights.ts';
+import { listText } from '@thaw/common/text/list-text.ts';
 import { indexByName } from '@thaw/common/text/same-name.ts';
 import type { TrainingLabels } from '../objective.ts';
 
@@ -58,7 +59,6 @@ function weightsByName(given: Readonly<Record<string, number>>, names: readonly 
 const namesShownMax = 10;
 
 function listed(names: readonly string[]): string {
-  const shown = names.slice(0, namesShownMax).map((name) => `"${name}"`);
-  const more = names.length - shown.length;
-  return more > 0 ? `${shown.join(', ')} and ${more} more` : shown.join(', ');
+  const quoted = names.map((name) => `"${name}"`);
+  return listText(quoted, namesShownMax);
 }

@@ -1,7 +1,7 @@
 // Single-label classification of images, videos and texts.
 
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { shareText } from '@thaw/common/text/number-text.ts';
+import { labeledProbabilities } from '../finite-outputs.ts';
 import type { Objective, PredictionFormat } from '../objective.ts';
 import { marginUncertainty } from '../suggestion.ts';
 import { argmax } from './argmax.ts';
@@ -26,14 +26,7 @@ export const classPredictions: PredictionFormat = {
     ['next', ''],
   ],
   format(sample, outputs, names) {
-    const all = names.map((label, i) => ({ label, probability: outputs[i] as number }));
-    const nonFinite = all.find(({ probability }) => !Number.isFinite(probability));
-    if (nonFinite) {
-      throw new ThawError(
-        'NonFinite',
-        `${sample}: the probability of "${nonFinite.label}" is ${nonFinite.probability}`,
-      );
-    }
+    const all = labeledProbabilities(sample, outputs, names);
     // The sort is stable, so ties stay in class order.
     const ranked = all.toSorted((a, b) => b.probability - a.probability);
     const probabilities = Object.fromEntries(all.map(({ label, probability }) => [label, probability]));

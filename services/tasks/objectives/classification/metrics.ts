@@ -2,6 +2,7 @@
 
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import { meanOf } from '../../evaluation/mean.ts';
 import type { ClassifierMetrics, ClassMetrics, Retention } from '../../evaluation/measurements.ts';
 import { type SparseCounts, totalOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts } from '../../evaluation/totals.ts';
@@ -36,8 +37,8 @@ export function confusionMetrics(
   );
   return {
     accuracy: ratio(correct, count),
-    balancedAccuracy: mean(perClass.flatMap(({ support, recall }) => (support > 0 ? [recall] : []))),
-    macroF1: mean(perClass.flatMap(({ support, predicted, f1 }) => (support + predicted > 0 ? [f1] : []))),
+    balancedAccuracy: meanOf(perClass.flatMap(({ support, recall }) => (support > 0 ? [recall] : []))),
+    macroF1: meanOf(perClass.flatMap(({ support, predicted, f1 }) => (support + predicted > 0 ? [f1] : []))),
   };
 }
 
@@ -76,13 +77,6 @@ export function perClassMetrics({ cells, counts }: SparseCounts, classes: number
       predicted: guesses,
     };
   });
-}
-
-function mean(values: readonly number[]): number {
-  return ratio(
-    values.reduce((sum, value) => sum + value, 0),
-    values.length,
-  );
 }
 
 function ratio(numerator: number, denominator: number): number {

@@ -2,6 +2,7 @@
 // logarithmic (eight per octave) and symmetric around 0.5, because confident models put nearly all probabilities close
 // to 0 or 1, where equal-width bins could not separate them.
 
+import { bitsOf } from '../../evaluation/float-bits.ts';
 import { denseOf, type SparseCounts } from '../../evaluation/sparse-counts.ts';
 
 export const scoreBins = 256;
@@ -9,8 +10,6 @@ export const scoreBins = 256;
 const half = scoreBins / 2;
 /** The number of low float32 bits dropped. The exponent and three mantissa bits remain as a monotonic key. */
 const droppedBits = 20;
-const single = new Float32Array(1);
-const bits = new Uint32Array(single.buffer);
 const keyOfHalf = keyOf(0.5);
 
 /** Returns a probability's bin, monotonically. Values within 2^-17 of 0 share a bin, as do those within 2^-17 of 1. */
@@ -24,8 +23,7 @@ function lowBin(probability: number): number {
 }
 
 function keyOf(value: number): number {
-  single[0] = value;
-  return (bits[0] as number) >>> droppedBits;
+  return bitsOf(value) >>> droppedBits;
 }
 
 /** Probabilities of each class, counted by cell class * scoreBins + bin. */

@@ -66,11 +66,7 @@ function samplesOf(all: TestedSamples['samples'], label: number): Pick<ReportedC
 /** Makes the matrix and the pairs from counts, whose cells are truth * classes + prediction. */
 export function confusionOf(counts: SparseCounts, classes: readonly string[]): Confusion {
   const size = classes.length;
-  const totals = new Array<number>(size).fill(0);
-  for (const [i, cell] of counts.cells.entries()) {
-    const truth = Math.floor(cell / size);
-    totals[truth] = (totals[truth] as number) + (counts.counts[i] as number);
-  }
+  const totals = perClassMetrics(counts, size).map(({ support }) => support);
   const pairs = counts.cells.flatMap((cell, i): ConfusedPair[] => {
     const [truth, prediction, count] = [Math.floor(cell / size), cell % size, counts.counts[i] as number];
     if (truth === prediction) return [];

@@ -106,8 +106,9 @@ function fieldOf({ box }: CellDetection, neighbors: readonly CellDetection[], ce
 function traceMask({ columns, rows, window, at }: Field, { placement, size }: PredictionContext): InstanceMask {
   const { map, width, height } = placement;
   /** The first pixel whose center is beyond a normalized input coordinate. */
-  const xBeyond = (share: number): number => pixelFrom((clampToUnit(share) * width - map.left) / map.xx, size.width);
-  const yBeyond = (share: number): number => pixelFrom((clampToUnit(share) * height - map.top) / map.yy, size.height);
+  const xBeyond = (share: number): number => firstPixelAt((clampToUnit(share) * width - map.left) / map.xx, size.width);
+  const yBeyond = (share: number): number =>
+    firstPixelAt((clampToUnit(share) * height - map.top) / map.yy, size.height);
   const [top, bottom, right] = [yBeyond(window[1]), yBeyond(window[3]), xBeyond(window[2])];
   const [firstRow, lastRow] = [Math.floor(window[1] * rows - 0.5), Math.ceil(window[3] * rows - 0.5)];
   const runs: Run[] = [];
@@ -137,6 +138,6 @@ function clampToUnit(share: number): number {
   return Math.min(1, Math.max(0, share));
 }
 
-function pixelFrom(coordinate: number, side: number): number {
+function firstPixelAt(coordinate: number, side: number): number {
   return Math.min(side, Math.max(0, Math.ceil(coordinate - 0.5)));
 }

@@ -8,8 +8,8 @@ import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import type { MetricTable } from '../../evaluation/test-details.ts';
 import type { Tally } from '../../evaluation/totals.ts';
-import type { MatchMeasure } from '../object-detection/extra-channels.ts';
-import { defaultConfidenceThreshold, type PredictedBox } from '../object-detection/predictions.ts';
+import type { MatchMeasure, OriginalImageMatches } from '../object-detection/extra-channels.ts';
+import { defaultConfidenceThreshold } from '../object-detection/predictions.ts';
 import { hasKeypoints } from './targets.ts';
 
 /** Matches like pycocotools: at most 20 detections per image, ignoring objects without labeled keypoints. */
@@ -42,18 +42,13 @@ function similarities(found: LabeledBox, truth: LabeledBox, sigmas: readonly num
   });
 }
 
-interface ImageObjects {
-  readonly found: readonly PredictedBox[];
-  readonly truths: readonly LabeledBox[];
-}
-
 /**
  * Accumulates each labeled keypoint's similarity in the best detection above the confidence threshold, or 0 if there is
  * none.
  */
 export function countKeypoints(
   part: Tally,
-  { found, truths }: ImageObjects,
+  { found, truths }: Pick<OriginalImageMatches, 'found' | 'truths'>,
   skeleton: Skeleton,
   threshold = defaultConfidenceThreshold,
 ): void {

@@ -5,11 +5,12 @@ import type { Tags } from '@thaw/common/labels/label.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { OutputSpec } from '@thaw/graph/output-spec.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
-import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import { type EvaluationSums, problemInParts } from '../../evaluation/evaluation-sums.ts';
+import { meanOf } from '../../evaluation/mean.ts';
 import type { Metrics } from '../../evaluation/measurements.ts';
 import { sparseProblem, totalOf } from '../../evaluation/sparse-counts.ts';
 import type { TrivialBaseline } from '../../evaluation/test-details.ts';
-import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
+import { noCounts } from '../../evaluation/totals.ts';
 import type { Accumulator, EvaluationRequest, Expected } from '../objective.ts';
 import { encodeRetainedPrediction } from './retained-predictions.ts';
 import { namesOf, ScoreTally, scoreCells, scoresOf } from './scores.ts';
@@ -31,13 +32,10 @@ export function multiLabelAccumulator({ outputs, isTest, samples }: EvaluationRe
   };
 }
 
-export function multiLabelProblem({ parts, counts }: Evaluated__Output, { outputs, samples }: Expected): string | null {
-  for (const { part, count, sums, kept } of parts) {
-    const problem =
-      (count > 0 && !('loss' in sums) ? 'has no sum of loss' : null) ??
-      retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
-    if (problem) return `reported part ${part}, which ${problem}`;
-  }
+export function multiLabelProblem(evaluated: Evaluated__Output, { outputs, samples }: Expected): string | null {
+  const { parts, counts } = evaluated;
+  const partProblem = problemInParts(evaluated, samples);
+  if (partProblem) return partProblem;
   const count = parts.reduce((sum, part) => sum + part.count, 0);
   for (let label = 0; label < outputs; label++) {
     const both = namesOf(label).map((name) => counts[name] ?? noCounts);
@@ -104,6 +102,5 @@ export function prevalenceBaseline(sums: EvaluationSums, model: OutputSpec): Tri
 
 /** Returns the mean of the non-NaN values, or 0 if there are none. */
 function nanMean(values: readonly number[]): number {
-  const known = values.filter((value) => !Number.isNaN(value));
-  return known.length === 0 ? 0 : known.reduce((sum, value) => sum + value, 0) / known.length;
+  return meanOf(values.filter((value) => !Number.isNaN(value)));
 }

@@ -1,10 +1,10 @@
 // Multi-label classification: a sample has any number of labels, including none. Each label has an independent sigmoid
 // output and its own decision threshold.
 
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tags } from '@thaw/common/labels/label.ts';
 import { shareText } from '@thaw/common/text/number-text.ts';
 import { type ClassLoss, chanceLoss, classLosses, logitsOfClasses, lossesOfClasses } from '../classification/losses.ts';
+import { labeledProbabilities } from '../finite-outputs.ts';
 import type { Objective, PredictionFormat } from '../objective.ts';
 import { multiLabelAccumulator, multiLabelMetrics, multiLabelProblem, prevalenceBaseline } from './evaluation.ts';
 import { multiLabelDetails } from './test-details.ts';
@@ -24,19 +24,9 @@ const multiLabelPredictions: PredictionFormat = {
   ],
   showsAll: true,
   format(sample, outputs, names, context) {
-    const all = names.map((label, i) => {
-      const threshold = context?.thresholds?.[i] ?? defaultThreshold;
-      return { label, probability: outputs[i] as number, threshold };
-    });
-    const nonFinite = all.find(({ probability }) => !Number.isFinite(probability));
-    if (nonFinite) {
-      throw new ThawError(
-        'NonFinite',
-        `${sample}: the probability of "${nonFinite.label}" is ${nonFinite.probability}`,
-      );
-    }
+    const all = labeledProbabilities(sample, outputs, names);
     const predicted = all
-      .filter(({ probability, threshold }) => probability >= threshold)
+      .filter(({ probability }, i) => probability >= (context?.thresholds?.[i] ?? defaultThreshold))
       .sort((a, b) => b.probability - a.probability);
     return {
       fields: {

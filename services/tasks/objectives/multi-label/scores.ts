@@ -3,18 +3,11 @@
 // split has too many scores for one message.
 
 import { CountList } from '@thaw/common/data/columns.ts';
+import { bitsOf, floatOfBits } from '../../evaluation/float-bits.ts';
 import { addSparse, type SparseCounts, totalOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts } from '../../evaluation/totals.ts';
 
 type Counts = Readonly<Record<string, SparseCounts>>;
-
-const float = new Float32Array(1);
-const bits = new Uint32Array(float.buffer);
-
-function bitsOf(value: number): number {
-  float[0] = value;
-  return bits[0] as number;
-}
 
 const half = bitsOf(0.5);
 
@@ -25,8 +18,7 @@ function cellOf(probability: number): number {
 
 /** Returns a cell's exact probability. */
 function probabilityOf(cell: number): number {
-  bits[0] = cell < half ? cell : 2 * half - cell;
-  return cell < half ? (float[0] as number) : 1 - (float[0] as number);
+  return cell < half ? floatOfBits(cell) : 1 - floatOfBits(2 * half - cell);
 }
 
 /** Maximum number of distinct scores per split, about 30 MB. */

@@ -1,8 +1,7 @@
 // Builds multi-label test details for the report: per-label metrics and the worst errors.
 
-import { none } from '@thaw/common/text/number-text.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
-import type { MetricTable, TestDetails } from '../../evaluation/test-details.ts';
+import { type MetricTable, metricCell, type TestDetails } from '../../evaluation/test-details.ts';
 import type { TestedSamples } from '../objective.ts';
 import { f1Of, type LabelMetrics, labelMetrics } from './evaluation.ts';
 import { decodeRetainedPrediction } from './retained-predictions.ts';
@@ -24,7 +23,7 @@ export function multiLabelDetails(sums: EvaluationSums, tested: TestedSamples): 
 function labelTable(metrics: readonly LabelMetrics[], { names, samples }: TestedSamples): MetricTable {
   const rows = metrics.map((one, label) => {
     const { threshold, support, predicted, right, averagePrecision } = one;
-    const measured = [averagePrecision, right / predicted, right / support, f1Of(one)].map(text);
+    const measured = [averagePrecision, right / predicted, right / support, f1Of(one)].map(metricCell);
     const trained = samples ? [samples.train[label] ?? 0] : [];
     return [names[label] ?? '', ...measured, Number(threshold.toPrecision(3)), support, ...trained];
   });
@@ -34,8 +33,4 @@ function labelTable(metrics: readonly LabelMetrics[], { names, samples }: Tested
     columns: samples ? [...columns, 'trained on'] : columns,
     rows,
   };
-}
-
-function text(value: number): string | number {
-  return Number.isNaN(value) ? none : Number(value.toFixed(3));
 }

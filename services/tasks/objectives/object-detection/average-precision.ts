@@ -3,6 +3,8 @@
 // counts preserve the exact precision-recall curve.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import { bitsOf } from '../../evaluation/float-bits.ts';
+import { meanOf } from '../../evaluation/mean.ts';
 import { type SparseCounts, totalOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts, type Tally } from '../../evaluation/totals.ts';
 import { iouThresholds, type MatchedDetection } from './match-boxes.ts';
@@ -20,20 +22,6 @@ export function countBoxes(
   for (const { score, right, ignored } of found) {
     if (ignored !== allThresholds) part.count(`${prefix} ${label} ${right} ${ignored}`, bitsOf(score));
   }
-}
-
-const float = new Float32Array(1);
-const bits = new Uint32Array(float.buffer);
-
-/** The bits of a score from 0 to 1, as a float32. */
-export function bitsOf(score: number): number {
-  float[0] = score;
-  return bits[0] as number;
-}
-
-export function scoreOfBits(cell: number): number {
-  bits[0] = cell;
-  return float[0] as number;
 }
 
 /** Returns each class's AP at every IoU threshold, or null for a class without ground-truth objects. */
@@ -114,12 +102,7 @@ export interface BoxMetrics {
 
 export function boxMetrics(precisions: readonly (readonly number[] | null)[]): BoxMetrics {
   const known = precisions.filter((one) => one !== null);
-  return { map: meanPrecision(known.flat()), map50: meanPrecision(known.map(([first = 0]) => first)) };
-}
-
-/** The mean of all precisions; 0 where there are none. */
-export function meanPrecision(precisions: readonly number[]): number {
-  return precisions.length === 0 ? 0 : precisions.reduce((sum, value) => sum + value, 0) / precisions.length;
+  return { map: meanOf(known.flat()), map50: meanOf(known.map(([first = 0]) => first)) };
 }
 
 /** Returns the total number of detections, for validating trainers' reports. */

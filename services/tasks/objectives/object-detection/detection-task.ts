@@ -7,7 +7,7 @@ import type { Tally } from '../../evaluation/totals.ts';
 import { gridOf } from '../grid-of.ts';
 import type { EvaluatedSample, EvaluatedVideo } from '../objective.ts';
 import type { DetectedObject } from './fcos.ts';
-import { type MatchedDetection, matchBoxes } from './match-boxes.ts';
+import { type GroundTruthBox, type MatchedDetection, matchBoxes } from './match-boxes.ts';
 import { type PredictedBox, printedBox, toOriginalImage } from './predictions.ts';
 
 /** Defines how a task's detections are decoded and matched. */
@@ -71,12 +71,7 @@ export function boxIouMatching({
       return { label, score, box: [x * width, y * height, boxWidth * width, boxHeight * height] as const };
     });
     const classes = Array.from({ length: model.outputs - edges }, (_, label) => {
-      const classTruths = truths
-        .filter((one) => one.label === label)
-        .map(({ isIgnored, edges: [left, top, right, bottom] }) => ({
-          isIgnored,
-          box: [left, top, right - left, bottom - top] as const,
-        }));
+      const classTruths = truthsOfClass(truths, label);
       const classDetections = found.filter((one) => one.label === label);
       return {
         found: matchBoxes(classDetections, classTruths, iouThresholds),
@@ -114,16 +109,20 @@ export function matchPredictedBoxes(
 ): ClassMatches[] {
   const classes = 1 + [...found, ...truths].reduce((most, { label }) => Math.max(most, label), -1);
   return Array.from({ length: classes }, (_, label) => {
-    const own = truths
-      .filter((one) => one.label === label)
-      .map(({ isIgnored, edges: [left, top, right, bottom] }) => ({
-        isIgnored,
-        box: [left, top, right - left, bottom - top] as const,
-      }));
+    const classTruths = truthsOfClass(truths, label);
     const boxes = found.filter((one) => one.label === label).map((one) => ({ score: one.score, box: printedBox(one) }));
     return {
-      found: matchBoxes(boxes, own, at, limit),
-      objects: own.filter(({ isIgnored }) => !isIgnored).length,
+      found: matchBoxes(boxes, classTruths, at, limit),
+      objects: classTruths.filter(({ isIgnored }) => !isIgnored).length,
     };
   });
+}
+
+function truthsOfClass(truths: readonly LabeledBox[], label: number): GroundTruthBox[] {
+  return truths
+    .filter((one) => one.label === label)
+    .map(({ isIgnored, edges: [left, top, right, bottom] }) => ({
+      isIgnored,
+      box: [left, top, right - left, bottom - top],
+    }));
 }

@@ -4,7 +4,7 @@
 import type { Boxes } from '@thaw/common/labels/label.ts';
 import type { OutputSpec } from '@thaw/graph/output-spec.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
-import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import { type EvaluationSums, problemInParts } from '../../evaluation/evaluation-sums.ts';
 import type { Metrics } from '../../evaluation/measurements.ts';
 import { sparseProblem } from '../../evaluation/sparse-counts.ts';
 import { retainedSamplesProblem, type Tally } from '../../evaluation/totals.ts';
@@ -92,10 +92,10 @@ const cellsMax = 0x3f800001;
 
 function problemIn(
   { edges, matchVideo }: DetectionTask,
-  { parts }: Evaluated__Output,
+  evaluated: Evaluated__Output,
   { samples, outputs }: Expected,
 ): string | null {
-  for (const { part, count, sums, counts, kept } of parts) {
+  return problemInParts(evaluated, samples, ({ count, counts, kept }) => {
     const countsProblem = Object.entries(counts).flatMap(([name, one]) => {
       const problem = sparseProblem(one, name === 'objects' ? outputs - edges : cellsMax);
       return problem ? [`has ${name} with ${problem}`] : [];
@@ -103,15 +103,12 @@ function problemIn(
     const found = detectionCount(counts);
     // A video belongs to the part that has its first chunk.
     const foundAtMost = detectionsMax * (matchVideo ? samples : count) * (outputs - edges);
-    const problem =
-      (count > 0 && !('loss' in sums) ? 'has no sum of loss' : null) ??
+    return (
       countsProblem ??
       (found > foundAtMost ? `has ${found} boxes for ${count} samples; expected at most ${foundAtMost}` : null) ??
-      retainedSamplesProblem(kept.mistakes?.samples ?? [], samples) ??
-      retainedSamplesProblem(kept.correct?.samples ?? [], samples);
-    if (problem) return `reported part ${part}, which ${problem}`;
-  }
-  return null;
+      retainedSamplesProblem(kept.correct?.samples ?? [], samples)
+    );
+  });
 }
 
 function metricsOf(

@@ -71,11 +71,11 @@ export interface SplitOutput {
 export function splitOutput(output: Float32Array, grid: GridSize, extra: ExtraChannels): SplitOutput {
   const cells = grid.height * grid.width;
   const channels = output.length / cells;
-  const own = channels - extra.outputs;
-  const [boxOutputs, rest] = [new Float32Array(cells * own), new Float32Array(cells * extra.outputs)];
+  const boxChannels = channels - extra.outputs;
+  const [boxOutputs, rest] = [new Float32Array(cells * boxChannels), new Float32Array(cells * extra.outputs)];
   for (let cell = 0; cell < cells; cell++) {
-    boxOutputs.set(output.subarray(cell * channels, cell * channels + own), cell * own);
-    rest.set(output.subarray(cell * channels + own, (cell + 1) * channels), cell * extra.outputs);
+    boxOutputs.set(output.subarray(cell * channels, cell * channels + boxChannels), cell * boxChannels);
+    rest.set(output.subarray(cell * channels + boxChannels, (cell + 1) * channels), cell * extra.outputs);
   }
   return { objects: decodeObjects(boxOutputs, grid, true), rest };
 }
@@ -98,20 +98,20 @@ export function matchObjects(
 ): { readonly found: readonly MatchedDetection[]; readonly objects: number }[] {
   const classes = 1 + [...found, ...truths].reduce((most, { label }) => Math.max(most, label), -1);
   return Array.from({ length: classes }, (_, label) => {
-    const own = truths.filter((one) => one.label === label).map((object) => ({ object, ...truthOf(object) }));
+    const classTruths = truths.filter((one) => one.label === label).map((object) => ({ object, ...truthOf(object) }));
     const classDetections = found.filter((one) => one.label === label);
     return {
-      found: matchDetections(classDetections, own, {
+      found: matchDetections(classDetections, classTruths, {
         at: iouThresholds,
         detectionsMax,
         similarityOf: (one, { object }) => similarityOf(one, object),
       }),
-      objects: own.filter(({ isIgnored }) => !isIgnored).length,
+      objects: classTruths.filter(({ isIgnored }) => !isIgnored).length,
     };
   });
 }
 
-interface OriginalImageMatches extends SampleMatches {
+export interface OriginalImageMatches extends SampleMatches {
   readonly found: readonly PredictedBox[];
   readonly truths: readonly LabeledBox[];
 }

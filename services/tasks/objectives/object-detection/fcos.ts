@@ -4,7 +4,7 @@
 
 import type { Boxes, LabeledBox } from '@thaw/common/labels/label.ts';
 import type { GridSize } from '@thaw/graph/output-spec.ts';
-import type { Box, ScoredBox } from './match-boxes.ts';
+import { type Box, intersection, type ScoredBox } from './match-boxes.ts';
 
 /** The center-sampling radius, in grid cells. */
 const radius = 1.5;
@@ -175,11 +175,7 @@ export function distanceOf(output: number): number {
 }
 
 /** The intersection over union of two boxes. */
-export function boxIou([x, y, width, height]: Box, [left, top, across, down]: Box): number {
-  const intersection = [
-    Math.min(x + width, left + across) - Math.max(x, left),
-    Math.min(y + height, top + down) - Math.max(y, top),
-  ];
-  const intersectionArea = Math.max(0, intersection[0] as number) * Math.max(0, intersection[1] as number);
-  return intersectionArea / (width * height + across * down - intersectionArea);
+export function boxIou(a: Box, b: Box): number {
+  const common = intersection(a, b);
+  return common / (a[2] * a[3] + b[2] * b[3] - common);
 }

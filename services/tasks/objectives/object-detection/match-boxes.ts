@@ -106,12 +106,15 @@ function bestOf(ious: readonly number[], { wanted, taken, least }: Choice): numb
 }
 
 /** Returns the IoU of two boxes. For an ignored object, the denominator is the detection's area. */
-function similarityOf([x, y, width, height]: Box, { box, isIgnored }: GroundTruthBox): number {
-  const [left, top, trueWidth, trueHeight] = box;
-  const overlapWidth = Math.min(x + width, left + trueWidth) - Math.max(x, left);
-  const overlapHeight = Math.min(y + height, top + trueHeight) - Math.max(y, top);
-  if (overlapWidth <= 0 || overlapHeight <= 0) return 0;
-  const intersection = overlapWidth * overlapHeight;
-  const area = width * height;
-  return intersection / (isIgnored ? area : area + trueWidth * trueHeight - intersection);
+function similarityOf(found: Box, { box, isIgnored }: GroundTruthBox): number {
+  const common = intersection(found, box);
+  return common === 0 ? 0 : common / (isIgnored ? area(found) : area(found) + area(box) - common);
+}
+
+export const area = (box: Box): number => box[2] * box[3];
+
+export function intersection(a: Box, b: Box): number {
+  const width = Math.min(a[0] + a[2], b[0] + b[2]) - Math.max(a[0], b[0]);
+  const height = Math.min(a[1] + a[3], b[1] + b[3]) - Math.max(a[1], b[1]);
+  return Math.max(0, width) * Math.max(0, height);
 }

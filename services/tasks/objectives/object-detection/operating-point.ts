@@ -2,10 +2,10 @@
 // detections differ from those of mAP, which uses per-class NMS. Nothing here depends on how they were decoded.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import { bitsOf, floatOfBits } from '../../evaluation/float-bits.ts';
 import { addSparse, totalOf } from '../../evaluation/sparse-counts.ts';
 import type { CurvePoint, OperatingPoint } from '../../evaluation/test-details.ts';
 import { noCounts, type Tally } from '../../evaluation/totals.ts';
-import { bitsOf, scoreOfBits } from './average-precision.ts';
 import type { ClassMatches } from './detection-task.ts';
 
 type Counted = Pick<EvaluationSums, 'counts'>;
@@ -48,7 +48,7 @@ export function precisionRecallCurve({ counts }: Counted): CurvePoint[] {
   return all.cells.toReversed().map((cell, i) => {
     predicted += all.counts.at(-1 - i) as number;
     if (trueScores.cells[next] === cell) correct += trueScores.counts[next--] as number;
-    return { threshold: scoreOfBits(cell), precision: correct / predicted, recall: correct / objects };
+    return { threshold: floatOfBits(cell), precision: correct / predicted, recall: correct / objects };
   });
 }
 

@@ -1,8 +1,8 @@
 // Decodes bounding boxes for prediction output, in original image coordinates and after class-agnostic NMS.
 
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabeledBox } from '@thaw/common/labels/label.ts';
 import { boxToOriginal } from '@thaw/common/labels/transform-annotations.ts';
+import { requireFiniteOutputs } from '../finite-outputs.ts';
 import { gridOf } from '../grid-of.ts';
 import type { PredictionContext, PredictionFormat } from '../objective.ts';
 import { decodeDetections } from './decode-detections.ts';
@@ -58,8 +58,7 @@ export function objectPredictions(
       ['score', ''],
     ],
     format(sample, outputs, names, context) {
-      if (!outputs.every(Number.isFinite))
-        throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
+      requireFiniteOutputs(sample, outputs);
       const objects = shownIn(outputs, context as PredictionContext).map((one) => {
         return {
           class: names[one.label] as string,

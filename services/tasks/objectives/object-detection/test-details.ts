@@ -1,11 +1,12 @@
 // Builds detection test details for the report: per-class AP, and precision and recall at different confidence
 // thresholds.
 
-import { none, plural } from '@thaw/common/text/number-text.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
-import type { CurvePoint, MetricTable, TestDetails } from '../../evaluation/test-details.ts';
+import { meanOf } from '../../evaluation/mean.ts';
+import { type CurvePoint, type MetricTable, metricCell, type TestDetails } from '../../evaluation/test-details.ts';
 import type { TestedSamples } from '../objective.ts';
-import { averagePrecisions, meanPrecision, objectsOf } from './average-precision.ts';
+import { averagePrecisions, objectsOf } from './average-precision.ts';
 import type { DetectionTask } from './detection-task.ts';
 import { precisionRecallCurve, predictionCounts } from './operating-point.ts';
 
@@ -50,9 +51,9 @@ function classTable(
   const rows = names.map((name, label) => {
     const all = precisions[label];
     const { precision, recall, labeled } = predictionCounts(sums, label);
-    const ratios = [all?.[iou50Index], all && meanPrecision(averaged(all)), precision, recall];
+    const ratios = [all?.[iou50Index], all && meanOf(averaged(all)), precision, recall];
     // Folds that earlier releases tested have only the counts of mAP.
-    return [name, Math.max(labeled, objects[label] ?? 0), ...ratios.map(text)];
+    return [name, Math.max(labeled, objects[label] ?? 0), ...ratios.map(metricCell)];
   });
   return { columns: ['class', `${noun}s`, 'AP50', 'AP', 'precision', 'recall'], rows };
 }
@@ -61,11 +62,7 @@ function classTable(
 function scoreTable(curve: readonly CurvePoint[]): MetricTable {
   const rows = confidenceThresholds.map((score) => {
     const { precision, recall = 0 } = curve.findLast(({ threshold }) => threshold >= score) ?? {};
-    return [`from ${score}`, text(precision), text(recall)];
+    return [`from ${score}`, metricCell(precision), metricCell(recall)];
   });
   return { title: 'Precision and recall by confidence threshold', columns: ['score', 'precision', 'recall'], rows };
-}
-
-function text(value: number | null | undefined): string | number {
-  return typeof value === 'number' ? Number(value.toFixed(3)) : none;
 }

@@ -27,8 +27,8 @@ export function bestSpanIn(outputs: Float32Array, window: ContextWindow): Window
     const score = begin + logits(token + tokens - 1, 1);
     if (score > best.score) best = { first, last: index, score };
   }
-  const own = [0, ...words.flatMap(({ token, tokens }) => Array.from({ length: tokens }, (_, i) => token + i))];
-  const sum = (end: 0 | 1): number => logSumExp(own.map((token) => logits(token, end)));
+  const candidates = [0, ...words.flatMap(({ token, tokens }) => Array.from({ length: tokens }, (_, i) => token + i))];
+  const sum = (end: 0 | 1): number => logSumExp(candidates.map((token) => logits(token, end)));
   return {
     window,
     start: words[best.first]?.start ?? 0,
@@ -56,7 +56,7 @@ export function bestAnswer(read: readonly WindowSpan[]): PredictedAnswer {
   const nullScore = Math.min(...read.map(({ noneScore }) => noneScore));
   const hasAnswer = best.end > best.start && !(best.window.mayLack && nullScore > best.score);
   if (hasAnswer) return { read: best, probability: Math.exp(best.score - total) };
-  const nullProbability = read.reduce((product, { noneScore, total: own }) => product * Math.exp(noneScore - own), 1);
+  const nullProbability = read.reduce((product, { noneScore, total }) => product * Math.exp(noneScore - total), 1);
   return { read: null, probability: nullProbability };
 }
 

@@ -5,11 +5,11 @@
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import type { AnswerSpan } from '@thaw/common/labels/label.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
-import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import { type EvaluationSums, problemInParts } from '../../evaluation/evaluation-sums.ts';
 import type { Metrics } from '../../evaluation/measurements.ts';
 import { sparseProblem } from '../../evaluation/sparse-counts.ts';
 import type { TestDetails, TrivialBaseline } from '../../evaluation/test-details.ts';
-import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
+import { noCounts } from '../../evaluation/totals.ts';
 import type { Accumulator, EvaluationRequest, Expected, TestedSamples } from '../objective.ts';
 import { bestAnswer, bestSpanIn, textOf, windowOf } from './decode-spans.ts';
 import { scoreAnswer } from './squad-metrics.ts';
@@ -66,16 +66,14 @@ function quantizeScore(score: number): number {
   return Math.round((Math.max(-scoreMax, Math.min(scoreMax, score)) + scoreMax) * scoreSteps) + 1;
 }
 
-export function answerProblem({ parts }: Evaluated__Output, { samples }: Expected): string | null {
-  for (const { part, count, sums, counts, kept } of parts) {
-    const problem =
-      (count > 0 && !('loss' in sums) ? 'has no sum of loss' : null) ??
+export function answerProblem(evaluated: Evaluated__Output, { samples }: Expected): string | null {
+  return problemInParts(
+    evaluated,
+    samples,
+    ({ counts }) =>
       sparseProblem(counts.questions ?? noCounts, 2) ??
-      sparseProblem(counts.windows ?? noCounts, samples * fields.length) ??
-      retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
-    if (problem) return `reported part ${part}, which ${problem}`;
-  }
-  return null;
+      sparseProblem(counts.windows ?? noCounts, samples * fields.length),
+  );
 }
 
 /** Returns exact match and F1. The returned `count` is the number of questions. */

@@ -2,7 +2,6 @@
 // for each token (Devlin et al., 2018).
 
 import type * as tf from '@tensorflow/tfjs-core';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { AnswerSpan } from '@thaw/common/labels/label.ts';
 import { charactersIn } from '@thaw/common/text/characters.ts';
 import { shareText } from '@thaw/common/text/number-text.ts';
@@ -10,6 +9,7 @@ import { type Quote, quoteAround } from '@thaw/common/text/quote-around.ts';
 import type { Ops } from '@thaw/graph/layers/layer-kind.ts';
 import type { Loss } from '@thaw/graph/output-spec.ts';
 import { type ClassLoss, classLosses, lossesOfClasses } from '../classification/losses.ts';
+import { requireFiniteOutputs } from '../finite-outputs.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Batch, FormattedPrediction, Objective } from '../objective.ts';
 import { bestAnswer, bestSpanIn, type PredictedAnswer, textOf } from './decode-spans.ts';
@@ -45,8 +45,7 @@ export const questionAnswering: Objective<AnswerSpan> = {
     output: 'a start logit and an end logit for each token, [tokens, 2]',
     headings: [['answer', 'prob.']],
     format(sample, outputs, _names, context) {
-      if (!outputs.every(Number.isFinite))
-        throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
+      requireFiniteOutputs(sample, outputs);
       const windows = context?.windows ?? [];
       const size = outputs.length / windows.length;
       const read = windows.map((window, i) => bestSpanIn(outputs.subarray(i * size, (i + 1) * size), window));

@@ -6,11 +6,11 @@ import { metricValueText } from '@thaw/common/text/number-text.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { OutputScale, OutputSpec } from '@thaw/graph/output-spec.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
-import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import { type EvaluationSums, problemInParts } from '../../evaluation/evaluation-sums.ts';
 import type { Metrics } from '../../evaluation/measurements.ts';
 import { type SparseCounts, sparseOfMap, sparseProblem, totalOf } from '../../evaluation/sparse-counts.ts';
 import type { MetricTable, TestDetails } from '../../evaluation/test-details.ts';
-import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
+import { noCounts } from '../../evaluation/totals.ts';
 import type { Accumulator, EvaluationRequest, Expected, TestedSamples } from '../objective.ts';
 
 /** Maximum error in standard deviations. Larger squares could not be summed exactly over a large split. */
@@ -59,18 +59,15 @@ function cellOf(error: number): number {
   return Math.min(cells - 1, Math.max(0, Math.ceil(cellsPerOctave * (Math.log2(error) + 10))));
 }
 
-export function errorProblem({ parts }: Evaluated__Output, { samples }: Expected): string | null {
-  for (const { part, count, sums: found, counts, kept } of parts) {
-    const missing = ['loss', ...sums].find((name) => !(name in found));
-    const { errors = noCounts } = counts;
-    const problem =
+export function errorProblem(evaluated: Evaluated__Output, { samples }: Expected): string | null {
+  return problemInParts(evaluated, samples, ({ count, sums: found, counts: { errors = noCounts } }) => {
+    const missing = sums.find((name) => !(name in found));
+    return (
       (count > 0 && missing ? `has no sum of ${missing}` : null) ??
       sparseProblem(errors, cells) ??
-      (totalOf(errors) > count ? `has ${totalOf(errors)} errors for ${count} samples` : null) ??
-      retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
-    if (problem) return `reported part ${part}, which ${problem}`;
-  }
-  return null;
+      (totalOf(errors) > count ? `has ${totalOf(errors)} errors for ${count} samples` : null)
+    );
+  });
 }
 
 /** Returns MAE and the coefficient of determination, R². R² is 0 if all labels of the split are equal. */

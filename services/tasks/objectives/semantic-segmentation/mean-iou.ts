@@ -2,14 +2,14 @@
 
 import type { Annotations } from '@thaw/common/labels/annotations.ts';
 import { ignoreIndex, type Mask } from '@thaw/common/labels/label.ts';
-import { none } from '@thaw/common/text/number-text.ts';
 import type { OutputSpec } from '@thaw/graph/output-spec.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
-import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import { type EvaluationSums, problemInParts } from '../../evaluation/evaluation-sums.ts';
+import { meanOf } from '../../evaluation/mean.ts';
 import type { Metrics } from '../../evaluation/measurements.ts';
 import { denseOf, type SparseCounts, sparseProblem, totalOf } from '../../evaluation/sparse-counts.ts';
-import type { TestDetails, TrivialBaseline } from '../../evaluation/test-details.ts';
-import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
+import { metricCell, type TestDetails, type TrivialBaseline } from '../../evaluation/test-details.ts';
+import { noCounts } from '../../evaluation/totals.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Accumulator, EvaluationRequest, Expected, TestedSamples } from '../objective.ts';
 import { encodeRetainedAnnotations } from '../retained-annotations.ts';
@@ -48,15 +48,8 @@ export function maskAccumulator({ outputs: classes, grid, isTest }: EvaluationRe
   };
 }
 
-export function maskProblem({ parts }: Evaluated__Output, { outputs, samples }: Expected): string | null {
-  for (const { part, count, sums, counts, kept } of parts) {
-    const problem =
-      (count > 0 && !('loss' in sums) ? 'has no sum of loss' : null) ??
-      sparseProblem(counts.pixels ?? noCounts, outputs ** 2) ??
-      retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
-    if (problem) return `reported part ${part}, which ${problem}`;
-  }
-  return null;
+export function maskProblem(evaluated: Evaluated__Output, { outputs, samples }: Expected): string | null {
+  return problemInParts(evaluated, samples, ({ counts }) => sparseProblem(counts.pixels ?? noCounts, outputs ** 2));
 }
 
 /** Returns each class's IoU, or null for a class that is neither labeled nor predicted. */
@@ -82,7 +75,7 @@ export function maskMetrics({ sums, counts, count }: EvaluationSums, { outputs }
   const correctPixels = dense.reduce((sum, one, cell) => sum + (cell % (outputs + 1) === 0 ? one : 0), 0);
   return {
     loss: count === 0 ? 0 : (sums.loss ?? 0) / 2 ** 24 / count,
-    meanIou: known.length === 0 ? 0 : known.reduce((sum, one) => sum + one, 0) / known.length,
+    meanIou: meanOf(known),
     pixelAccuracy: all === 0 ? 0 : correctPixels / all,
     count,
   };
@@ -118,7 +111,7 @@ export function maskDetails({ counts, kept }: EvaluationSums, { names, ids, outp
       {
         title: 'IoU per class',
         columns: ['class', 'IoU'],
-        rows: names.map((name, i) => [name, ious[i] == null ? none : Number(ious[i].toFixed(3))]),
+        rows: names.map((name, i) => [name, metricCell(ious[i])]),
       },
     ],
   };

@@ -32,9 +32,9 @@ export function decodeEntities(
   const rows = words.map(({ token }) => outputs.subarray(token * names.length, (token + 1) * names.length));
   const best = decodeTags(rows, decoding).map((tag, word) => ({ tag, probability: rows[word]?.[tag] as number }));
   return entitiesIn(best.map(({ tag }) => tag)).map(({ type, start, end }) => {
-    const own = best.slice(start, end);
+    const wordTags = best.slice(start, end);
     const [first, last] = [words[start] as Word, words[end - 1] as Word];
-    const tag = own.find((one) => typeOf(one.tag) === type)?.tag ?? 0;
+    const tag = wordTags.find((one) => typeOf(one.tag) === type)?.tag ?? 0;
     const parts = words.slice(start, end);
     const text = parts
       .map((word, i) => (i > 0 && word.start > (parts[i - 1] as Word).end ? ' ' : '') + word.text)
@@ -44,7 +44,7 @@ export function decodeEntities(
       text,
       start: first.start,
       end: last.end,
-      score: own.reduce((sum, { probability }) => sum + probability, 0) / own.length,
+      score: wordTags.reduce((sum, { probability }) => sum + probability, 0) / wordTags.length,
     };
   });
 }

@@ -2,14 +2,13 @@
 // and span match exactly.
 
 import { ignoreIndex, type Mask } from '@thaw/common/labels/label.ts';
-import { none } from '@thaw/common/text/number-text.ts';
 import type { OutputSpec } from '@thaw/graph/output-spec.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
-import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
+import { type EvaluationSums, problemInParts } from '../../evaluation/evaluation-sums.ts';
 import type { Metrics } from '../../evaluation/measurements.ts';
 import { denseOf, sparseProblem } from '../../evaluation/sparse-counts.ts';
-import type { TestDetails } from '../../evaluation/test-details.ts';
-import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
+import { metricCell, type TestDetails } from '../../evaluation/test-details.ts';
+import { noCounts } from '../../evaluation/totals.ts';
 import type { Accumulator, EvaluationRequest, Expected, TestedSamples } from '../objective.ts';
 import { type Entity, entitiesIn, typeName } from './bio-tags.ts';
 import { decodeTags } from './decode-tags.ts';
@@ -44,16 +43,14 @@ function keyOf({ type, start, end }: Entity): string {
   return `${type} ${start} ${end}`;
 }
 
-export function entityProblem({ parts }: Evaluated__Output, { outputs, samples }: Expected): string | null {
-  for (const { part, count, sums, counts, kept } of parts) {
-    const problem =
-      (count > 0 && !('loss' in sums) ? 'has no sum of loss' : null) ??
+export function entityProblem(evaluated: Evaluated__Output, { outputs, samples }: Expected): string | null {
+  return problemInParts(
+    evaluated,
+    samples,
+    ({ counts }) =>
       sparseProblem(counts.entities ?? noCounts, ((outputs - 1) / 2) * kinds.length) ??
-      sparseProblem(counts.words ?? noCounts, 2) ??
-      retainedSamplesProblem(kept.mistakes?.samples ?? [], samples);
-    if (problem) return `reported part ${part}, which ${problem}`;
-  }
-  return null;
+      sparseProblem(counts.words ?? noCounts, 2),
+  );
 }
 
 interface EntityScores {
@@ -94,7 +91,6 @@ export function entityMetrics(sums: EvaluationSums, { outputs }: OutputSpec): Me
 
 export function entityDetails(sums: EvaluationSums, { names, ids, outputs }: TestedSamples): TestDetails {
   const [each] = allScores(sums, outputs);
-  const text = (value: number): string | number => (Number.isNaN(value) ? none : Number(value.toFixed(3)));
   return {
     worstMistakes: (sums.kept.mistakes?.samples ?? []).map(({ sample, rank }) => ({
       id: ids.at(sample) ?? `sample ${sample}`,
@@ -107,9 +103,9 @@ export function entityDetails(sums: EvaluationSums, { names, ids, outputs }: Tes
         rows: each.map(({ labeled, precision, recall, f1 }, type) => [
           typeName(names[1 + 2 * type] ?? ''),
           labeled,
-          text(precision),
-          text(recall),
-          text(f1),
+          metricCell(precision),
+          metricCell(recall),
+          metricCell(f1),
         ]),
       },
     ],

@@ -2,10 +2,10 @@
 // height 1 with one BIO tag per token.
 
 import type * as tf from '@tensorflow/tfjs-core';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { ignoreIndex, type Mask } from '@thaw/common/labels/label.ts';
 import type { Ops } from '@thaw/graph/layers/layer-kind.ts';
 import { classLosses, lossesOfClasses, plainCrossEntropy } from '../classification/losses.ts';
+import { requireFiniteOutputs } from '../finite-outputs.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Batch, Objective } from '../objective.ts';
 import { marginUncertainty, maxUncertainty } from '../suggestion.ts';
@@ -49,8 +49,7 @@ export const tokenClassification: Objective<Mask> = {
     output: 'the probability of each class of `labels.json` for each token, [tokens, classes]',
     headings: [['entity', 'prob.']],
     format(sample, outputs, names, context) {
-      if (!outputs.every(Number.isFinite))
-        throw new ThawError('NonFinite', `${sample}: the model's output is not finite`);
+      requireFiniteOutputs(sample, outputs);
       const entities = decodeEntities(outputs, names, context?.words ?? [], context?.grid?.decoding);
       return {
         fields: { entities },

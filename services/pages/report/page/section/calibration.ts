@@ -1,13 +1,13 @@
 // Report section on calibration: whether the model's confidence matches its accuracy.
 
-import { countText, groupedText, metricValueText, none, shareText } from '@thaw/common/text/number-text.ts';
+import { countText, groupedText, metricValueText, shareText } from '@thaw/common/text/number-text.ts';
 import { type ClassifierTest, classifierTest } from '@thaw/results/report.ts';
 import type { CalibrationBin } from '@thaw/tasks/evaluation/test-details.ts';
 import { calibrationMetrics } from '@thaw/tasks/objectives/classification/calibration-and-mistakes.ts';
 import { legend } from '../../../chart/legend.ts';
 import { reliabilityChart } from '../../../chart/reliability-chart.ts';
 import { type Markup, markup } from '../../../markup.ts';
-import { collapsible, note, type Section, tableMarkup } from '../../../parts.ts';
+import { collapsible, note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
 /** Calibration errors below this are within the noise of a typical test set. */
@@ -70,18 +70,10 @@ function calibrationTable(cells: readonly CalibrationBin[]) {
     rows,
     columns: [
       { title: 'confidence', isNumber: true, cell: ({ range }) => range },
-      { title: 'samples', isNumber: true, cell: ({ count }) => groupedText(count) },
-      { title: 'correct', isNumber: true, cell: ({ correct }) => groupedText(correct) },
-      {
-        title: 'mean confidence',
-        isNumber: true,
-        cell: ({ count, confidence }) => (count > 0 ? shareText(confidence) : none),
-      },
-      {
-        title: 'accuracy',
-        isNumber: true,
-        cell: ({ count, correct }) => (count > 0 ? shareText(correct / count) : none),
-      },
+      numberColumn('samples', ({ count }) => count, groupedText),
+      numberColumn('correct', ({ correct }) => correct, groupedText),
+      numberColumn('mean confidence', ({ count, confidence }) => (count > 0 ? confidence : undefined), shareText),
+      numberColumn('accuracy', ({ count, correct }) => (count > 0 ? correct / count : undefined), shareText),
     ],
   });
 }

@@ -1,10 +1,10 @@
 // Curves of losses, accuracies and the learning rate over the epochs, with the stages as a background.
 
-import { countText, durationWithUnits, metricValueText, none, shortText } from '@thaw/common/text/number-text.ts';
+import { countText, durationWithUnits, metricValueText, shortText } from '@thaw/common/text/number-text.ts';
 import { metricText, namedMetricsIn } from '@thaw/results/metric-text.ts';
 import { type ChartedRun, chartsMarkup, epochCharts } from '../../../epoch-charts.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
-import { type Column, collapsible, note, type Section, tableMarkup } from '../../../parts.ts';
+import { type Column, collapsible, note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
 import type { EpochMetrics } from '../../../run-history.ts';
 import type { PageData } from '../page-data.ts';
 
@@ -30,14 +30,10 @@ type EpochColumn = Column<EpochMetrics>;
 function metricColumns(epochs: readonly EpochMetrics[]): EpochColumn[] {
   const validationMetrics = namedMetricsIn(epochs.findLast(({ validation }) => validation)?.validation ?? {});
   const others = validationMetrics.filter(({ name, isOptional }) => name !== 'loss' && !isOptional);
-  const column = (title: string, name: string, of: (epoch: EpochMetrics) => object | null): EpochColumn => ({
-    title,
-    isNumber: true,
-    cell: (epoch) => {
-      const found = namedMetricsIn(of(epoch) ?? {}).find((metric) => metric.name === name);
-      return found ? metricText(name, found.value) : none;
-    },
-  });
+  const column = (title: string, name: string, of: (epoch: EpochMetrics) => object | null): EpochColumn => {
+    const valueIn = (epoch: EpochMetrics) => namedMetricsIn(of(epoch) ?? {}).find((one) => one.name === name)?.value;
+    return numberColumn(title, valueIn, (value) => metricText(name, value));
+  };
   const hasTrainingAccuracy = epochs.some(({ accuracy }) => accuracy !== undefined);
   return [
     ...(hasTrainingAccuracy ? [column('training accuracy', 'accuracy', (epoch) => epoch)] : []),
@@ -55,15 +51,11 @@ function epochTable({ stages }: PageData['report'], epochs: readonly EpochMetric
     columns: [
       { title: 'epoch', isNumber: true, cell: ({ epoch }) => `${epoch + 1}${bests.has(epoch) ? ' ★' : ''}` },
       { title: 'stage', cell: ({ stage }) => stages[stage]?.name ?? '' },
-      { title: 'training loss', isNumber: true, cell: ({ loss }) => metricValueText(loss) },
-      {
-        title: 'validation loss',
-        isNumber: true,
-        cell: ({ validation }) => (validation ? metricValueText(validation.loss) : none),
-      },
+      numberColumn('training loss', ({ loss }) => loss, metricValueText),
+      numberColumn('validation loss', ({ validation }) => validation?.loss, metricValueText),
       ...metricColumns(epochs),
-      { title: 'learning rate', isNumber: true, cell: ({ learningRate }) => shortText(learningRate) },
-      { title: 'time', isNumber: true, cell: ({ seconds }) => durationWithUnits(seconds) },
+      numberColumn('learning rate', ({ learningRate }) => learningRate, shortText),
+      numberColumn('time', ({ seconds }) => seconds, durationWithUnits),
     ],
   });
   const truncationNote = stride === 1 ? null : note(`One epoch in ${stride} is shown; events.jsonl has all of them.`);

@@ -3,7 +3,7 @@
 import { bytesText, countText, durationWithUnits, groupedText, none } from '@thaw/common/text/number-text.ts';
 import type { FeatureCacheReport, LevelChoice } from '@thaw/results/report.ts';
 import { type Markup, markup } from '../../../markup.ts';
-import { type Fact, factList, note, type Section, tableMarkup } from '../../../parts.ts';
+import { type Fact, factList, note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
 export function featureCacheSection({ report }: PageData): Section {
@@ -50,13 +50,9 @@ function choicesTable(choices: readonly LevelChoice[]): Markup {
     columns: [
       { title: 'cached layer output', cell: ({ level }) => markup`<code>${level}</code>` },
       { title: 'decision', cell: chosenText },
-      { title: 'read time per sample', isNumber: true, cell: ({ readSeconds }) => millisecondsText(readSeconds) },
-      {
-        title: 'compute time per sample',
-        isNumber: true,
-        cell: ({ computeSeconds }) => millisecondsText(computeSeconds),
-      },
-      { title: 'count', isNumber: true, cell: ({ times }) => groupedText(times) },
+      numberColumn('read time per sample', ({ readSeconds }) => readSeconds, millisecondsText),
+      numberColumn('compute time per sample', ({ computeSeconds }) => computeSeconds, millisecondsText),
+      numberColumn('count', ({ times }) => times, groupedText),
     ],
   });
 }

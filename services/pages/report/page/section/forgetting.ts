@@ -1,11 +1,11 @@
 // Report section on catastrophic forgetting: the accuracy of the pretrained classifier on the previous task, before
 // training and after each epoch. Only jobs with `retention` have it.
 
-import { countText, none, shareText } from '@thaw/common/text/number-text.ts';
+import { countText, shareText } from '@thaw/common/text/number-text.ts';
 import { legend } from '../../../chart/legend.ts';
 import { previousTaskChart } from '../../../epoch-charts.ts';
 import { markup } from '../../../markup.ts';
-import { collapsible, note, type Section, tableMarkup } from '../../../parts.ts';
+import { collapsible, note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
 import type { EpochMetrics } from '../../../run-history.ts';
 import type { PageData } from '../page-data.ts';
 import { chartedRun } from './curves.ts';
@@ -21,7 +21,7 @@ export function forgettingSection({ report, history }: PageData): readonly Secti
   const rule =
     maxDrop === null
       ? 'This accuracy was only monitored and could not end a stage.'
-      : `A stage ${onExceed === 'stop' ? 'ends' : 'is rolled back'} when this accuracy drops by more than ${(100 * maxDrop).toFixed(1)} points.`;
+      : `A stage ${onExceed === 'stop' ? 'ends' : 'is rolled back'} when this accuracy drops by more than ${pointsText(maxDrop)} points.`;
   const legendMarkup = legend([
     { name: 'previous task (epoch 0: before training)', swatch: { kind: 'line', style: 2 } },
     { name: `tested and exported (epoch ${chosen})`, swatch: { kind: 'mark' } },
@@ -39,16 +39,10 @@ function epochTable(epochs: readonly EpochMetrics[]) {
     rows: epochs,
     columns: [
       { title: 'epoch', isNumber: true, cell: ({ epoch }) => String(epoch + 1) },
-      {
-        title: 'previous task',
-        isNumber: true,
-        cell: ({ retention }) => (retention ? shareText(retention.accuracy) : none),
-      },
-      {
-        title: 'points lost',
-        isNumber: true,
-        cell: ({ retention }) => (retention ? (100 * retention.drop).toFixed(1) : none),
-      },
+      numberColumn('previous task', ({ retention }) => retention?.accuracy, shareText),
+      numberColumn('points lost', ({ retention }) => retention?.drop, pointsText),
     ],
   });
 }
+
+const pointsText = (drop: number): string => (100 * drop).toFixed(1);

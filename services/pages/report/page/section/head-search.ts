@@ -4,7 +4,7 @@ import { shareText } from '@thaw/common/text/number-text.ts';
 import { isSameCandidate } from '@thaw/graph/head-search/candidates.ts';
 import { chosenHeadText } from '@thaw/results/head-text.ts';
 import type { HeadScore } from '@thaw/tasks/evaluation/measurements.ts';
-import { note, type Section, tableMarkup } from '../../../parts.ts';
+import { note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
 export function headSearchSection({ report: { head } }: PageData): readonly Section[] {
@@ -15,7 +15,7 @@ export function headSearchSection({ report: { head } }: PageData): readonly Sect
     columns: [
       { title: 'last layer', cell: ({ cut }) => cut },
       { title: 'pooling', cell: (one) => (isSameCandidate(one, head) ? `${one.pooling} (chosen)` : one.pooling) },
-      { title: 'score', isNumber: true, cell: ({ score }) => shareText(score) },
+      numberColumn('score', ({ score }) => score, shareText),
     ],
   });
   return [{ id: 'head', title: 'Depth and pooling', body: [note(`The model uses ${chosenHeadText(head)}.`), table] }];

@@ -3,7 +3,7 @@
 
 import { countText, shortText } from '@thaw/common/text/number-text.ts';
 import type { RankedBlock } from '@thaw/tasks/evaluation/measurements.ts';
-import { note, type Section, tableMarkup } from '../../../parts.ts';
+import { note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
 export function rankingSection({ report: { ranking } }: PageData): readonly Section[] {
@@ -13,9 +13,9 @@ export function rankingSection({ report: { ranking } }: PageData): readonly Sect
     rows: ranking.blocks,
     columns: [
       { title: 'block', cell: ({ block }) => block },
-      { title: 'gradient / weights', isNumber: true, cell: ({ ratio }) => shortText(ratio) },
-      { title: 'gradient norm', isNumber: true, cell: ({ gradient }) => shortText(gradient) },
-      { title: 'weight norm', isNumber: true, cell: ({ weights }) => shortText(weights) },
+      numberColumn('gradient / weights', ({ ratio }) => ratio, shortText),
+      numberColumn('gradient norm', ({ gradient }) => gradient, shortText),
+      numberColumn('weight norm', ({ weights }) => weights, shortText),
     ],
   });
   const about = `The L2 norms of each block's mean gradient and weights were measured once on ${countText(ranking.samples, 'training sample')}, using the best weights before the first stage that trains ranked blocks. The block with the largest ratio is unfrozen first.`;

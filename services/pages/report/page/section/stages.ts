@@ -15,7 +15,7 @@ import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { legend } from '../../../chart/legend.ts';
 import { stackedBars } from '../../../chart/stacked-bars.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
-import { collapsible, type Fact, factList, note, type Section, tableMarkup } from '../../../parts.ts';
+import { collapsible, type Fact, factList, note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
 import type { EpochMetrics } from '../../../run-history.ts';
 import { shownSelection } from '../../trained-blocks.ts';
 import type { PageData } from '../page-data.ts';
@@ -196,12 +196,8 @@ function breakdownTable(breakdowns: readonly TimeBreakdown[], parts: readonly st
     rows: breakdowns,
     columns: [
       { title: 'stage', cell: ({ name }) => name },
-      ...parts.map((title, i) => ({
-        title,
-        isNumber: true,
-        cell: ({ values }: TimeBreakdown) => durationWithUnits(values[i] ?? 0),
-      })),
-      { title: 'total', isNumber: true, cell: ({ seconds }) => durationWithUnits(seconds) },
+      ...parts.map((title, i) => numberColumn<TimeBreakdown>(title, (row) => row.values[i] ?? 0, durationWithUnits)),
+      numberColumn('total', ({ seconds }) => seconds, durationWithUnits),
     ],
   });
 }

@@ -8,7 +8,7 @@ import { withUndefinedAsNaN } from '@thaw/tasks/objectives/classification/undefi
 import { heatTable } from '../../../chart/heat-table.ts';
 import { precisionRecallChart } from '../../../chart/precision-recall-chart.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
-import { collapsible, note, type Section, scrolled, tableMarkup } from '../../../parts.ts';
+import { collapsible, note, type Section, scrolled, sortableColumn, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
 export const matrixClassesMax = 20;
@@ -99,13 +99,8 @@ function pairs({ classes, confusedPairs: all }: Test): Insert {
       columns: [
         { title: 'true class', cell: ({ truth }) => truth },
         { title: 'predicted as', cell: ({ prediction }) => prediction },
-        { title: 'samples', isNumber: true, cell: ({ count }) => groupedText(count), value: ({ count }) => count },
-        {
-          title: 'share of class',
-          isNumber: true,
-          cell: ({ share }) => shareText(share),
-          value: ({ share }) => share,
-        },
+        sortableColumn('samples', ({ count }) => count, groupedText),
+        sortableColumn('share of class', ({ share }) => share, shareText),
       ],
     }),
   ];
@@ -123,39 +118,23 @@ function classTable({ perClass, confusedPairs }: Test): Markup {
       confusedWith: confusedWith(topConfusionByClass.get(one.class)),
     }),
   );
-  const ratio = (title: string, of: (row: ClassRow) => number) => ({
-    title,
-    isNumber: true,
-    cell: (row: ClassRow) => shareText(of(row)),
-    value: (row: ClassRow) => of(row) || 0,
-  });
   return tableMarkup<ClassRow>({
     caption: 'Precision, recall and F1 of each class',
     rows,
     isSortable: true,
     columns: [
       { title: 'class', cell: (row) => row.class },
-      ratio('precision', ({ precision }) => precision),
-      ratio('recall', ({ recall }) => recall),
-      { title: 'F1', isNumber: true, cell: ({ f1 }) => f1Cell(f1), value: ({ f1 }) => f1 || 0 },
-      {
-        title: 'samples',
-        isNumber: true,
-        cell: ({ support }) => groupedText(support),
-        value: ({ support }) => support,
-      },
+      sortableColumn('precision', ({ precision }) => precision, shareText),
+      sortableColumn('recall', ({ recall }) => recall, shareText),
+      sortableColumn('F1', ({ f1 }) => f1, f1Cell),
+      sortableColumn('samples', ({ support }) => support, groupedText),
       ...(perClass.some(({ samples }) => samples) ? [trainingSamplesColumn] : []),
       { title: 'most confused with', cell: (row) => row.confusedWith },
     ],
   });
 }
 
-const trainingSamplesColumn = {
-  title: 'training samples',
-  isNumber: true,
-  cell: ({ samples }: ClassRow) => (samples ? groupedText(samples.train) : none),
-  value: ({ samples }: ClassRow) => samples?.train ?? 0,
-};
+const trainingSamplesColumn = sortableColumn<ClassRow>('training samples', (row) => row.samples?.train, groupedText);
 
 /** Renders an F1 score with a proportional bar. */
 function f1Cell(f1: number): Insert {

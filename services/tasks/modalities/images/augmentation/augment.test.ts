@@ -3,7 +3,8 @@ import { before, test } from 'node:test';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import sharp from 'sharp';
-import { decodeImage, type ImageGeometry } from '../decoding/decode-image.ts';
+import { decodeImage } from '../decoding/decode-image.ts';
+import type { ImageGeometry } from '../settings.ts';
 import { augmentedImage } from './augment.ts';
 import type { Augmentation } from './augmentation.ts';
 

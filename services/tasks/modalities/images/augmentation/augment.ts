@@ -6,17 +6,11 @@ import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
 import sharp from 'sharp';
-import {
-  decodeImage,
-  type ImageGeometry,
-  openSample,
-  rawPixels,
-  resizeTo,
-  throwBadSample,
-} from '../decoding/decode-image.ts';
+import { decodeImage, decodeRaw, openSample, rawPixels, resizeTo, throwBadSample } from '../decoding/decode-image.ts';
 import { requireRangeIfBlack } from '../decoding/image-range.ts';
+import type { ImageGeometry } from '../settings.ts';
 import type { Augmentation } from './augmentation.ts';
-import { applyOperation } from './rand-augment.ts';
+import { applyOperation, meanLevel, toByte } from './rand-augment.ts';
 import { cropOf, type Step, sampleView, type Window } from './sample-view.ts';
 import { warped } from './warp.ts';
 
@@ -50,11 +44,7 @@ interface WholeImage extends SampleSize {
 
 /** Decodes an image at full size, with its EXIF orientation applied. Throws BadSample. */
 async function wholeImage(bytes: Uint8Array): Promise<WholeImage> {
-  const image = await openSample(bytes);
-  const { data, info } = await image
-    .raw({ depth: 'uchar' })
-    .toBuffer({ resolveWithObject: true })
-    .catch(throwBadSample);
+  const { data, info } = await decodeRaw(await openSample(bytes));
   await requireRangeIfBlack(bytes, data).catch(throwBadSample);
   return { data, width: info.width, height: info.height, channels: info.channels };
 }
@@ -72,7 +62,7 @@ function apply(pixels: Uint8Array, step: Step, geometry: ImageGeometry): Uint8Ar
     case 'brightness':
       return scaleLevels(pixels, step.factor, 0);
     case 'contrast':
-      return scaleLevels(pixels, step.factor, meanOf(pixels));
+      return scaleLevels(pixels, step.factor, meanLevel(pixels));
     case 'operation':
       return applyOperation(pixels, step.drawn, geometry);
     default:
@@ -94,14 +84,6 @@ function flipped(pixels: Uint8Array, { height, width }: ImageGeometry, axis: 'ho
 
 /** Scales levels around a center: value = center + (value - center) * factor, clamped to a byte. */
 function scaleLevels(pixels: Uint8Array, factor: number, center: number): Uint8Array {
-  const table = Uint8Array.from({ length: 256 }, (_, byte) =>
-    Math.min(255, Math.max(0, Math.round(center + (byte - center) * factor))),
-  );
+  const table = Uint8Array.from({ length: 256 }, (_, byte) => toByte(center + (byte - center) * factor));
   return pixels.map((byte) => table[byte] as number);
-}
-
-function meanOf(pixels: Uint8Array): number {
-  let sum = 0;
-  for (const byte of pixels) sum += byte;
-  return sum / pixels.length;
 }

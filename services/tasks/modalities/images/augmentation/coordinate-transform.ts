@@ -6,18 +6,17 @@ import {
   type Affine,
   type CoordinateTransformer,
   composeAffine,
+  identityAffine,
   inverse,
   type SampleSize,
 } from '@thaw/common/labels/affine.ts';
-import type { ImageSettings } from '../settings.ts';
+import type { ImageGeometry } from '../settings.ts';
 import type { Augmentation } from './augmentation.ts';
 import { warpOf } from './rand-augment.ts';
 import { type Step, sampleView, type Window } from './sample-view.ts';
-import { identityWarp, type Warp } from './warp.ts';
+import type { Warp } from './warp.ts';
 
-type Geometry = Pick<ImageSettings, 'height' | 'width' | 'resize' | 'cropFraction'>;
-
-export function imageTransformer(geometry: Geometry, augment: readonly Augmentation[]): CoordinateTransformer {
+export function imageTransformer(geometry: ImageGeometry, augment: readonly Augmentation[]): CoordinateTransformer {
   const { width, height } = geometry;
   return (size, stream) => {
     if (stream === null) return { width, height, map: resizeTransform(size, geometry) };
@@ -30,7 +29,7 @@ export function imageTransformer(geometry: Geometry, augment: readonly Augmentat
 const scaled = (xx: number, yy: number, left = 0, top = 0): Affine => ({ xx, xy: 0, yx: 0, yy, left, top });
 
 /** Returns the transform that resizeTo applies: squash, center crop or letterbox. */
-function resizeTransform(size: SampleSize, { width, height, resize, cropFraction = 1 }: Geometry): Affine {
+function resizeTransform(size: SampleSize, { width, height, resize, cropFraction = 1 }: ImageGeometry): Affine {
   const [scaleX, scaleY] = [width / size.width, height / size.height];
   if (resize === 'squash') return scaled(scaleX, scaleY);
   const [resizedWidth, resizedHeight] =
@@ -39,12 +38,12 @@ function resizeTransform(size: SampleSize, { width, height, resize, cropFraction
   return scaled(scale, scale, (width - scale * size.width) / 2, (height - scale * size.height) / 2);
 }
 
-function cropTransform({ left, top, ...window }: Window, { width, height }: Geometry): Affine {
+function cropTransform({ left, top, ...window }: Window, { width, height }: ImageGeometry): Affine {
   const [scaleX, scaleY] = [width / window.width, height / window.height];
   return scaled(scaleX, scaleY, -left * scaleX, -top * scaleY);
 }
 
-function stepTransform(step: Step, geometry: Geometry): Affine {
+function stepTransform(step: Step, geometry: ImageGeometry): Affine {
   const { width, height } = geometry;
   switch (step.kind) {
     case 'mirror':
@@ -52,7 +51,7 @@ function stepTransform(step: Step, geometry: Geometry): Affine {
     case 'warp':
       return invertWarp(step.warp, geometry);
     case 'operation':
-      return invertWarp(warpOf(step.drawn, geometry) ?? identityWarp, geometry);
+      return invertWarp(warpOf(step.drawn, geometry) ?? identityAffine, geometry);
     case 'brightness':
     case 'contrast':
       return scaled(1, 1);
@@ -62,7 +61,7 @@ function stepTransform(step: Step, geometry: Geometry): Affine {
 }
 
 /** Inverts a warp, which maps output pixels to source pixels relative to the image center. */
-function invertWarp({ left, top, ...warp }: Warp, { width, height }: Geometry): Affine {
+function invertWarp({ left, top, ...warp }: Warp, { width, height }: ImageGeometry): Affine {
   const [x, y] = [width / 2, height / 2];
   const from = { ...warp, left: x + left - warp.xx * x - warp.xy * y, top: y + top - warp.yx * x - warp.yy * y };
   return inverse(from);

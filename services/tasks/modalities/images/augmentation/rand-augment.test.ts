@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { identityAffine } from '@thaw/common/labels/affine.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { applyOperation, magnitudeMax, operations, sampleOperations, warpOf } from './rand-augment.ts';
-import { identityWarp, rotation } from './warp.ts';
+import { rotation } from './warp.ts';
 
 const side = 8;
 const geometry = { height: side, width: side, resize: 'squash' } as const;
@@ -113,11 +114,11 @@ test('RandAugment picks operations deterministically from the seed, and can pick
 test('RandAugment moves annotations for geometric operations such as rotation, but not for color operations', () => {
   const wide = { ...geometry, width: 331, height: 662 };
   const warp = (name: string) => warpOf({ name, strength: 0.51, sign: -1 }, wide);
-  assert.deepEqual(warp('translateX'), { ...identityWarp, left: -76 });
-  assert.deepEqual(warp('shearY'), { ...identityWarp, yx: -0.3 * 0.51 });
+  assert.deepEqual(warp('translateX'), { ...identityAffine, left: -76 });
+  assert.deepEqual(warp('shearY'), { ...identityAffine, yx: -0.3 * 0.51 });
   assert.equal(warp('solarize'), null);
-  assert.deepEqual(warp('translateY'), { ...identityWarp, top: -153 });
-  assert.deepEqual(warp('shearX'), { ...identityWarp, xy: -0.3 * 0.51 });
+  assert.deepEqual(warp('translateY'), { ...identityAffine, top: -153 });
+  assert.deepEqual(warp('shearX'), { ...identityAffine, xy: -0.3 * 0.51 });
   assert.deepEqual(warp('rotate'), rotation(-30 * 0.51));
 });
 

@@ -2,9 +2,10 @@
 // Operations and ranges match torchvision: magnitudes are 0 to 30, and signed operations get a random sign. They work
 // on the bytes of an already resized image [height, width, 3]. Geometric operations are bilinear and fill with black.
 
+import { identityAffine } from '@thaw/common/labels/affine.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
-import type { ImageGeometry } from '../decoding/decode-image.ts';
-import { identityWarp, rotation, type Warp, warped } from './warp.ts';
+import type { ImageGeometry } from '../settings.ts';
+import { rotation, type Warp, warped } from './warp.ts';
 
 export const magnitudeMax = 30;
 
@@ -31,13 +32,13 @@ const shiftMax = 150 / 331;
 
 /** The geometric operations and their transforms. */
 const warps: Readonly<Record<string, (sampled: OperationArguments) => Warp>> = {
-  shearX: ({ strength, sign }) => ({ ...identityWarp, xy: 0.3 * strength * sign }),
-  shearY: ({ strength, sign }) => ({ ...identityWarp, yx: 0.3 * strength * sign }),
+  shearX: ({ strength, sign }) => ({ ...identityAffine, xy: 0.3 * strength * sign }),
+  shearY: ({ strength, sign }) => ({ ...identityAffine, yx: 0.3 * strength * sign }),
   translateX: ({ geometry, strength, sign }) => {
-    return { ...identityWarp, left: sign * Math.trunc(shiftMax * geometry.width * strength) };
+    return { ...identityAffine, left: sign * Math.trunc(shiftMax * geometry.width * strength) };
   },
   translateY: ({ geometry, strength, sign }) => {
-    return { ...identityWarp, top: sign * Math.trunc(shiftMax * geometry.height * strength) };
+    return { ...identityAffine, top: sign * Math.trunc(shiftMax * geometry.height * strength) };
   },
   rotate: ({ strength, sign }) => rotation(30 * strength * sign),
 };
@@ -53,7 +54,7 @@ export const operations: Readonly<Record<string, Operation>> = {
   brightness: (pixels, sampled) => blended(pixels, new Float64Array(pixels.length), factorOf(sampled)),
   color: (pixels, sampled) => blended(pixels, grayscale(pixels), factorOf(sampled)),
   contrast: (pixels, sampled) =>
-    blended(pixels, new Float64Array(pixels.length).fill(mean(grayscale(pixels))), factorOf(sampled)),
+    blended(pixels, new Float64Array(pixels.length).fill(meanLevel(grayscale(pixels))), factorOf(sampled)),
   sharpness: (pixels, sampled) => blended(pixels, smoothed(pixels, sampled.geometry), factorOf(sampled)),
   posterize(pixels, { strength }) {
     const dropped = Math.round(4 * strength);
@@ -105,7 +106,7 @@ function blended(pixels: Uint8Array, base: Float64Array, factor: number): Uint8A
   return pixels.map((byte, i) => toByte((base[i] as number) + factor * (byte - (base[i] as number))));
 }
 
-function toByte(value: number): number {
+export function toByte(value: number): number {
   return Math.min(255, Math.max(0, Math.round(value)));
 }
 
@@ -117,10 +118,6 @@ function grayscale(pixels: Uint8Array): Float64Array {
     gray.fill(0.299 * red + 0.587 * green + 0.114 * blue, i, i + 3);
   }
   return gray;
-}
-
-function mean(values: Float64Array): number {
-  return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
 /** Blurs with a 3x3 kernel (center 5, neighbors 1, divided by 13). The border is unchanged. */
@@ -174,4 +171,10 @@ function equalizeTable(histogram: Uint32Array): Uint8Array {
     below += count;
     return value;
   });
+}
+
+export function meanLevel(pixels: Uint8Array | Float64Array): number {
+  let sum = 0;
+  for (const byte of pixels) sum += byte;
+  return sum / pixels.length;
 }

@@ -1,12 +1,10 @@
 // Affine image warping around the center, with bilinear interpolation and black fill.
 
 import type { Affine } from '@thaw/common/labels/affine.ts';
-import type { ImageGeometry } from '../decoding/decode-image.ts';
+import type { ImageGeometry } from '../settings.ts';
 
 /** Maps an output pixel (x, y) to its source (xx x + xy y + left, yx x + yy y + top), both relative to the center. */
 export type Warp = Affine;
-
-export const identityWarp: Warp = { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
 
 export function rotation(degrees: number): Warp {
   const cos = Math.cos((degrees * Math.PI) / 180);

@@ -9,7 +9,8 @@ import { keyedStream } from '@thaw/common/random/stream.ts';
 import sharp, { type Sharp } from 'sharp';
 import { compiledScript } from '../../../../../test/support/compiled-script.ts';
 import { tinyImage } from '../../../../../test/support/fixtures/tiny-images.ts';
-import { decodeImage, type ImageGeometry, rawPixels, throwBadSample } from './decode-image.ts';
+import type { ImageGeometry } from '../settings.ts';
+import { decodeImage, rawPixels, throwBadSample } from './decode-image.ts';
 
 const square: ImageGeometry = { height: 4, width: 4, resize: 'squash' };
 

@@ -4,11 +4,9 @@
 
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import sharp, { type Sharp } from 'sharp';
-import type { ImageSettings } from '../settings.ts';
+import type { ImageGeometry } from '../settings.ts';
 import { requireRangeIfBlack } from './image-range.ts';
 import { openImage } from './open-image.ts';
-
-export type ImageGeometry = Pick<ImageSettings, 'height' | 'width' | 'resize' | 'cropFraction'>;
 
 /** Returns the decoder version. Together with the options in this folder, it determines the decoded pixels. */
 export function decoderVersion(): string {
@@ -64,10 +62,7 @@ async function cropAtEnd(image: Sharp, geometry: ImageGeometry, end: number): Pr
 
 /** Runs a sharp pipeline and returns its pixels. Throws BadSample for decoding errors and rethrows others. */
 export async function rawPixels(image: Sharp, { height, width }: ImageGeometry): Promise<Uint8Array> {
-  const { data, info } = await image
-    .raw({ depth: 'uchar' })
-    .toBuffer({ resolveWithObject: true })
-    .catch(throwBadSample);
+  const { data, info } = await decodeRaw(image);
   const pixels = height * width;
   if (info.channels === 3 && data.length === pixels * 3) return data;
   if (info.channels === 1 && data.length === pixels)
@@ -90,4 +85,8 @@ export function throwBadSample(error: unknown): never {
   const text = (error instanceof Error ? error.message : String(error)).trim();
   if (!decoderFailures.test(text) || resourceFailures.test(text)) throw error;
   throw new BadSample(text.split('\n')[0] || 'unreadable');
+}
+
+export function decodeRaw(image: Sharp) {
+  return image.raw({ depth: 'uchar' }).toBuffer({ resolveWithObject: true }).catch(throwBadSample);
 }

@@ -8,7 +8,7 @@ import type { Ops } from '@thaw/graph/layers/layer-kind.ts';
 import type { Loss } from '@thaw/graph/output-spec.ts';
 import { z } from 'zod';
 import type { Batch, MatchedSample } from '../../objective.ts';
-import type { Box } from '../match-boxes.ts';
+import { area, type Box, intersection } from '../match-boxes.ts';
 import { hungarianMatching } from './hungarian.ts';
 import { type Query, queriesOf } from './queries.ts';
 
@@ -64,17 +64,10 @@ function matchQueries(queries: readonly Query[], { boxes, width, height }: Boxes
 }
 
 const centered = ([x, y, width, height]: Box): number[] => [x + width / 2, y + height / 2, width, height];
-const area = (box: Box): number => box[2] * box[3];
 
 function l1Distance(a: Box, b: Box): number {
   const other = centered(b);
   return centered(a).reduce((sum, value, i) => sum + Math.abs(value - (other[i] as number)), 0);
-}
-
-function intersection(a: Box, b: Box): number {
-  const width = Math.min(a[0] + a[2], b[0] + b[2]) - Math.max(a[0], b[0]);
-  const height = Math.min(a[1] + a[3], b[1] + b[3]) - Math.max(a[1], b[1]);
-  return Math.max(0, width) * Math.max(0, height);
 }
 
 function generalizedIou(a: Box, b: Box): number {
