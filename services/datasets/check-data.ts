@@ -3,7 +3,7 @@
 import { badSampleLimitOf, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { type DataManifest, fileNameOf, type SplitName, splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
-import { contentOf, readSampleFile, requireOpenable, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { contentOf, requireOpenable } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { mirroredClassWarnings } from '@thaw/common/labels/mirrored-classes.ts';
@@ -11,14 +11,15 @@ import type { JobSpec } from '@thaw/job/schema/job.ts';
 import type { ChosenAugmentation } from '@thaw/tasks/modalities/images/input-fields.ts';
 import { readConcurrency } from '@thaw/tasks/modalities/read-concurrency.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
-import { type ChunkingOptions, openChunkerFor, type UnchunkedData } from './chunking/chunk-samples.ts';
+import pMap from 'p-map';
+import { type ChunkingOptions, openChunkerFor, readerOf, type UnchunkedData } from './chunking/chunk-samples.ts';
 import { dataSpecOf } from './data-spec.ts';
 import { flipWarnings } from './formats/annotations/keypoints/flip-warnings.ts';
 import { incompleteRowText } from './formats/tables/missing.ts';
 import { findSamples, type IndexedDataset, indexFound, withLikelyCauses } from './index-dataset.ts';
 import type { IndexOptions } from './locate-source.ts';
-import { withFaultsAsBadSamples } from './remote/object-faults.ts';
 import type { SampleList } from './sample-list.ts';
+import { perSplit } from './splits/per-split.ts';
 import { errorWithAddresses, withAddresses } from './storage/mounts.ts';
 
 export interface FoundSample {
@@ -178,50 +179,43 @@ async function checkEach(
   model: CheckOptions['model'],
   onProgress: (done: number, total: number) => void,
 ): Promise<ReadFindings> {
-  const [{ manifest, root, remote }, modality] = [data, modalityOf(spec.task)];
+  const [{ manifest }, modality] = [data, modalityOf(spec.task)];
   const chunker =
     model && (await openChunkerFor({ data, samples: model.samples }, { modality, spec, source: model.source }));
   invariant(modality.openCheck !== undefined, `${modality.noun}s are checked by decoding them as a trainer does`);
   const reader = await modality.openCheck({ encoding: spec.data.encoding, arePairs: data.arePairs });
   const positions = splitNames.flatMap((set) => Array.from(manifest.sets[set].ids, (id, row) => ({ set, id, row })));
   const [reasons, sampleWarnings] = [new Map<number, readonly string[]>(), new Map<number, readonly string[]>()];
-  const objects = remote && withFaultsAsBadSamples(remote, manifest);
+  const read = readerOf(data);
   const contents = new Map<string, string>();
   let done = 0;
-  const queue = positions.entries();
-  const worker = async (): Promise<void> => {
-    for (const [position, { set, row }] of queue) {
-      const columns = manifest.sets[set];
-      const listed = columns.paths.at(row) as string;
-      const file = sampleFile(manifest, root, { set, index: row });
-      try {
-        requireOpenable(columns.byteLengths[row]);
-        const stamp = columns.stamps?.at(row);
-        const bytes = await (objects ? objects.read({ ...file, path: listed, stamp }) : readSampleFile(file));
-        if (!columns.contents) contents.set(fileNameOf(columns, row), contentOf(bytes));
-        await reader.read({ bytes }, null);
-        if (chunker?.issuesOf) sampleWarnings.set(position, chunker.issuesOf(bytes));
-      } catch (thrown) {
-        if (!(thrown instanceof BadSample)) throw thrown;
-        reasons.set(position, [thrown.message]);
-      }
-      done += 1;
-      onProgress(done, positions.length);
+  const check = async ({ set, row }: (typeof positions)[number], position: number): Promise<void> => {
+    const columns = manifest.sets[set];
+    try {
+      requireOpenable(columns.byteLengths[row]);
+      const bytes = await read(set, row);
+      if (!columns.contents) contents.set(fileNameOf(columns, row), contentOf(bytes));
+      await reader.read({ bytes }, null);
+      if (chunker?.issuesOf) sampleWarnings.set(position, chunker.issuesOf(bytes));
+    } catch (thrown) {
+      if (!(thrown instanceof BadSample)) throw thrown;
+      reasons.set(position, [thrown.message]);
     }
+    done += 1;
+    onProgress(done, positions.length);
   };
   const concurrency = readConcurrency(
     reader,
     splitNames.flatMap((set) => Array.from(manifest.sets[set].byteLengths)),
   );
-  await Promise.all(Array.from({ length: concurrency }, worker));
+  await pMap(positions, check, { concurrency });
   const foundIn = (messages: typeof reasons): FoundSample[] =>
     positions.flatMap(({ set, id }, index) => messages.get(index)?.map((reason) => ({ set, id, reason })) ?? []);
-  const samples = Object.fromEntries(splitNames.map((set) => [set, manifest.sets[set].ids.length]));
   return {
     contents,
     unreadable: foundIn(reasons),
     doubtful: foundIn(sampleWarnings),
-    samples: samples as ReadFindings['samples'],
+    samples: perSplit((set) => manifest.sets[set].ids.length),
   };
 }
 

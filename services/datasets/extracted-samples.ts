@@ -10,6 +10,7 @@ import type { FileRange } from '@thaw/common/data/sample-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { temporaryName } from '@thaw/common/system/write-file.ts';
 import { FileDigestColumn } from './digests/digest-files.ts';
+import { digestBytes } from './digests/file-stamps.ts';
 
 /** Cache subfolder for the files of extracted samples. */
 export const writtenFolder = 'written';
@@ -105,5 +106,3 @@ export async function listWithExtraction<Found extends object>(
     written.close({ isWhole });
   }
 }
-
-const digestBytes = 32;

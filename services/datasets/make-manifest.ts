@@ -16,6 +16,7 @@ import {
 import type { FileDigestColumn, StampedFiles } from './digests/digest-files.ts';
 import { remapClasses } from './formats/annotations/classes/remap-classes.ts';
 import type { ListedSample, SampleList } from './sample-list.ts';
+import { perSplit } from './splits/per-split.ts';
 
 export interface ManifestParts {
   readonly listed: SampleList;
@@ -55,10 +56,7 @@ export function makeManifest(parts: ManifestParts): DataManifest {
     const indices = order.filter((index) => sets[index] === set);
     return columnsAt(indices, parts);
   };
-  const columns = Object.fromEntries(splitNames.map((set) => [set, columnsOf(set)])) as Record<
-    SplitName,
-    SampleColumns
-  >;
+  const columns = perSplit(columnsOf);
   const digest = `sha256:${hash.update(text).digest('hex')}`;
   return {
     classes,

@@ -5,6 +5,8 @@ import { type DataManifest, splitNames, timeRangeOf } from '@thaw/common/data/ma
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { readSampleFile, sampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import type { Modality } from '@thaw/tasks/modalities/modality.ts';
+import { once } from './formats/shared/once.ts';
+import { spread } from './formats/shared/typical.ts';
 import { isRefusal, withFaultsAsBadSamples } from './remote/object-faults.ts';
 
 /** Number of samples inspected per split. All splits together take a few tenths of a second. */
@@ -60,11 +62,10 @@ export async function sampleWarnings(
     const rows = Array.from({ length: ids.length }, (_, row) => row).filter(
       (row) => (byteLengths[row] ?? 0) <= viewedBytesMax,
     );
-    const count = Math.min(rows.length, samplesMax);
-    const chosen = Array.from({ length: count }, (_, i) => rows[Math.floor((i * rows.length) / count)] as number);
-    const samples = chosen.map((row) => ({
+    const samples = spread(rows, samplesMax).map((row) => ({
       id: ids.at(row) as string,
       timeRange: timeRangeOf(sets[set], row),
+      // Several checks share one download.
       read: once(() => {
         const sample = { ...sampleFile({ sets }, root, { set, index: row }), content: undefined };
         return objects
@@ -76,10 +77,4 @@ export async function sampleWarnings(
     if (sourceErrors.length > 0) throw sourceErrors[0];
   }
   return found;
-}
-
-/** Lets several checks share one download. */
-function once(read: () => Promise<Uint8Array>): () => Promise<Uint8Array> {
-  let bytes: Promise<Uint8Array> | undefined;
-  return () => (bytes ??= read());
 }

@@ -4,6 +4,7 @@ import { readFile, stat, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { type DataManifest, type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { readManifest, writeManifest } from '@thaw/common/data/manifest-file.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 
 export interface CachedChunks {
@@ -36,7 +37,7 @@ export async function findCachedChunks(folder: string, digest: string): Promise<
     const header = JSON.parse(bytes.subarray(0, end).toString()) as Omit<CachedChunks, 'manifest'>;
     const manifest = readManifest(bytes.subarray(end + 1));
     const rows = path.join(folder, rowsFile(digest));
-    const expectedBytes = splitNames.reduce((sum, set) => sum + totalOf(manifest.sets[set].byteLengths), 0);
+    const expectedBytes = splitNames.reduce((sum, set) => sum + sumOf([...manifest.sets[set].byteLengths]), 0);
     if (manifest.digest !== digest || (await stat(rows)).size !== expectedBytes) return null;
     const now = new Date();
     await Promise.all([file, rows].map((one) => utimes(one, now, now))).catch(() => undefined);
@@ -44,12 +45,6 @@ export async function findCachedChunks(folder: string, digest: string): Promise<
   } catch {
     return null;
   }
-}
-
-function totalOf(lengths: Iterable<number>): number {
-  let total = 0;
-  for (const length of lengths) total += length;
-  return total;
 }
 
 export async function cacheChunks(folder: string, { manifest, ...header }: CachedChunks): Promise<void> {

@@ -137,7 +137,7 @@ async function sampleTestSet<T>(
 
 type Read = (set: SplitName, row: number) => Promise<Uint8Array>;
 
-function readerOf({ manifest, root, remote }: IndexedDataset): Read {
+export function readerOf({ manifest, root, remote }: IndexedDataset): Read {
   const objects = remote && withFaultsAsBadSamples(remote, manifest);
   return (set, row) => {
     const { paths, stamps } = manifest.sets[set];

@@ -9,7 +9,6 @@ import {
   type DataManifest,
   type SampleColumns,
   type SplitName,
-  splitNames,
   timeRangeMilliseconds,
   timeRangeOf,
 } from '@thaw/common/data/manifest.ts';
@@ -18,6 +17,7 @@ import type { LabeledBox } from '@thaw/common/labels/label.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { WindowCounts } from '@thaw/job/job-plan.ts';
 import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
+import { perSplit } from '../splits/per-split.ts';
 
 /** Version of the chunking rules. It is part of the manifest digest. */
 const rules = 'parts 1';
@@ -33,8 +33,7 @@ interface Chunk {
 /** Returns a manifest with one row per chunk. Action segments are measured in windows from the start of their chunk. */
 export function chunkVideos(manifest: DataManifest, windowing: Windowing): DataManifest {
   const { seconds, count } = windowing;
-  const cut = (set: SplitName) => chunksIn(manifest.sets[set], set, windowing);
-  const sets = Object.fromEntries(splitNames.map((set) => [set, cut(set)])) as Record<SplitName, SampleColumns>;
+  const sets = perSplit((set) => chunksIn(manifest.sets[set], set, windowing));
   return { ...manifest, sets, digest: digestOfJson([rules, manifest.digest, seconds, count]) };
 }
 
@@ -107,8 +106,7 @@ export function windowCounts({ sets }: DataManifest, { seconds, count }: Windowi
     }
     return [...videoByChunk.values()].reduce((sum, windows) => sum + windows, 0);
   };
-  const { train, validation, test } = sets;
-  return { train: countOf(train), validation: countOf(validation), test: countOf(test), ofSample: count, seconds };
+  return { ...perSplit((set) => countOf(sets[set])), ofSample: count, seconds };
 }
 
 interface ChunkOptions extends Pick<Windowing, 'seconds' | 'count'> {

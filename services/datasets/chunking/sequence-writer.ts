@@ -1,12 +1,14 @@
 // Appends token sequences to a file and collects their manifest rows, which take about 100 MB per gigabyte of text.
 
 import { createHash } from 'node:crypto';
-import { type FileHandle, open, rm } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { CountList, DigestColumn, PieceList, TextList } from '@thaw/common/data/columns.ts';
-import { contentDigits, type SampleColumns, type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
+import { contentDigits, type SampleColumns, type SplitName } from '@thaw/common/data/manifest.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { makeFolder, putInPlace, temporaryName } from '@thaw/common/system/write-file.ts';
+import type { ChunkedRow } from '@thaw/tasks/modalities/modality.ts';
+import { perSplit } from '../splits/per-split.ts';
 import { rowsFile } from './chunk-cache.ts';
 
 export interface SequenceWriter {
@@ -18,12 +20,7 @@ export interface SequenceWriter {
   close(): Promise<void>;
 }
 
-interface NewSequence {
-  readonly id: string;
-  readonly label: number;
-  readonly bytes: Uint8Array;
-  readonly regions?: Uint8Array;
-}
+type NewSequence = ChunkedRow & { readonly label: number };
 
 /** Size of the write buffer. */
 const writeBufferBytes = 2 ** 20;
@@ -37,10 +34,10 @@ export async function openSequenceWriter(folder: string, digest: string): Promis
   };
   await makeFolder(folder).catch(failed);
   const handle = await open(temporary, 'wx').catch(failed);
-  const sets = Object.fromEntries(splitNames.map((set) => [set, new SplitRows()])) as Record<SplitName, SplitRows>;
+  const sets = perSplit(() => new SplitRows());
   let [waiting, waitingBytes, offset]: [Uint8Array[], number, number] = [[], 0, 0];
   const flush = async (): Promise<void> => {
-    await writeAll(handle, Buffer.concat(waiting)).catch(failed);
+    await handle.writeFile(Buffer.concat(waiting)).catch(failed);
     [waiting, waitingBytes] = [[], 0];
   };
   return {
@@ -57,21 +54,13 @@ export async function openSequenceWriter(folder: string, digest: string): Promis
       await flush();
       await handle.sync().catch(failed);
       await putInPlace(temporary, path.join(folder, name)).catch(failed);
-      return {
-        train: sets.train.columns(name),
-        validation: sets.validation.columns(name),
-        test: sets.test.columns(name),
-      };
+      return perSplit((set) => sets[set].columns(name));
     },
     async close() {
       await handle.close();
       await rm(temporary, { force: true });
     },
   };
-}
-
-async function writeAll(handle: FileHandle, bytes: Buffer): Promise<void> {
-  for (let at = 0; at < bytes.length; ) at += (await handle.write(bytes, at)).bytesWritten;
 }
 
 class SplitRows {

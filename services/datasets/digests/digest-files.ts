@@ -8,7 +8,7 @@ import { type Column, DigestColumn, eachOf } from '@thaw/common/data/columns.ts'
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { readDigestCache, writeDigestCache } from './digest-index.ts';
 import { type ByteRangeAt, type FileBatch, openReaders } from './file-readers.ts';
-import { digestBytes, stampFields, stampLength } from './file-stamps.ts';
+import { digestBytes, type ReadFiles, stampFields, stampLength } from './file-stamps.ts';
 
 /** Cache subfolder with one digest file per dataset. */
 export const digestFolder = 'digests';
@@ -88,7 +88,7 @@ export async function digestUpTo(
 ): Promise<FileDigestColumn | StampedFiles> {
   const cacheFile = path.join(cacheDirectory, digestFolder, `${path.basename(source)}-${digestOf(source).slice(-12)}`);
   const { length } = files;
-  const found: ScanResult = {
+  const found: ReadFiles = {
     stamps: new Float64Array(length * stampLength),
     digests: new Uint8Array(length * digestBytes),
   };
@@ -117,13 +117,7 @@ export async function digestUpTo(
   return new FileDigestColumn(byteLengthsOf(found), found.digests);
 }
 
-/** The stamps and digests of all files, concatenated. */
-interface ScanResult {
-  readonly stamps: Float64Array;
-  readonly digests: Uint8Array;
-}
-
-function byteLengthsOf({ stamps }: ScanResult): Float64Array {
+function byteLengthsOf({ stamps }: ReadFiles): Float64Array {
   return Float64Array.from(
     { length: stamps.length / stampLength },
     (_, i) => stamps[i * stampLength + stampFields.bytes] ?? 0,
@@ -134,7 +128,7 @@ function byteLengthsOf({ stamps }: ScanResult): Float64Array {
  * Reduces stamps to size and modification time, so that a copy with preserved timestamps has the same stamp at any
  * path.
  */
-function portableStamps({ stamps }: ScanResult): DigestColumn {
+function portableStamps({ stamps }: ReadFiles): DigestColumn {
   const sizesAndTimes = stamps.filter(
     (_, i) => i % stampLength === stampFields.bytes || i % stampLength === stampFields.modified,
   );
@@ -143,7 +137,7 @@ function portableStamps({ stamps }: ScanResult): DigestColumn {
 
 /** Copies the cached digests, and returns the indices of the files that must be read. */
 function copyCachedDigests(
-  { stamps, digests }: ScanResult,
+  { stamps, digests }: ReadFiles,
   cached: { find(stamp: Float64Array): Uint8Array | null },
 ): Uint32Array {
   const unread: number[] = [];
@@ -162,7 +156,7 @@ interface ReadState {
   readonly unsettled: Set<number>;
 }
 
-function storeBatch(found: ScanResult, { start, stamps, digests }: FileBatch, { unread, unsettled }: ReadState): void {
+function storeBatch(found: ReadFiles, { start, stamps, digests }: FileBatch, { unread, unsettled }: ReadState): void {
   for (let i = 0; i * stampLength < stamps.length; i++) {
     const index = unread[start + i] as number;
     const stamp = stamps.subarray(i * stampLength, (i + 1) * stampLength);
@@ -181,7 +175,7 @@ interface CacheState extends ReadState {
 /** Caches the digests. Write errors are ignored: they only make the next command slower. */
 async function cacheDigests(
   cacheFile: string,
-  { stamps, digests }: ScanResult,
+  { stamps, digests }: ReadFiles,
   { unread, unsettled, now, cached }: CacheState,
 ): Promise<void> {
   const isSettled = (index: number): boolean => {

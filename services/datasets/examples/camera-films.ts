@@ -2,27 +2,20 @@
 // are concatenated from the clips of `example:camera-moves`, with still clips of the same scene between moves. Each
 // video starts partway through a clip, so that moves are not aligned with windows.
 
-import { execFile } from 'node:child_process';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { promisify } from 'node:util';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { ffmpegProgram } from '@thaw/common/environment/ffmpeg-program.ts';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
-import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
+import pMap from 'p-map';
 import { seededUniform } from './camera-move.ts';
-import { exampleCameraMoves } from './camera-moves.ts';
-
-const run = promisify(execFile);
+import { frames as clipFrames, concurrency, exampleCameraMoves, framesPerSecond, quiet, run } from './camera-moves.ts';
+import { exampleTable } from './example-table.ts';
 
 const filmsPerScene = 3;
 const movesPerFilm = 14;
-const framesPerSecond = 15;
-/** Frames of a clip of `example:camera-moves`. */
-const clipFrames = 16;
 /** Maximum number of still clips between two moves. */
 const stillMax = 4;
-/** Number of videos encoded concurrently. */
-const concurrency = 4;
 
 interface Clip {
   readonly file: string;
@@ -41,12 +34,10 @@ interface Film {
 
 /** Generates the example and returns the path of its CSV file. Throws the same errors as exampleCameraMoves(). */
 export async function exampleCameraFilms(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
-  const folder = await ensureExample('camera-films-v1', cacheDirectory, async (work) => {
+  return exampleTable('camera-films-v1/films.csv', cacheDirectory, async (work) => {
     const clips = await clipsIn(await exampleCameraMoves(cacheDirectory, fetching));
-    const scenes = [...new Set(clips.map(({ scene }) => scene))];
-    const films = scenes.flatMap((scene) =>
+    const films = [...groupBy(clips, ({ scene }) => scene)].flatMap(([scene, sceneClips]) =>
       Array.from({ length: filmsPerScene }, (_, number): Film => {
-        const sceneClips = clips.filter((clip) => clip.scene === scene);
         const draw = seededUniform('film', scene, number);
         const skipped = Math.floor(draw(0, clipFrames));
         return { name: `${scene}-${number}.mp4`, scene, skipped, shots: shotsOf(sceneClips, draw) };
@@ -54,15 +45,10 @@ export async function exampleCameraFilms(cacheDirectory: string, fetching?: Down
     );
     await mkdir(path.join(work, 'films'));
     const ffmpeg = await ffmpegProgram();
-    const queue = films.values();
-    const worker = async (): Promise<void> => {
-      for (const film of queue) await join(ffmpeg, film, path.join(work, 'films', film.name));
-    };
-    await Promise.all(Array.from({ length: concurrency }, worker));
+    await pMap(films, (film) => join(ffmpeg, film, path.join(work, 'films', film.name)), { concurrency });
     const rows = films.flatMap(rowsOf);
-    await writeFile(path.join(work, 'films.csv'), `${['path,start,end,label,scene', ...rows].join('\n')}\n`);
+    return ['path,start,end,label,scene', ...rows];
   });
-  return path.join(folder, 'films.csv');
 }
 
 export async function clipsIn(list: string): Promise<Clip[]> {
@@ -87,7 +73,6 @@ export function shotsOf(clips: readonly Clip[], draw: (from: number, to: number)
 async function join(ffmpeg: string, { shots, skipped }: Film, file: string): Promise<void> {
   const list = `${file}.txt`;
   await writeFile(list, shots.map((clip) => `file '${clip.file.replaceAll("'", "'\\''")}'\n`).join(''));
-  const quiet = ['-v', 'error', '-nostdin', '-threads', '1', '-flags', 'bitexact'];
   // Seek half a frame early, so that rounding cannot skip the first frame.
   const from = ['-ss', seconds(Math.max(0, skipped - 0.5)), '-r', String(framesPerSecond)];
   const input = ['-f', 'concat', '-safe', '0', '-i', list, ...from];

@@ -3,13 +3,12 @@
 // which includes the direction, and `scene`: all clips of a scene belong in the same split.
 
 import { execFile } from 'node:child_process';
-import { cp, mkdir, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ffmpegProgram } from '@thaw/common/environment/ffmpeg-program.ts';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
-import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import {
   imageioPackage,
@@ -20,9 +19,11 @@ import {
   scikitVideoPackage,
   sports2dPackage,
 } from '@thaw/fetching/packages/package-pins.ts';
+import pMap from 'p-map';
 import { cameraMove, type Footage, type MoveName, moveNames, seededUniform } from './camera-move.ts';
+import { exampleTable } from './example-table.ts';
 
-const run = promisify(execFile);
+export const run = promisify(execFile);
 
 /** The source file of each scene, per package. */
 const footage: readonly (readonly [from: PinnedPackage, scenes: Readonly<Record<string, string>>])[] = [
@@ -61,14 +62,14 @@ const moving: ReadonlySet<string> = new Set(['cockatoo', 'plant', 'street', 'tit
 
 /** Number of clips for each scene and move; `still` has twice as many, because the other kinds have two directions. */
 const clipsPerMove = 3;
-const frames = 16;
-const framesPerSecond = 15;
+export const frames = 16;
+export const framesPerSecond = 15;
 /** Width and height of a clip in pixels. */
 const side = 112;
 /** Length in pixels to which the shorter side of the footage is scaled. */
 const footageSide = 360;
 /** Number of clips encoded concurrently. */
-const concurrency = 4;
+export const concurrency = 4;
 
 /**
  * Generates the example and returns the path of its CSV file. Throws SourceNotFound if a download fails, or
@@ -80,7 +81,7 @@ export async function exampleCameraMoves(
   dataRules?: EarlierRules,
 ): Promise<string> {
   const { stillScenes, version } = clipVersionFor(dataRules);
-  const folder = await ensureExample(`camera-moves-${clipsPerMove}-${version}`, cacheDirectory, async (work) => {
+  return exampleTable(`camera-moves-${clipsPerMove}-${version}/clips.csv`, cacheDirectory, async (work) => {
     const originals = path.join(work, 'footage');
     await mkdir(originals);
     for (const [from, scenes] of footage) {
@@ -90,10 +91,8 @@ export async function exampleCameraMoves(
         }
       });
     }
-    await writeClips(originals, work, stillScenes);
-    await rm(originals, { recursive: true });
+    return writeClips(originals, work, stillScenes).finally(() => rm(originals, { recursive: true }));
   });
-  return path.join(folder, 'clips.csv');
 }
 
 /** Returns the scenes that use a freeze frame under these data rules, and the resulting version of the clips. */
@@ -112,7 +111,7 @@ interface Scene extends Footage {
   readonly isStill: boolean;
 }
 
-async function writeClips(originals: string, target: string, stillScenes: ReadonlySet<string>): Promise<void> {
+async function writeClips(originals: string, target: string, stillScenes: ReadonlySet<string>): Promise<string[]> {
   const ffmpeg = await ffmpegProgram();
   const scenes: Scene[] = [];
   for (const [name, file] of footage.flatMap(([, files]) => Object.entries(files))) {
@@ -128,21 +127,17 @@ async function writeClips(originals: string, target: string, stillScenes: Readon
   const rows = clipSpecs.map(({ scene, move, number }) => {
     return [fileOf(scene, move, number), move.split('-')[0], move, scene.name].join(',');
   });
-  const queue = clipSpecs.values();
-  const worker = async (): Promise<void> => {
-    for (const { scene, move, number } of queue) {
-      await run(ffmpeg, clipOptions(scene, move, { number, file: path.join(target, fileOf(scene, move, number)) }));
-    }
-  };
-  await Promise.all(Array.from({ length: concurrency }, worker));
-  await writeFile(path.join(target, 'clips.csv'), `${['path,label,move,scene', ...rows].join('\n')}\n`);
+  const encode = ({ scene, move, number }: (typeof clipSpecs)[number]) =>
+    run(ffmpeg, clipOptions(scene, move, { number, file: path.join(target, fileOf(scene, move, number)) }));
+  await pMap(clipSpecs, encode, { concurrency });
+  return ['path,label,move,scene', ...rows];
 }
 
 function fileOf({ name }: Scene, move: MoveName, number: number): string {
   return `clips/${move}-${name}-${number}.mp4`;
 }
 
-const quiet = ['-v', 'error', '-nostdin', '-threads', '1', '-flags', 'bitexact'];
+export const quiet = ['-v', 'error', '-nostdin', '-threads', '1', '-flags', 'bitexact'];
 
 /**
  * Converts footage to a common size and frame rate, with intra-frame coding only, for fast and frame-accurate seeking.

@@ -3,13 +3,13 @@
 // that is asked for.
 
 import { createHash } from 'node:crypto';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
-import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { countriesPackage } from '@thaw/fetching/packages/package-pins.ts';
+import { exampleTable } from './example-table.ts';
 
 interface Country {
   readonly name: string;
@@ -39,7 +39,7 @@ const omitOneIn = 8;
 
 /** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */
 export async function exampleCountries(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
-  const folder = await ensureExample('country-questions-v1', cacheDirectory, (work) =>
+  return exampleTable('country-questions-v1/questions.jsonl', cacheDirectory, () =>
     withPackage(countriesPackage, { what: 'example:country-questions', fetching }, async (unpacked) => {
       const read = async (name: string): Promise<unknown> =>
         JSON.parse(await readFile(path.join(unpacked, 'package', `${name}.min.json`), 'utf8'));
@@ -48,11 +48,9 @@ export async function exampleCountries(cacheDirectory: string, fetching?: Downlo
         currencies: (await read('currencies')) as Named,
         continents: (await read('continents')) as Names['continents'],
       });
-      const lines = questionsAbout(countries).map((one) => `${JSON.stringify(one)}\n`);
-      await writeFile(path.join(work, 'questions.jsonl'), lines.join(''));
+      return questionsAbout(countries);
     }),
   );
-  return path.join(folder, 'questions.jsonl');
 }
 
 type Named = Readonly<Record<string, { readonly name: string }>>;

@@ -1,20 +1,17 @@
 // `example:country-chat`: the questions of `example:country-questions` as conversations. All answers follow one format
 // for a chat model to learn: `Peru | capital: Lima`, or `Peru | capital: not said` if the context lacks the fact.
 
-import { readFile, writeFile } from 'node:fs/promises';
-import path from 'node:path';
+import { readFile } from 'node:fs/promises';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
-import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { type CountryQuestion, exampleCountries, factOfQuestion } from './countries.ts';
+import { exampleTable } from './example-table.ts';
 
 /** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */
 export async function exampleCountryChat(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
-  const folder = await ensureExample('country-chat-v1', cacheDirectory, async (work) => {
+  return exampleTable('country-chat-v1/chat.jsonl', cacheDirectory, async () => {
     const questions = (await readFile(await exampleCountries(cacheDirectory, fetching), 'utf8')).trim().split('\n');
-    const lines = questions.map((line) => `${JSON.stringify(conversationAbout(JSON.parse(line)))}\n`);
-    await writeFile(path.join(work, 'chat.jsonl'), lines.join(''));
+    return questions.map((line) => conversationAbout(JSON.parse(line)));
   });
-  return path.join(folder, 'chat.jsonl');
 }
 
 /** Converts a question to a conversation. The user message contains the context, followed by the question. */

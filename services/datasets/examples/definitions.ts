@@ -2,13 +2,13 @@
 // such as animal, plant and place. The definitions have few words in common, so a model needs pretrained knowledge.
 
 import { createHash } from 'node:crypto';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
-import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { definitionsPackage } from '@thaw/fetching/packages/package-pins.ts';
+import { exampleTable } from './example-table.ts';
 
 /** Class names by WordNet lexicographer file number (lexnames(5WN)). */
 const classes: ReadonlyMap<string, string> = new Map([
@@ -33,15 +33,13 @@ interface Definition {
 
 /** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */
 export async function exampleDefinitions(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
-  const folder = await ensureExample('definitions-v1', cacheDirectory, (work) =>
+  return exampleTable('definitions-v1/definitions.jsonl', cacheDirectory, () =>
     withPackage(definitionsPackage, { what: 'example:definitions', fetching }, async (unpacked) => {
       const nouns = await readFile(path.join(unpacked, 'package', 'dict', 'data.noun'), 'utf8');
       const chosen = chooseDefinitions(readDefinitions(nouns), perClass);
-      const lines = chosen.map(({ word, ...rest }) => `${JSON.stringify({ id: word, ...rest })}\n`);
-      await writeFile(path.join(work, 'definitions.jsonl'), lines.join(''));
+      return chosen.map(({ word, ...rest }) => ({ id: word, ...rest }));
     }),
   );
-  return path.join(folder, 'definitions.jsonl');
 }
 
 /**

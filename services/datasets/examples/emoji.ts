@@ -8,6 +8,7 @@ import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
 import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { emojiPackage } from '@thaw/fetching/packages/package-pins.ts';
+import { spread } from '../formats/shared/typical.ts';
 
 /** Folder names by Unicode category. People are excluded, because hundreds of them differ only in skin tone. */
 const folders: ReadonlyMap<string, string> = new Map([
@@ -60,7 +61,5 @@ function selectEmoji(list: readonly Emoji[], category: string): Emoji[] {
   const all = list.filter((emoji) => emoji.category === category && emoji.has_img_google);
   invariant(all.length >= imagesPerCategory, `${category} has ${all.length} images`);
   all.sort((a, b) => a.sort_order - b.sort_order);
-  return Array.from({ length: imagesPerCategory }, (_, i) => {
-    return all[Math.floor((i * all.length) / imagesPerCategory)] as Emoji;
-  });
+  return spread(all, imagesPerCategory);
 }

@@ -5,9 +5,9 @@ import { createHash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
-import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { licensesPackage } from '@thaw/fetching/packages/package-pins.ts';
+import { exampleTable } from './example-table.ts';
 
 /** One in this many families is used, because training on all 377 would take an hour on a laptop. */
 const selectOneIn = 8;
@@ -19,15 +19,14 @@ const charactersMin = 200;
  * SourceNotFound if the download fails.
  */
 export async function exampleLicences(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
-  const folder = await ensureExample('licences-v1', cacheDirectory, (work) =>
+  return exampleTable('licences-v1/licences.csv', cacheDirectory, (work) =>
     withPackage(licensesPackage, { what: 'example:licences', fetching }, (unpacked) =>
       writeTexts(path.join(unpacked, 'package', 'spdx-full.json'), work),
     ),
   );
-  return path.join(folder, 'licences.csv');
 }
 
-async function writeTexts(source: string, target: string): Promise<void> {
+async function writeTexts(source: string, target: string): Promise<string[]> {
   const licences = JSON.parse(await readFile(source, 'utf8')) as Readonly<Record<string, { licenseText: string }>>;
   await mkdir(path.join(target, 'texts'));
   const rows = ['path,family'];
@@ -37,7 +36,7 @@ async function writeTexts(source: string, target: string): Promise<void> {
     await writeFile(path.join(target, 'texts', `${name}.txt`), text);
     rows.push(`texts/${name}.txt,${family}`);
   }
-  await writeFile(path.join(target, 'licences.csv'), `${rows.join('\n')}\n`);
+  return rows;
 }
 
 function isSelected(family: string): boolean {

@@ -4,13 +4,13 @@
 // in only one text and must be recognized from context.
 
 import { createHash } from 'node:crypto';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
-import { ensureExample } from '@thaw/fetching/packages/ensure-example.ts';
 import { type PackageUse, withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { definitionsPackage } from '@thaw/fetching/packages/package-pins.ts';
 import { wordsIn } from '@thaw/tasks/modalities/texts/word-segmentation.ts';
+import { exampleTable } from './example-table.ts';
 
 export interface TaggedText {
   readonly tokens: readonly string[];
@@ -31,11 +31,9 @@ const textsPerKind = 500;
 
 /** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */
 export async function exampleNames(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
-  const folder = await ensureExample('names-v1', cacheDirectory, async (work) => {
-    const texts = await taggedDefinitions(textsPerKind, { what: 'example:names', fetching });
-    await writeFile(path.join(work, 'names.jsonl'), texts.map((text) => `${JSON.stringify(text)}\n`).join(''));
-  });
-  return path.join(folder, 'names.jsonl');
+  return exampleTable('names-v1/names.jsonl', cacheDirectory, () =>
+    taggedDefinitions(textsPerKind, { what: 'example:names', fetching }),
+  );
 }
 
 /** Downloads WordNet and returns the tagged texts that labeledTexts() selects. */

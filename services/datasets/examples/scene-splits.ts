@@ -4,8 +4,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
-import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
+import { type PackageUse, withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { type PinnedPackage, scikitImagePackage, scikitLearnPackage } from '@thaw/fetching/packages/package-pins.ts';
 import { drawScene, type RgbaImage, type SceneParts } from './scene.ts';
 import type { SceneAnnotations } from './scene-annotations.ts';
@@ -41,10 +40,7 @@ const photographs: Readonly<Record<SceneFolder, readonly (readonly [from: Pinned
 };
 
 /** Downloads the photographs and returns a lookup by split. Throws SourceNotFound if a download fails. */
-export async function openPhotographs(use: {
-  readonly what: string;
-  readonly fetching: DownloadListener | undefined;
-}): Promise<(folder: SceneFolder) => RgbaImage[]> {
+export async function openPhotographs(use: PackageUse): Promise<(folder: SceneFolder) => RgbaImage[]> {
   const opened = new Map<string, RgbaImage>();
   for (const from of [scikitImagePackage, scikitLearnPackage]) {
     const files = Object.values(photographs)

@@ -1,7 +1,6 @@
 // The interface for exporting predictions to annotation tools, so that users correct labels instead of starting from
 // scratch. Each writer is next to its format's reader, and written labels round-trip through that reader.
 
-import path from 'node:path';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
@@ -61,9 +60,4 @@ export interface WrittenFile {
 export function labelOf<K extends Kind>({ label }: Suggestion, kind: K): Extract<SuggestedLabel, { readonly kind: K }> {
   invariant(label.kind === kind, `a writer of ${kind} was given a ${label.kind}`);
   return label as Extract<SuggestedLabel, { readonly kind: K }>;
-}
-
-/** A file's path without its extension. */
-export function stemOf(name: string): string {
-  return name.slice(0, name.length - path.posix.extname(name).length);
 }

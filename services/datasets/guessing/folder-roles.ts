@@ -53,9 +53,9 @@ export function pairedFolders(samples: SampleList): PairedFolders | null {
   const isMasks = (label: string): boolean => has(maskWord, label) || /^mask$/i.test(label);
   for (const masks of labels.filter(isMasks)) {
     for (const images of labels.filter((label) => !isMasks(label) && has(imageWord, label))) {
-      const [own = new Set<string>(), others] = [keys.get(masks), keys.get(images)];
-      const paired = [...own].filter((key) => others?.has(key)).length;
-      if (paired >= pairsMin && paired >= pairedShareMin * own.size) return { images, masks };
+      const [maskKeys = new Set<string>(), others] = [keys.get(masks), keys.get(images)];
+      const paired = [...maskKeys].filter((key) => others?.has(key)).length;
+      if (paired >= pairsMin && paired >= pairedShareMin * maskKeys.size) return { images, masks };
     }
   }
   return null;

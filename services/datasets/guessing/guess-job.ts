@@ -235,7 +235,7 @@ const [sequenceCharacters, turnCharacters] = [4 * defaultSequenceLength, 120];
 /** The default number of sequences per step for a generative model, and the minimum number of steps per epoch. */
 const [defaultStepSequences, chatStepsMin] = [16, 30];
 const trainFraction = 0.8;
-/** Number of shards for a dataset that would have fewer steps per epoch. */
+/** A small dataset gets fewer shards, which makes each step smaller and gives an epoch more steps. */
 const fewShards = 4;
 /** With fewer samples, these tasks need many small batches to learn rare classes (ADRs 32 and 33). */
 const smallBatchSamples: Partial<Record<TaskName, number>> = { semanticSegmentation: 200, tokenClassification: 2000 };

@@ -6,11 +6,11 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
-import { isTimeColumn } from '../formats/tables/column-names.ts';
+import { isNamedLike, isTimeColumn } from '../formats/tables/column-names.ts';
 import { findColumns } from '../formats/tables/table-columns.ts';
 import type { CsvRows } from '../formats/tables/table-rows.ts';
 import { firstRows } from '../formats/tables/table-rows.ts';
-import { hasUsualLabel, withLabelColumn } from '../formats/tags/flag-columns.ts';
+import { withLabelColumn } from '../formats/tags/flag-columns.ts';
 import { taggedRows } from '../formats/tags/tagged-rows.ts';
 
 interface TableOptions {
@@ -37,7 +37,8 @@ export function guessTags(list: CsvRows, of: TableOptions): GuessedTags | null {
   const flags = list.header.length - labelled.header.length + 1;
   // Roboflow's multi-label export has this name.
   if (flags > 1) return flags >= flagsMin || path.basename(of.file) === '_classes.csv' ? {} : null;
-  if (columns.label !== undefined || hasUsualLabel(list.header)) return multiLabelColumn(list, { ...of, columns });
+  if (columns.label !== undefined || list.header.some((name) => isNamedLike(name, 'label')))
+    return multiLabelColumn(list, { ...of, columns });
   const others = list.header.filter(
     (name) => name !== '' && !isTimeColumn(name) && !Object.values(columns).includes(name),
   );

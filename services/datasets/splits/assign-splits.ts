@@ -2,22 +2,21 @@
 // intact if that leaves samples for every split; a warning reports either outcome.
 
 import { fractionText } from '@thaw/common/data/bad-sample-limit.ts';
-import { type Column, eachOf } from '@thaw/common/data/columns.ts';
+import type { Column } from '@thaw/common/data/columns.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { classesIn } from '@thaw/common/labels/annotations.ts';
 import type { LabelKind, LabelRules } from '@thaw/common/labels/label-kinds.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { DataSpec } from '../list-samples.ts';
 import type { ListedSample, SampleList } from '../sample-list.ts';
-import { emptySplit, missingClasses } from './class-checks.ts';
+import { annotatedNames, emptySplit, missingClasses } from './class-checks.ts';
 import { hasFolds, splitByFold } from './folds.ts';
 import { type LikelyGroups, likelyGroups, regrouped } from './likely-groups.ts';
 import { type DuplicateOptions, groupedForFolds, splitWithDuplicates } from './split-duplicates.ts';
-import type { SplitSample } from './units.ts';
+import { mapColumn, type SplitSample } from './units.ts';
 
 export interface AssignedSplits {
   /** The split of each sample. */
@@ -230,12 +229,9 @@ function stratificationView(
 ): Column<SplitSample> {
   if (by === 'class') return samples;
   const coversClasses = by === 'classes' || (by === 'classesInFolds' && isForFolds);
-  const at = (index: number): SplitSample | undefined => {
-    const sample = samples.at(index);
-    if (!coversClasses || !sample) return sample && { ...sample, label: '' };
-    const shows = Array.from(classesIn(sample.regions as Uint8Array), (label) => names[label] as string);
-    return { ...sample, label: '', shows };
-  };
-  const { length } = samples;
-  return { length, at, [Symbol.iterator]: () => eachOf({ length, at }) };
+  return mapColumn(samples, (one) => ({
+    ...one,
+    label: '',
+    ...(coversClasses && { shows: annotatedNames(one, names) }),
+  }));
 }

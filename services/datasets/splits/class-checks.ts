@@ -3,11 +3,13 @@
 import path from 'node:path';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { classesIn } from '@thaw/common/labels/annotations.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { ResolvedSplit } from '@thaw/job/resolved-job.ts';
-import type { SampleList } from '../sample-list.ts';
+import type { ListedSample, SampleList } from '../sample-list.ts';
+import { perSplit } from './per-split.ts';
 
 const classesListedMax = 5;
 
@@ -66,15 +68,8 @@ function sampleCountText(samples: SampleList): string {
 
 /** Returns the classes that are missing from each split. */
 export function missingClasses(samples: SampleList, sets: readonly SplitName[]): Record<SplitName, string[]> {
-  const found = { train: new Set<string>(), validation: new Set<string>(), test: new Set<string>() };
-  let index = 0;
-  for (const { label } of samples) {
-    found[sets[index] as SplitName].add(label);
-    index += 1;
-  }
-  const missingFrom = (set: SplitName): string[] =>
-    samples.labels.filter((name) => !found[set].has(name)).sort(compareNames);
-  return { train: missingFrom('train'), validation: missingFrom('validation'), test: missingFrom('test') };
+  const found = classesPerSplit(samples, sets, ({ label }) => [label]);
+  return perSplit((set) => samples.labels.filter((name) => !found[set].has(name)).sort(compareNames));
 }
 
 /**
@@ -93,4 +88,20 @@ export function requireTrainSamples(samples: SampleList, sets: readonly SplitNam
   const validationWarning = `no validation sample has ${listText(validation, classesListedMax)}: the choice of the best epoch ignores such classes`;
   const testWarning = `no test sample has ${listText(test, classesListedMax)}: test metrics do not cover such classes`;
   return [...(validation.length > 0 ? [validationWarning] : []), ...(test.length > 0 ? [testWarning] : [])];
+}
+
+/** Returns the classes that occur in each split. By default they are those of the samples' annotations. */
+export function classesPerSplit(
+  samples: SampleList,
+  sets: readonly SplitName[],
+  classesOf = (sample: ListedSample) => annotatedNames(sample, samples.annotationClasses),
+): Record<SplitName, ReadonlySet<string>> {
+  const found = perSplit(() => new Set<string>());
+  for (const [index, set] of sets.entries())
+    for (const name of classesOf(samples.at(index) as ListedSample)) found[set].add(name);
+  return found;
+}
+
+export function annotatedNames({ regions }: ListedSample, names: readonly string[]): string[] {
+  return Array.from(classesIn(regions as Uint8Array), (label) => names[label] as string);
 }

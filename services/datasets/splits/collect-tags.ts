@@ -2,11 +2,11 @@
 
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { classesIn } from '@thaw/common/labels/annotations.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import { classNameWarnings } from '../formats/folders/class-names.ts';
 import type { SampleList } from '../sample-list.ts';
+import { classesPerSplit } from './class-checks.ts';
 
 const labelsShownMax = 5;
 
@@ -19,9 +19,7 @@ interface CollectedTags {
 
 /** `sets` has each sample's split; `location` names the table in messages. Throws DataInvalid without labels. */
 export function collectTags(listed: SampleList, sets: readonly SplitName[], location: string): CollectedTags {
-  const found = { train: new Set<string>(), validation: new Set<string>(), test: new Set<string>() };
-  for (const [row, tags] of labelsPerSample(listed).entries())
-    for (const tag of tags) found[sets[row] as SplitName].add(tag);
+  const found = classesPerSplit(listed, sets);
   const classes = [...new Set(splitNames.flatMap((set) => [...found[set]]))].sort(compareNames);
   if (classes.length === 0) {
     throw new ThawError('DataInvalid', `spec.data.source: ${location} has no sample with a label`);
@@ -39,10 +37,4 @@ export function collectTags(listed: SampleList, sets: readonly SplitName[], loca
       : [`no ${set === 'train' ? 'training' : set} sample has ${named}: ${consequences[set]}`];
   });
   return { classes, warnings: [...classNameWarnings({ locationOf: () => location }, classes), ...warnings] };
-}
-
-function labelsPerSample(listed: SampleList): readonly string[][] {
-  return Array.from(listed, ({ regions }) => {
-    return [...classesIn(regions as Uint8Array)].map((label) => listed.annotationClasses[label] as string);
-  });
 }

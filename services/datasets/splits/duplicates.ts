@@ -49,13 +49,10 @@ function labelsWarning(all: readonly HashedSample[], noun: string): string | nul
     else if (first.label !== sample.label && !conflicts.has(sample.sha256))
       conflicts.set(sample.sha256, [first, sample]);
   }
-  if (conflicts.size === 0) return null;
-  const named = [...conflicts.values()]
-    .slice(0, copiesNamedMax)
-    .map(([one, other]) => `${one.id} (${one.label}) = ${other.id} (${other.label})`);
-  const more = conflicts.size > named.length ? `, and ${conflicts.size - named.length} more` : '';
-  const what = conflicts.size === 1 ? `1 ${noun} is` : `${conflicts.size} ${noun}s are`;
-  return `${what} duplicated in more than one class, so one of the labels is wrong: ${named.join(', ')}${more}`;
+  const named = [...conflicts.values()].map(
+    ([one, other]) => `${one.id} (${one.label}) = ${other.id} (${other.label})`,
+  );
+  return pairsWarning(named, noun, 'duplicated in more than one class, so one of the labels is wrong');
 }
 
 /**
@@ -71,11 +68,13 @@ export function leakageWarning(samples: readonly HashedSample[], noun = 'file'):
     if (first === undefined) firsts.set(sample.sha256, sample);
     else if (first.set !== sample.set) copies.push([sample, first]);
   }
-  if (copies.length === 0) return null;
-  const named = copies
-    .slice(0, copiesNamedMax)
-    .map(([one, other]) => `${one.set} ${one.id} = ${other.set} ${other.id}`);
-  const more = copies.length > named.length ? `, and ${copies.length - named.length} more` : '';
-  const what = copies.length === 1 ? `1 ${noun} is` : `${copies.length} ${noun}s are`;
-  return `${what} duplicated across splits, which inflates evaluation metrics: ${named.join(', ')}${more}`;
+  const named = copies.map(([one, other]) => `${one.set} ${one.id} = ${other.set} ${other.id}`);
+  return pairsWarning(named, noun, 'duplicated across splits, which inflates evaluation metrics');
+}
+
+function pairsWarning(pairs: readonly string[], noun: string, problem: string): string | null {
+  if (pairs.length === 0) return null;
+  const more = pairs.length > copiesNamedMax ? `, and ${pairs.length - copiesNamedMax} more` : '';
+  const what = pairs.length === 1 ? `1 ${noun} is` : `${pairs.length} ${noun}s are`;
+  return `${what} ${problem}: ${pairs.slice(0, copiesNamedMax).join(', ')}${more}`;
 }

@@ -1,9 +1,11 @@
 // Infers groups if the job specifies none: from a group column, from the source video of clips, or from the format's
 // reader. Samples of a group are correlated, so training on some and testing on others inflates metrics.
 
-import { type Column, eachOf } from '@thaw/common/data/columns.ts';
+import type { Column } from '@thaw/common/data/columns.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { ListedSample, SampleList } from '../sample-list.ts';
+import { leadersOf } from './split-duplicates.ts';
+import { mapColumn } from './units.ts';
 
 /** Value of `spec.data.split.group` that makes every file a group of its own. */
 export const noGrouping = 'path';
@@ -38,24 +40,16 @@ export function likelyGroups(samples: SampleList, { sourceOf }: Pick<SampleFiles
 /** Merges groups that share a file, for tables with several time ranges per file. */
 function joinedByFile(samples: SampleList): LikelyGroups['of'] {
   if (!samples.timeRanges) return ({ likelyGroup }) => likelyGroup;
-  const leaders = new Map<string, string>();
-  const leaderOf = (name: string): string => {
-    const next = leaders.get(name);
-    if (next === undefined) return name;
-    const last = leaderOf(next);
-    leaders.set(name, last);
-    return last;
-  };
-  const groupByFile = new Map<string, string>();
-  for (const { file, likelyGroup } of samples) {
-    if (likelyGroup === undefined) continue;
-    const [first, second] = [leaderOf(groupByFile.get(file) ?? likelyGroup), leaderOf(likelyGroup)].sort();
-    if (first !== second) leaders.set(second as string, first as string);
-    groupByFile.set(file, first as string);
-  }
+  const grouped = [...samples].flatMap(({ file, likelyGroup }) => (likelyGroup ? [[file, likelyGroup] as const] : []));
+  const leaders = leadersOf(
+    grouped,
+    ([file]) => file,
+    ([, name]) => name,
+  );
+  const groupByFile = new Map(grouped);
   return ({ file, group }) => {
     const name = groupByFile.get(file);
-    return name === undefined ? group : leaderOf(name);
+    return name === undefined ? group : (leaders.get(name) ?? name);
   };
 }
 
@@ -84,13 +78,9 @@ function hasMultiFileGroup(
 
 /** Returns a lazy view of the samples in which the inferred group replaces each `group`. */
 export function regrouped(samples: Column<ListedSample>, groups: LikelyGroups): Column<ListedSample> {
-  const at = (index: number): ListedSample | undefined => {
-    const sample = samples.at(index);
-    if (!sample) return undefined;
+  return mapColumn(samples, (sample) => {
     const { group: _group, ...rest } = sample;
     const group = groups.of(sample);
     return group === undefined ? rest : { ...rest, group };
-  };
-  const { length } = samples;
-  return { length, at, [Symbol.iterator]: () => eachOf({ length, at }) };
+  });
 }

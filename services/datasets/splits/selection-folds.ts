@@ -10,7 +10,7 @@ import { assignSplits, inferredGroups, type SplitOptions } from './assign-splits
 import { foldOfEach } from './folds.ts';
 import { regrouped } from './likely-groups.ts';
 import { groupedForFolds } from './split-duplicates.ts';
-import type { SplitSample } from './units.ts';
+import { type SplitSample, unitName } from './units.ts';
 
 export interface SelectionFolds {
   /** The 1-based fold of each selected sample, by sample id. */
@@ -56,8 +56,7 @@ export function selectionFolds(
     const remedy = 'use a smaller --folds, or a finer data.split.group';
     throw new ThawError('DataInvalid', `--folds: outside the test set, ${assigned}: ${remedy}`);
   }
-  const groups = new Set(selected.map(({ id, group }) => (group === undefined ? `sample ${id}` : `group ${group}`)))
-    .size;
+  const groups = new Set(selected.map(unitName)).size;
   return {
     foldOf: new Map(selected.map(({ id }, index) => [id, assigned[index] as number])),
     available: candidates.length,

@@ -1,12 +1,12 @@
 // Keeps exact duplicates in one split, by merging their units. If that leaves no usable split, the samples are split
 // as if they differed, and duplicates.ts reports the leakage.
 
-import { type Column, eachOf } from '@thaw/common/data/columns.ts';
+import type { Column } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { type Folds, hasFolds } from './folds.ts';
 import { type Fractions, splitSamples } from './split-samples.ts';
-import { type SplitSample, unitName, unitsOf } from './units.ts';
+import { mapColumn, type SplitSample, unitName, unitsOf } from './units.ts';
 
 /** Maps the id of each sample that may have a duplicate to a key that only its duplicates share. */
 export type Duplicates = ReadonlyMap<string, string>;
@@ -50,7 +50,7 @@ const mergedShareMax = 0.5;
 
 /** Returns a view in which units that share a duplicate are one group; null if there are none, or one is too large. */
 function mergeDuplicates(samples: Column<SplitSample>, duplicates?: Duplicates): Column<SplitSample> | null {
-  const leaders = duplicates?.size ? leadersOf(samples, duplicates) : null;
+  const leaders = duplicates?.size ? leadersOf(samples, ({ id }) => duplicates.get(id), unitName) : null;
   if (!leaders?.size) return null;
   const { length } = samples;
   const sizes = new Map<string, number>();
@@ -59,16 +59,18 @@ function mergeDuplicates(samples: Column<SplitSample>, duplicates?: Duplicates):
     if (leader !== undefined) sizes.set(leader, (sizes.get(leader) ?? 0) + 1);
   }
   if ([...sizes.values()].some((size) => size > mergedShareMax * length)) return null;
-  const at = (index: number): SplitSample | undefined => {
-    const sample = samples.at(index);
-    const leader = sample && leaders.get(unitName(sample));
-    return sample && leader ? { ...sample, group: `duplicates of ${leader}` } : sample;
-  };
-  return { length, at, [Symbol.iterator]: () => eachOf({ length, at }) };
+  return mapColumn(samples, (sample) => {
+    const leader = leaders.get(unitName(sample));
+    return leader ? { ...sample, group: `duplicates of ${leader}` } : sample;
+  });
 }
 
-/** Union-find: maps each unit that duplicates link to other units to the smallest name among them. */
-function leadersOf(samples: Column<SplitSample>, duplicates: Duplicates): ReadonlyMap<string, string> {
+/** Union-find: links the units whose samples share a key, and maps each to the smallest name among them. */
+export function leadersOf<Sample>(
+  samples: Iterable<Sample>,
+  keyOf: (sample: Sample) => string | undefined,
+  unitOf: (sample: Sample) => string,
+): ReadonlyMap<string, string> {
   const parents = new Map<string, string>();
   const parentOf = (name: string): string => parents.get(name) ?? name;
   const leaderOf = (name: string): string => {
@@ -78,9 +80,9 @@ function leadersOf(samples: Column<SplitSample>, duplicates: Duplicates): Readon
   };
   const unitByKey = new Map<string, string>();
   for (const sample of samples) {
-    const key = duplicates.get(sample.id);
+    const key = keyOf(sample);
     if (key === undefined) continue;
-    const unit = unitName(sample);
+    const unit = unitOf(sample);
     const [first = '', second = ''] = [unit, unitByKey.get(key) ?? unit].map(leaderOf).sort();
     if (first !== second) parents.set(first, first).set(second, first);
     unitByKey.set(key, first);

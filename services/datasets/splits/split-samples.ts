@@ -5,8 +5,10 @@
 import { createHash } from 'node:crypto';
 import type { Column } from '@thaw/common/data/columns.ts';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { coverClasses, coverTrainingClasses } from './cover-classes.ts';
+import { perSplit } from './per-split.ts';
 import { type SplitSample, type Units, unitName, unitsOf } from './units.ts';
 
 export interface Fractions {
@@ -72,13 +74,7 @@ function isRoundedAway(sets: readonly SplitName[], { sizes, ofSamples, hasGroups
  * they reach their target sizes. The last sample of each class stays in the training set.
  */
 function splitAcrossClasses({ order, sizes, labels, ofSamples }: Units, fractions: Fractions): SplitName[] {
-  const byClass = new Map<string, number[]>();
-  for (const unit of order) {
-    const label = labels[unit] as string;
-    const sameClass = byClass.get(label);
-    if (sameClass) sameClass.push(unit);
-    else byClass.set(label, [unit]);
-  }
+  const byClass = groupBy(order, (unit) => labels[unit]);
   const queue = roundRobin([...byClass.values()].map((units) => units.slice(0, -1)));
   const sets: SplitName[] = Array.from(sizes, () => 'train');
   for (const set of ['test', 'validation'] as const) {
@@ -112,8 +108,7 @@ function hasRoom(units: Units, fractions: Fractions): boolean {
 }
 
 function targetSizes({ ofSamples }: Units, fractions: Fractions): Fractions {
-  const wanted = (set: SplitName): number => ofSamples.length * fractionOf(set, fractions);
-  return { train: wanted('train'), validation: wanted('validation'), test: wanted('test') };
+  return perSplit((set) => ofSamples.length * fractionOf(set, fractions));
 }
 
 function fractionOf(set: SplitName, fractions: Fractions): number {

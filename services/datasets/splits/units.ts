@@ -1,6 +1,6 @@
 // Units of splitting. A unit is a group or an ungrouped sample, and always goes into one split as a whole.
 
-import type { Column } from '@thaw/common/data/columns.ts';
+import { type Column, eachOf } from '@thaw/common/data/columns.ts';
 import { hashOrder } from '@thaw/common/data/hash-order.ts';
 import type { ListedSample } from '../sample-list.ts';
 
@@ -91,4 +91,11 @@ function countIn(counts: Counts, label: string): void {
 function mostFrequent(counts: Counts): string {
   const [first = ['', 0]] = [...counts].sort(([a, m], [b, n]) => n - m || (a < b ? -1 : 1));
   return first[0];
+}
+
+/** Returns a view of a column that converts each sample when it is read. */
+export function mapColumn<From, To>(samples: Column<From>, convert: (sample: From) => To): Column<To> {
+  const { length } = samples;
+  const at = (index: number) => (index < length ? convert(samples.at(index) as From) : undefined);
+  return { length, at, [Symbol.iterator]: () => eachOf({ length, at }) };
 }

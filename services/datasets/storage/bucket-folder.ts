@@ -15,6 +15,7 @@ import { readRemote } from '@thaw/fetching/read-remote.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { pMapIterable } from 'p-map';
+import { parentOf } from '../formats/shared/path-parts.ts';
 import { framesOf } from '../remote/frame-objects.ts';
 import { withHeaderCopy } from '../remote/local-copy.ts';
 import { faultCheckAmong, type IsObjectFault } from '../remote/object-faults.ts';
@@ -74,7 +75,7 @@ export class BucketFolder implements Storage {
     const wanted = new Set<string>();
     for (const file of files()) {
       const key = file.startsWith(`${this.location}/`) ? file.slice(this.location.length + 1) : null;
-      if (key !== null) wanted.add(folderOf(key));
+      if (key !== null) wanted.add(parentOf(key));
     }
     const list = (folder: string) => this.#list(this.#tree, folder, { isFlat: true }).then(() => folder);
     const unlisted = [...wanted].filter((folder) => !listed.has(folder));
@@ -88,7 +89,7 @@ export class BucketFolder implements Storage {
       if (!object.isInArchive) return;
       const location = `${this.location}/${object.path}`;
       this.inArchive.set(location, location);
-      if (/\.(jpe?g|png)$/i.test(location)) this.inArchive.set(folderOf(location), location);
+      if (/\.(jpe?g|png)$/i.test(location)) this.inArchive.set(parentOf(location), location);
     };
     const irregular: ListedObject[] = [];
     const isWhole = await listFolder(this.root, folder, { ...how, field }, ({ objects, folders }) => {
@@ -109,9 +110,9 @@ export class BucketFolder implements Storage {
       .toSorted((a, b) => compareNames(a.path, b.path))
       .map((object) => {
         let file = normalized(object.path);
-        while (this.#keys.has(file) || tree.fileAt(file)) file = `${folderOf(file)}_${path.basename(file)}`;
-        this.#keys.set(file, object.path).set(folderOf(file), folderOf(object.path));
-        this.#paths.set(object.path, file).set(folderOf(object.path), folderOf(file));
+        while (this.#keys.has(file) || tree.fileAt(file)) file = `${parentOf(file)}_${path.basename(file)}`;
+        this.#keys.set(file, object.path).set(parentOf(file), parentOf(object.path));
+        this.#paths.set(object.path, file).set(parentOf(object.path), parentOf(file));
         return { ...object, path: file };
       });
   }
@@ -229,10 +230,6 @@ export class BucketFolder implements Storage {
     if (!object) throw missing(file);
     return object;
   }
-}
-
-function folderOf(file: string): string {
-  return file.slice(0, file.lastIndexOf('/') + 1);
 }
 
 /** Removes empty and "." folders from a key. */

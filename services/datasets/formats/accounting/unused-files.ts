@@ -4,6 +4,7 @@
 import path from 'node:path';
 import type { Column } from '@thaw/common/data/columns.ts';
 import { TextList } from '@thaw/common/data/columns.ts';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import type { FolderListing } from '../../storage/storage.ts';
 import type { InputLedger } from './input-ledger.ts';
 import { isMetadataFile } from './metadata.ts';
@@ -48,15 +49,9 @@ export function accountForFiles(folder: ReadFolder, ledger: InputLedger): void {
     [lastFolder, lastExtension] = [parent, extension];
     for (const glob of globsOf(file)) usedGlobs.add(glob);
   }
-  const groups = new Map<string, { readonly location: string; count: number }>();
-  for (const file of others) {
-    ledger.unclaimedFiles.add(file);
-    const glob = globsOf(file).find((one) => !usedGlobs.has(one)) ?? file;
-    const group = groups.get(glob) ?? { location: file, count: 0 };
-    group.count += 1;
-    groups.set(glob, group);
-  }
-  for (const [glob, { location, count }] of groups)
+  for (const file of others) ledger.unclaimedFiles.add(file);
+  const groups = groupBy(others, (file) => globsOf(file).find((one) => !usedGlobs.has(one)) ?? file);
+  for (const [glob, { 0: location = '', length: count }] of groups)
     ledger.skip({ kind: 'file', name: count === 1 ? location : glob, location, count });
 }
 

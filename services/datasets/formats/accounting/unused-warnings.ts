@@ -1,6 +1,7 @@
 // Turns the unused input in a ledger into warnings, one for each kind of input and remedy.
 
 import path from 'node:path';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import type { InputLedger, LedgerEntry } from './input-ledger.ts';
@@ -8,12 +9,8 @@ import type { InputLedger, LedgerEntry } from './input-ledger.ts';
 const [examplesMax, namesMax, valueCharactersMax] = [3, 12, 40];
 
 export function unusedWarnings({ entries }: InputLedger): string[] {
-  const groups = new Map<string, LedgerEntry[]>();
-  for (const entry of entries) {
-    if (entry.status !== 'reported') continue;
-    const key = `${entry.kind} ${entry.remedy}`;
-    groups.set(key, [...(groups.get(key) ?? []), entry]);
-  }
+  const reported = entries.filter(({ status }) => status === 'reported');
+  const groups = groupBy(reported, ({ kind, remedy }) => `${kind} ${remedy}`);
   return Array.from(groups.values(), warningFor);
 }
 

@@ -3,6 +3,8 @@
 
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { groupBy } from '@thaw/common/data/group-by.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { pMapIterable } from 'p-map';
@@ -34,25 +36,18 @@ interface Playlists {
 /** Throws DataInvalid if the times of an observation cannot be assigned to its videos. */
 export async function borisPlaylists(events: readonly BorisEvent[], source: SegmentSource): Promise<Playlists> {
   const keyOf = ({ cell }: BorisEvent): string => `${cell('Observation id')} ${cell('Source')}`;
-  const observations = new Map<string, [BorisEvent, ...BorisEvent[]]>();
-  for (const event of events) {
-    const known = observations.get(keyOf(event));
-    if (known) known.push(event);
-    else observations.set(keyOf(event), [event]);
-  }
   const hasOnlyTotal = ({ cell }: BorisEvent) => cell('Source') === '' && secondsFrom(cell('Total length')) > 0;
   const durations = await durationsOf(isReadBy(4, source.dataRules) ? [] : events.filter(hasOnlyTotal), source);
   const playlists = new Map<string, Playlist>();
   const warnings: string[] = [];
-  for (const [key, own] of observations) {
-    const [first] = own;
-    const videos = [...new Set(own.toSorted((one, other) => one.start - other.start).map(({ video }) => video))];
+  for (const [key, observation] of groupBy(events, keyOf)) {
+    const first = observation[0] as BorisEvent;
+    const videos = [
+      ...new Set(observation.toSorted((one, other) => one.start - other.start).map(({ video }) => video)),
+    ];
     if (!hasOnlyTotal(first)) playlists.set(key, listedPlaylist(first, videos, source));
     const measured = videos.map((video) => ({ video, seconds: durations.get(video) ?? NaN }));
-    const [total, sum] = [
-      secondsFrom(first.cell('Total length')),
-      measured.reduce((all, { seconds }) => all + seconds, 0),
-    ];
+    const [total, sum] = [secondsFrom(first.cell('Total length')), sumOf(measured.map(({ seconds }) => seconds))];
     // A video that lasts as long as the observation has no predecessor.
     if (Number.isNaN(sum) || measured.some(({ seconds }) => total <= lastSecond(seconds))) continue;
     if (total <= lastSecond(sum) && sum <= lastSecond(total)) {

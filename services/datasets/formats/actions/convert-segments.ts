@@ -1,6 +1,7 @@
 // Converts action segments to annotations: boxes of height 1 along the time axis, with class indices. Segments that do
 // not fit their video are reported and skipped.
 
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabeledBox } from '@thaw/common/labels/label.ts';
 import { background } from '@thaw/common/labels/label.ts';
@@ -81,14 +82,11 @@ function combinedNameWarnings(names: readonly string[]): string[] {
 
 /** Warns about class names that differ only in case or punctuation, which suggests a typo. */
 function similarNameWarnings(names: readonly string[]): string[] {
-  const similarNames = new Map<string, string[]>();
-  for (const name of names) {
-    const key = columnKey(name);
-    if (key !== '') similarNames.set(key, [...(similarNames.get(key) ?? []), `"${name}"`]);
-  }
-  return [...similarNames.values()]
+  return [...groupBy(names.filter(columnKey), columnKey).values()]
     .filter(({ length }) => length > 1)
-    .map((all) => `${all.join(' and ')} count as ${all.length} classes; use one spelling if they are the same class`);
+    .map(
+      (all) => `"${all.join('" and "')}" count as ${all.length} classes; use one spelling if they are the same class`,
+    );
 }
 
 /** Returns why a segment does not fit its video, as a predicate to follow its location; null if it fits. */

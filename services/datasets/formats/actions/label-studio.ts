@@ -6,7 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { isSampleFile } from '../data-path.ts';
-import { accountForTask, taskFields } from '../label-studio/account-task.ts';
+import { accountForTask, isSubmitted, taskFields } from '../label-studio/account-task.ts';
 import { jsonFileNames, objectsOf } from '../records/json-objects.ts';
 import { textOf } from '../records/read-text.ts';
 import type { ListedSegment, ListedVideo, SegmentSource } from './listed-video.ts';
@@ -88,10 +88,6 @@ function accountForVideo(task: Fields, location: string, { ledger, of }: Segment
       ledger.useFields(value, regionFields, location);
     else ledger.skip({ kind: 'annotation', name: 'non-segment', value, location });
   }
-}
-
-function isSubmitted(annotation: unknown): boolean {
-  return isFields(annotation) && annotation.was_cancelled !== true;
 }
 
 /** Whether the first task of an export has timeline labels. */

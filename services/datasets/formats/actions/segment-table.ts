@@ -1,7 +1,6 @@
 // Reads tables with one action segment per row: video path, start, end and class. A row with only a path declares a
 // video without actions.
 
-import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { structureIn } from '../shared/cell-values.ts';
@@ -21,7 +20,7 @@ import { whyNoValue } from '../tables/missing-values.ts';
 import { readWithNames } from '../tables/open-table.ts';
 import { withSources } from '../tables/source-columns.ts';
 import { findColumns } from '../tables/table-columns.ts';
-import type { CsvRows, Row } from '../tables/table-rows.ts';
+import { type CsvRows, type Row, rowId } from '../tables/table-rows.ts';
 import { findSeparator, readTags, tagsInList } from '../tags/read-tags.ts';
 import type { ListedVideo, ListedVideos, SegmentSource } from './listed-video.ts';
 import { segmentFormat } from './segment-format.ts';
@@ -76,7 +75,7 @@ export function segmentsOf(list: CsvRows, source: SegmentSource, tool?: ToolColu
   for (const row of rows) {
     const read = ledger.parseRow({ file, line: row.position ?? row.line }, () => videoOf(row, reading));
     if (!read) continue;
-    if (typeof read.reason === 'string') misplaced.push({ id: locationOf(row, file), reason: read.reason });
+    if (typeof read.reason === 'string') misplaced.push({ id: rowId(row, file), reason: read.reason });
     if (read.video) videos.push(read.video);
   }
   if (videos.length === 0) throw new ThawError('DataInvalid', `${field}: ${file} has no row with a video`);
@@ -168,12 +167,8 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file, lab
   const invalidTime = Number.isNaN(start) ? first : Number.isNaN(end) ? last : null;
   if (invalidTime !== null)
     return { video, reason: `has the invalid time "${invalidTime}" (${expectedTime(invalidTime)})` };
-  const times = { start, end, isClockTime: last.includes(':'), location: locationOf(row, file) };
+  const times = { start, end, isClockTime: last.includes(':'), location: rowId(row, file) };
   return { video: { ...video, segments: names.map((one) => ({ name: one, ...times })) } };
-}
-
-function locationOf({ position, line }: Row, file: string): string {
-  return `${path.basename(file)}:${position ?? line}`;
 }
 
 /**

@@ -4,10 +4,7 @@ import path from 'node:path';
 import type { OpenedParquet } from '../records/parquet-file.ts';
 import type { SplitFile } from '../records/split-files.ts';
 import { splitsOfFiles } from '../shared/split-names.ts';
-import type { AnnotationSource, ListedImage } from './listed-image.ts';
-
-/** Maximum number of tables in a folder that are opened before one matches. */
-const openedMax = 16;
+import { type AnnotationSource, type ListedImage, openedMax } from './listed-image.ts';
 
 /** Returns the files whose names match `fileNames` and whose content passes `isTable`, with their splits. */
 export async function findTables(

@@ -11,14 +11,17 @@ import { type LabelWriter, labelOf } from '../label-writer.ts';
 import { FileFinder } from '../shared/find-file.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { annotationFormat } from './annotation-format.ts';
-import type { AnnotationSource, ListedImage, ListedObject, ListedObjects } from './listed-image.ts';
-import { rotatedBoxBounds } from './object-bounds.ts';
+import {
+  type AnnotationSource,
+  type ListedImage,
+  type ListedObject,
+  type ListedObjects,
+  openedMax,
+} from './listed-image.ts';
+import { addShape, rotatedBoxBounds } from './object-bounds.ts';
 import { commonSplitOfPath, pairFiles, splitOfPath } from './pair-files.ts';
 import { readXml, requireClosed } from './read-xml.ts';
 import { haveSplits, predefinedSplitWarnings } from './splits/predefined-splits.ts';
-
-/** Maximum number of XML files to try if none is named annotations.xml. */
-const openedMax = 16;
 
 /** Writes bounding boxes as "CVAT for images" XML. The source "auto" marks a shape as a model prediction. */
 const cvatWriter: LabelWriter = {
@@ -182,17 +185,8 @@ function objectsIn(xml: string, location: string, ledger: InputLedger): ListedOb
         { parent: 'attributes', used: [] },
         location,
       );
-    const key = `${group} ${name}`;
-    const other = group === undefined ? undefined : groups.get(key);
-    const before = other === undefined ? undefined : objects[other];
-
     // A partly occluded object consists of several shapes with one group id.
-    if (other !== undefined && before?.polygons && shape.polygons)
-      objects[other] = { ...before, polygons: [...before.polygons, ...shape.polygons] };
-    else {
-      if (group !== undefined) groups.set(key, objects.length);
-      objects.push({ name, ...shape });
-    }
+    addShape(objects, groups, { name, ...shape }, group);
   }
   return objects;
 }

@@ -2,6 +2,7 @@
 
 import type { ListedObject } from './listed-image.ts';
 import { pngValues } from './masks/png-values.ts';
+import { cornersOf, polygonBounds } from './object-bounds.ts';
 
 export interface DrawnShape {
   readonly label: string;
@@ -28,11 +29,8 @@ export async function shapeObject({
     // X-AnyLabeling's name for a rotated box.
     case 'rotation':
       return points.length < 3 ? null : { name, polygons: [points.flat()] };
-    case 'rectangle': {
-      const [xs, ys] = [points.map(([x]) => x), points.map(([, y]) => y)];
-      const [left, top, right, bottom] = [Math.min(...xs), Math.min(...ys), Math.max(...xs), Math.max(...ys)];
-      return { name, polygons: [[left, top, right, top, right, bottom, left, bottom]] };
-    }
+    case 'rectangle':
+      return { name, polygons: [cornersOf(polygonBounds([points.flat()]))] };
     case 'circle': {
       if (!first || !second) return null;
       const radius = Math.hypot(second[0] - first[0], second[1] - first[1]);

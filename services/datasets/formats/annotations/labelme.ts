@@ -6,14 +6,16 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pMapIterable } from 'p-map';
 import { z } from 'zod';
 import type { InputLedger } from '../accounting/input-ledger.ts';
-import { type LabelWriter, labelOf, stemOf } from '../label-writer.ts';
+import { type LabelWriter, labelOf } from '../label-writer.ts';
 import { FileFinder } from '../shared/find-file.ts';
+import { withoutExtension } from '../shared/path-parts.ts';
 import { skipFiles } from '../shared/skip-files.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { type JsonScanner, openJson } from './coco/json-scanner.ts';
 import { imageList } from './image-list.ts';
 import { shapeObject } from './labelme-shape.ts';
 import { type AnnotationSource, filesAtOnce, type ListedObject, type ListedObjects } from './listed-image.ts';
+import { addShape } from './object-bounds.ts';
 import { type Pairs, pairFiles } from './pair-files.ts';
 import { numberSchema, parseWithSchema } from './parse-labels.ts';
 
@@ -48,7 +50,7 @@ const labelmeWriter: LabelWriter = {
       }));
       const image = { imagePath: path.posix.basename(sample.name), imageData: null };
       const written = { version: '5.0.0', flags: {}, shapes, ...image, imageHeight: height, imageWidth: width };
-      yield { path: `${stemOf(sample.name)}.json`, content: `${JSON.stringify(written, null, 2)}\n` };
+      yield { path: `${withoutExtension(sample.name)}.json`, content: `${JSON.stringify(written, null, 2)}\n` };
     }
   },
 };
@@ -151,15 +153,8 @@ async function objectsIn(file: string, { isAsBefore, dataRules, ledger }: Annota
     ledger.useFields(fields, shapeFields, file);
     accountForFlags(fields.flags, file, ledger);
     // A partly occluded object consists of several polygons with one group id.
-    const group = shape.group_id === null || shape.group_id === undefined ? null : `${shape.group_id} ${shape.label}`;
-    const other = group === null ? undefined : groups.get(group);
-    const before = other === undefined ? undefined : objects[other];
-    if (other !== undefined && before?.polygons && object.polygons) {
-      objects[other] = { ...before, polygons: [...before.polygons, ...object.polygons] };
-      continue;
-    }
-    if (group !== null) groups.set(group, objects.length);
-    objects.push(fields.difficult === true && !isReadBy(4, dataRules) ? { ...object, isIgnored: true } : object);
+    const isIgnored = fields.difficult === true && !isReadBy(4, dataRules);
+    addShape(objects, groups, isIgnored ? { ...object, isIgnored } : object, shape.group_id?.toString());
   }
   return { kind: 'objects', objects, ...(width > 0 && height > 0 && { size: { width, height } }) };
 }

@@ -8,6 +8,8 @@ import type { ReaderOptions } from '../sample-format.ts';
 
 /** Number of annotation files that are read concurrently. */
 export const filesAtOnce = 32;
+/** The maximum number of files that are opened to recognize a format, since there may be one per image. */
+export const openedMax = 16;
 
 export type AnnotationType = 'boxes' | 'points' | 'outlines' | 'masks';
 

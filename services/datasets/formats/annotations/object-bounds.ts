@@ -80,7 +80,7 @@ export function implausibility(object: ListedObject, size: SampleSize): MistakeK
 /** How much a box and its mask may differ because of rounding. */
 const roundingPixels = 2;
 
-function polygonBounds(polygons: readonly (readonly number[])[]): Edges {
+export function polygonBounds(polygons: readonly (readonly number[])[]): Edges {
   let [left, top, right, bottom] = [Infinity, Infinity, -Infinity, -Infinity];
   for (const points of polygons) {
     for (let i = 0; i < points.length; i += 2) {
@@ -108,4 +108,21 @@ function rleBounds({ height, counts }: Rle): Edges {
     start += count;
   }
   return right === 0 ? [0, 0, 0, 0] : [left, top, right, bottom];
+}
+
+export function cornersOf([left, top, right, bottom]: Edges): number[] {
+  return [left, top, right, top, right, bottom, left, bottom];
+}
+
+/** Adds an object, or extends the polygons of the one with its group and class, whose index is in `groups`. */
+export function addShape(objects: ListedObject[], groups: Map<string, number>, shape: ListedObject, group?: string) {
+  const key = `${group} ${shape.name}`;
+  const index = groups.get(key) ?? objects.length;
+  const before = objects[index];
+  if (before?.polygons && shape.polygons)
+    objects[index] = { ...before, polygons: [...before.polygons, ...shape.polygons] };
+  else {
+    if (group !== undefined) groups.set(key, objects.length);
+    objects.push(shape);
+  }
 }

@@ -81,7 +81,7 @@ export async function readAnnotations(
   hasObjects &&= classes.names.some((name) => name !== background);
   const invalid = hasObjects ? undefined : listed.images.find((image) => errors.has(image));
   if (invalid) throw errors.get(invalid);
-  requireLabels(listed, { classes, mistakes, hasObjects, wanted }, field);
+  requireLabels(listed, { mistakes, hasObjects, wanted }, field);
   samples.annotationClasses = classes.names;
   samples.searched = listed.searched;
   for (const id of listed.missing) samples.missing.push(id);
@@ -112,7 +112,6 @@ function isTrainable(object: LabeledBox): boolean {
 
 interface LabelSummary {
   readonly wanted: AnnotationSource['wanted'];
-  readonly classes: ClassIndices;
   readonly mistakes: LabelMistakes;
   /** Whether any image has a box to train on, or a mask with more than background. */
   readonly hasObjects: boolean;

@@ -28,7 +28,7 @@ export function labeledSize(
   }
   if (fitsDeclared && objects.some((object) => !isWithin(object, size)))
     refuse(image, size, { found: `is listed as ${textOf(declared)}, and annotations extend beyond it`, declared });
-  if (!isSame(transposed(declared), size)) mistakes.count('otherSize', image.id);
+  if (!isTransposed(declared, size)) mistakes.count('otherSize', image.id);
   return size;
 }
 
@@ -58,7 +58,7 @@ function refuse(
   size: SampleSize,
   { found, declared }: { found: string; declared: SampleSize },
 ): never {
-  const why = isSame(transposed(declared), size)
+  const why = isTransposed(declared, size)
     ? 'the labels ignore the EXIF rotation: expected coordinates in the upright image, or no EXIF orientation'
     : 'expected the same image that was annotated';
   throw new ThawError('DataInvalid', `${location}: ${id} is ${textOf(size)} pixels but ${found}; ${why}`);
@@ -68,14 +68,14 @@ function textOf({ width, height }: SampleSize): string {
   return `${width} x ${height}`;
 }
 
-function transposed({ width, height }: SampleSize): SampleSize {
-  return { width: height, height: width };
-}
-
 function isSame(one: SampleSize, other: SampleSize): boolean {
   return one.width === other.width && one.height === other.height;
 }
 
 function hasSameAspect(one: SampleSize, other: SampleSize, tolerance: number): boolean {
   return Math.abs((one.width * other.height) / (one.height * other.width) - 1) <= tolerance;
+}
+
+export function isTransposed(one: SampleSize, other: SampleSize): boolean {
+  return one.width === other.height && one.height === other.width;
 }

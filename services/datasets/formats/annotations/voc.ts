@@ -8,8 +8,9 @@ import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { escaped } from '@thaw/common/text/escaped.ts';
 import { findElement, findElements, findText, parseXml, type XmlElement } from '@thaw/common/text/xml.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
-import { type LabelWriter, labelOf, type SuggestedSample, stemOf } from '../label-writer.ts';
+import { type LabelWriter, labelOf, type SuggestedSample } from '../label-writer.ts';
 import { booleanIn, numberIn } from '../shared/cell-values.ts';
+import { withoutExtension } from '../shared/path-parts.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { cvatAttributes } from './coco/coco-fields.ts';
 import { imageList } from './image-list.ts';
@@ -30,10 +31,10 @@ const vocWriter: LabelWriter = {
   of: 'boxes',
   copyTo: ({ name }) => `JPEGImages/${name}`,
   *write(samples) {
-    const stems = samples.map(({ name }) => `${stemOf(name)}\n`);
+    const stems = samples.map(({ name }) => `${withoutExtension(name)}\n`);
     yield { path: 'ImageSets/Main/default.txt', content: stems.join('') };
     for (const sample of samples) {
-      yield { path: `Annotations/${stemOf(sample.name)}.xml`, content: annotationOf(sample) };
+      yield { path: `Annotations/${withoutExtension(sample.name)}.xml`, content: annotationOf(sample) };
     }
   },
 };

@@ -10,11 +10,12 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { pMapIterable } from 'p-map';
 import { stringify } from 'yaml';
 import { readFile } from '../../storage/mounts.ts';
-import { type LabelWriter, labelOf, stemOf } from '../label-writer.ts';
+import { type LabelWriter, labelOf } from '../label-writer.ts';
+import { withoutExtension } from '../shared/path-parts.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { type ClassList, findClassList, isClassList } from './classes/class-list.ts';
 import { imageList } from './image-list.ts';
-import { type AnnotationSource, filesAtOnce, type ListedObject } from './listed-image.ts';
+import { type AnnotationSource, filesAtOnce, type ListedObject, openedMax } from './listed-image.ts';
 import { pairFiles } from './pair-files.ts';
 import { accountForYaml, type SplitPath, splitPathsIn } from './splits/data-yaml.ts';
 import { readImageSets } from './splits/image-sets.ts';
@@ -42,7 +43,7 @@ const yoloWriter: LabelWriter = {
         const normalized = [x, y, (right - left) / width, (bottom - top) / height];
         return [classes.indexOf(name), ...normalized.map((coordinate) => coordinate.toFixed(decimals))].join(' ');
       });
-      yield { path: `labels/train/${stemOf(sample.name)}.txt`, content: linesOf(lines) };
+      yield { path: `labels/train/${withoutExtension(sample.name)}.txt`, content: linesOf(lines) };
     }
   },
 };
@@ -102,9 +103,6 @@ async function splitPathsOf({ file }: ClassList, { root, named }: AnnotationSour
   const isOwn = file === named || file.startsWith(root + path.sep);
   return isOwn && /\.ya?ml$/.test(file) ? splitPathsIn(file, root) : [];
 }
-
-/** Maximum number of paired label files that are read to detect the format. */
-const openedMax = 16;
 
 /** Returns the text files that contain objects. Other text files, such as a README, may be among the labels. */
 async function filesWithObjects(root: string, files: readonly string[]): Promise<string[]> {

@@ -2,6 +2,8 @@
 
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { assistantRole, type Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
+import { completed, fieldsText } from './read-conversation.ts';
+import { alternatingTurns } from './read-turns.ts';
 
 /** Parses a record. If it is not a conversation, returns a phrase that describes the problem. */
 export function earlierConversation(fields: Fields): readonly Turn[] | string {
@@ -10,13 +12,7 @@ export function earlierConversation(fields: Fields): readonly Turn[] | string {
   const wrong = turns.find(({ role }) => !roles.has(role));
   if (wrong) return `the role "${wrong.role}", which is not one of ${[...roles].join(', ')}`;
   // Some datasets start with an assistant greeting, which is not an answer.
-  const firstUserTurn = turns.findIndex(({ role }) => role === 'user');
-  const read = turns.map((turn, i): Turn => {
-    return turn.role === assistantRole && (firstUserTurn < 0 || i < firstUserTurn)
-      ? { ...turn, isLearned: false }
-      : turn;
-  });
-  return read;
+  return completed(turns);
 }
 
 /** Detects a question/answer record. With a `context` field it would be extractive question answering instead. */
@@ -40,10 +36,7 @@ function turnsIn(fields: Fields): readonly Turn[] | string {
 function earlierTurns(pair: unknown): readonly Turn[] | null {
   const [question, reply, ...others] = Array.isArray(pair) ? (pair as readonly unknown[]) : [];
   if (typeof question !== 'string' || typeof reply !== 'string' || others.length > 0) return null;
-  return [
-    { role: 'user', content: question },
-    { role: assistantRole, content: reply },
-  ];
+  return alternatingTurns([question, reply]);
 }
 
 function ownTurnsIn(fields: Fields): readonly Turn[] | string {
@@ -57,17 +50,11 @@ function ownTurnsIn(fields: Fields): readonly Turn[] | string {
     return typeof reply === 'string' ? reply : [...question, ...reply];
   }
   if (typeof instruction !== 'string' || typeof output !== 'string') {
-    const names = Object.keys(fields).slice(0, namesShownMax).join(', ') || 'nothing';
-    return `an object with ${names}, which is not a conversation`;
+    return `${fieldsText({ fields })}, which is not a conversation`;
   }
   const more = typeof input === 'string' && input.trim() !== '' ? `\n\n${input}` : '';
-  return [
-    { role: 'user', content: instruction + more },
-    { role: assistantRole, content: output },
-  ];
+  return alternatingTurns([instruction + more, output]);
 }
-
-const namesShownMax = 5;
 
 /** Parses a prompt or completion, which is either a string or a list of turns. */
 function partOf(value: unknown, role: string): readonly Turn[] | string {

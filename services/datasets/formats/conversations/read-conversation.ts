@@ -33,14 +33,14 @@ export function conversationReader(options: Options = {}): ReadConversation {
   return (fields, source) => {
     const record = new RecordPart(fields, source);
     const names = namesIn(record, options);
-    const own = ownTurns(record, names, options.columns?.textPair);
+    const mainTurns = ownTurns(record, names, options.columns?.textPair);
     record.take(options.group ?? 'group');
     record.take(options.columns?.split ?? 'split');
     if (!isDescribed) source.ledger.describe(description(fields, names));
     isDescribed = true;
-    if (record.unread.length === 0) return completed(own);
+    if (record.unread.length === 0) return completed(mainTurns);
     if (isUndesirable(record)) return null;
-    const turns = completed(withTools(record, withEarlierTurns(record, withReasoning(record, own))));
+    const turns = completed(withTools(record, withEarlierTurns(record, withReasoning(record, mainTurns))));
     const rejected = record.find(['rejected', 'rejected_response']);
     if (rejected !== undefined)
       record.report(rejected, 'preference training is not supported, so only the chosen answers are trained on');
@@ -65,7 +65,7 @@ function namesIn(record: RecordPart, { columns, mayLackNamed }: Options): Conver
   return { prompt: prompt ?? detected.turns ?? detected.prompt, answer: answer ?? detected.answer };
 }
 
-function fieldsText({ fields }: RecordPart): string {
+export function fieldsText({ fields }: Pick<RecordPart, 'fields'>): string {
   return `an object with ${Object.keys(fields).slice(0, namesShownMax).join(', ') || 'nothing'}`;
 }
 
@@ -189,7 +189,7 @@ function withTools(record: RecordPart, turns: Turn[]): Turn[] {
 }
 
 /** Links tool results, and excludes a greeting before the first user message from the loss. */
-function completed(turns: readonly Turn[]): Turn[] {
+export function completed(turns: readonly Turn[]): Turn[] {
   const firstUserTurn = turns.findIndex(({ role }) => role === 'user');
   return withLinkedResults(turns).map((turn, i) =>
     turn.role === assistantRole && (firstUserTurn < 0 || i < firstUserTurn) ? { ...turn, isLearned: false } : turn,

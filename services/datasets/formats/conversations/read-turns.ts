@@ -67,7 +67,7 @@ function isAlternating(items: unknown[]): items is string[] {
   return items.length % 2 === 0 && items.every((one) => typeof one === 'string') && !hasTurns(structureIn(items[0]));
 }
 
-function alternatingTurns(texts: readonly string[]): Turn[] {
+export function alternatingTurns(texts: readonly string[]): Turn[] {
   return texts.map((content, i) => ({ role: i % 2 === 0 ? 'user' : assistantRole, content }));
 }
 

@@ -2,6 +2,7 @@
 // inferred from the entity's text if the file includes it, and otherwise from how well the offsets match word
 // boundaries across all texts.
 
+import type { TextWord } from '@thaw/common/labels/label.ts';
 import {
   charactersIn,
   hasAmbiguousOffsets,
@@ -124,20 +125,15 @@ function inferOffsetUnit(texts: Iterable<ListedText>): OffsetConvention {
   return best.includes(likely) ? likely : (best[0] ?? likely);
 }
 
-interface Span {
-  readonly start: number;
-  readonly end: number;
-}
-
 /** Returns an entity's span under one offset unit; null if the span is invalid or has other text. */
-function spanOf(listed: ListedEntity, indexOf: OffsetConverter, text: string): Span | null {
+function spanOf(listed: ListedEntity, indexOf: OffsetConverter, text: string): TextWord | null {
   const [start, end] = [indexOf(listed.start), indexOf(listed.end)];
   if (start === undefined || end === undefined || start > end) return null;
   return matchesListedText(listed, text.slice(start, end)) ? { start, end } : null;
 }
 
 /** Tries every offset unit for an entity that includes its text. */
-function spanInAnyUnit(listed: ListedEntity, text: string, plain: string): Span | null {
+function spanInAnyUnit(listed: ListedEntity, text: string, plain: string): TextWord | null {
   if (listed.text === undefined) return null;
   for (const counting of offsetConventions) {
     const span = spanOf(listed, offsetConverter(text, counting, true), plain);
@@ -147,7 +143,7 @@ function spanInAnyUnit(listed: ListedEntity, text: string, plain: string): Span 
 }
 
 /** Whether a span is plausible: it matches the entity's text if there is one, and otherwise word boundaries. */
-function isLikely(listed: ListedEntity, span: Span | null, text: string): boolean {
+function isLikely(listed: ListedEntity, span: TextWord | null, text: string): boolean {
   if (!span || listed.text !== undefined) return span !== null;
   const found = text.slice(span.start, span.end);
   return found !== '' && found === found.trim() && !isWithinWord(text, span.start) && !isWithinWord(text, span.end);
@@ -173,7 +169,7 @@ function misalignmentReason({ start, end, text }: ListedEntity, whole: string, i
 
 const shownMax = 40;
 
-function quoted(text: string): string {
+export function quoted(text: string): string {
   return JSON.stringify(text.length > shownMax ? `${text.slice(0, shownMax)}…` : text);
 }
 

@@ -4,15 +4,14 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { linesOf } from '../records/text-lines.ts';
+import type { AlignedEntity } from './align-entities.ts';
 
 export interface EarlierText {
   readonly line: number;
   readonly text: string;
   /** The entities; `name` is the entity class. */
-  readonly names: readonly { readonly name: string; readonly start: number; readonly end: number }[];
+  readonly names: readonly AlignedEntity[];
 }
-
-type Entity = EarlierText['names'][number];
 
 const taggedLine = /^(\S+)(?:[ \t].*)?[ \t](O|[BIESLU]-\S+)\s*$/;
 
@@ -78,7 +77,7 @@ function resultsOf({ annotations }: Fields): unknown {
   return Array.isArray(first?.result) ? (first.result as Fields[]).map(({ value }) => value) : undefined;
 }
 
-function entityOf(one: unknown, line: number): Entity {
+function entityOf(one: unknown, line: number): AlignedEntity {
   const { start, end, start_offset: first, end_offset: last, label, labels, type } = Object(one) as Fields;
   const classes = labels ?? label ?? type;
   const [from, to, name] = Array.isArray(one)

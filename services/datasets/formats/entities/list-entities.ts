@@ -226,13 +226,7 @@ function taggedWords(sample: SuggestedSample): string[] {
   });
 }
 
-interface TextWithEntities {
-  readonly text: string;
-  /** Offsets count UTF-16 code units, as in Doccano. */
-  readonly names: readonly { readonly name: string; readonly start: number; readonly end: number }[];
-}
-
-function entitiesIn(sample: SuggestedSample): TextWithEntities {
+function entitiesIn(sample: SuggestedSample): AlignedText & { readonly text: string } {
   const [text] = sample.texts ?? [''];
   const indexOf = offsetConverter(text, 'characters');
   const names = labelOf(sample, 'entities').entities.map(({ class: name, start, end }) => {

@@ -6,7 +6,7 @@ import { nameKey } from '@thaw/common/text/same-name.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { structureIn } from '../shared/cell-values.ts';
 import { accountForColumns } from '../tables/account-columns.ts';
-import type { CsvRows, Row } from '../tables/table-rows.ts';
+import { type CsvRows, firstRows, type Row } from '../tables/table-rows.ts';
 import type { ListedText } from './listed-text.ts';
 import type { EntityOptions } from './read-entities.ts';
 import { parseEntityObject } from './read-entities.ts';
@@ -77,7 +77,7 @@ export function* readEntityTable(
   const { ledger } = options;
   const [word, tag, sentence] = [columnOf(header, 'word'), columnOf(header, 'tag'), columnOf(header, 'sentence')];
   const words = word >= 0 ? word : textColumn(header);
-  const areLists = hasLists(rows, tag);
+  const areLists = firstRows(rows, sniffedRows).some(({ values }) => listIn(values[tag]));
   if (areLists || (word >= 0 && tag >= 0)) {
     ledger.describe({ input: `the column "${header[words]}"`, labels: `the column "${header[tag]}"` });
     const isMetadata = (name: string): boolean => /^(text|pos|chunk)(_?tags?)?$/i.test(name);
@@ -107,16 +107,6 @@ export function* readEntityTable(
 
 /** Number of rows checked for lists of tags. One row is not enough, because a one-word text has a single tag. */
 const sniffedRows = 100;
-
-function hasLists(rows: Iterable<Row>, column: number): boolean {
-  let count = 0;
-  for (const { values } of rows) {
-    if (listIn(values[column])) return true;
-    count += 1;
-    if (count === sniffedRows) break;
-  }
-  return false;
-}
 
 /** Groups one-word rows into sentences. Some files have the sentence id only in a sentence's first row. */
 function* sentencesOf(

@@ -15,7 +15,7 @@ const documentStart = '-DOCSTART-';
 export function isTagged(text: string): boolean {
   for (const { content } of linesOf(text)) {
     if (content.startsWith(documentStart) || isComment(content)) continue;
-    const cells = content.trim().split(/[ \t]+/);
+    const cells = wordsIn(content);
     return cells.length > 1 && isBioTag(cells.at(-1) as string);
   }
   return false;
@@ -73,15 +73,7 @@ function isEntityTag(value: string): boolean {
 
 /** Whether a line before a sentence is a comment. "#" can also be a tagged word. */
 function isComment(content: string): boolean {
-  return (
-    /^#\s/.test(content) &&
-    !isBioTag(
-      content
-        .trim()
-        .split(/[ \t]+/)
-        .at(-1) as string,
-    )
-  );
+  return /^#\s/.test(content) && !isBioTag(wordsIn(content).at(-1) as string);
 }
 
 interface TagColumns {
@@ -119,3 +111,5 @@ function columnsIn(text: string): TagColumns {
   if (!areNumbered) return { cellsOf, word: 0, tag: -1 };
   return { cellsOf, word: 1, tag: rows.every(({ cells }) => isBioTag(cells[2] ?? '')) ? 2 : -1 };
 }
+
+const wordsIn = (line: string): string[] => line.trim().split(/[ \t]+/);

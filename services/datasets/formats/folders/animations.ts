@@ -4,9 +4,10 @@ import path from 'node:path';
 import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
-import { pMapIterable } from 'p-map';
+import pMap from 'p-map';
 import { readFile } from '../../storage/mounts.ts';
 import { isSampleFile } from '../data-path.ts';
+import { withoutExtension } from '../shared/path-parts.ts';
 import { spread } from '../shared/typical.ts';
 
 type ClipFiles = Pick<SampleFiles, 'extensions' | 'animationExtensions'>;
@@ -26,19 +27,18 @@ export function animationCandidates(files: Iterable<string>, of: ClipFiles): str
     if (isSampleFile({ extensions }, file)) candidates.push(file);
   }
   if (candidates.length === 0) return [];
-  const stemOf = (file: string): string => file.slice(0, -path.extname(file).length);
   const videos = new Set<string>();
-  for (const file of files) if (isSampleFile(of, file)) videos.add(file).add(stemOf(file));
-  return candidates.filter((file) => !videos.has(stemOf(file)) && !videos.has(stemOf(file).replace(previewWords, '')));
+  for (const file of files) if (isSampleFile(of, file)) videos.add(file).add(withoutExtension(file));
+  return candidates.filter(
+    (file) => !videos.has(withoutExtension(file)) && !videos.has(withoutExtension(file).replace(previewWords, '')),
+  );
 }
 
 /** Returns the animated clips among the files below `root`. All are opened only if some of them disagree. */
 export async function animatedClips(root: string, files: Iterable<string>, of: ClipFiles): Promise<string[]> {
   const animatedAmong = async (some: readonly string[]): Promise<string[]> => {
     const ifAnimated = async (file: string) => ((await isStill(path.join(root, file))) ? [] : [file]);
-    const found: string[] = [];
-    for await (const one of pMapIterable(some, ifAnimated, { concurrency })) found.push(...one);
-    return found;
+    return (await pMap(some, ifAnimated, { concurrency })).flat();
   };
   const candidates = animationCandidates(files, of);
   const probed = spread(candidates, probedFilesMax);

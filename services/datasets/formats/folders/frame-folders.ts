@@ -7,6 +7,7 @@ import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { FolderListing } from '../../storage/storage.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
 import { isSampleFile } from '../data-path.ts';
+import { parentOf } from '../shared/path-parts.ts';
 
 /**
  * Returns the listing with one entry, such as `wave/take1/`, in place of each folder of frames. The listing is unchanged
@@ -43,11 +44,6 @@ export async function withFrameFiles(paths: Iterable<string>): Promise<string[]>
   const files: string[] = [];
   for (const one of paths) for (const file of isFrameFolder(one) ? await listFrames(one) : [one]) files.push(file);
   return files;
-}
-
-/** Returns the folder of a path with a trailing slash; empty at the top level. */
-export function parentOf(file: string): string {
-  return file.slice(0, file.lastIndexOf('/') + 1);
 }
 
 /** Groups consecutive paths by their folder. */

@@ -5,7 +5,8 @@ import path from 'node:path';
 import { type FrameName, framesAmong, parseFrameName } from '@thaw/common/data/frames/frame-names.ts';
 import { SampleList } from '../../sample-list.ts';
 import { noGrouping } from '../../splits/likely-groups.ts';
-import { foldersIn, parentOf } from './frame-folders.ts';
+import { parentOf } from '../shared/path-parts.ts';
+import { foldersIn } from './frame-folders.ts';
 
 /** Minimum number of frames of a video. */
 const framesMin = 4;

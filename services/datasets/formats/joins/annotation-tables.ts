@@ -2,6 +2,7 @@
 // files. Class lists, statistics and other side tables do not.
 
 import path from 'node:path';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { nullIfInvalid } from '../accounting/invalid-rows.ts';
@@ -9,8 +10,9 @@ import { isMetadataFile } from '../accounting/metadata.ts';
 import type { DataPath } from '../data-path.ts';
 import type { SplitFile } from '../records/split-files.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
+import { depthOf } from '../shared/path-parts.ts';
 import { splitInName, splitNamed, splitsOfFiles, wordsOf } from '../shared/split-names.ts';
-import { columnKey, commonColumnNames, timeColumns } from '../tables/column-names.ts';
+import { isNamedLike, timeColumns } from '../tables/column-names.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import { columnOf } from '../tables/table-columns.ts';
 import type { CsvRows } from '../tables/table-rows.ts';
@@ -45,9 +47,8 @@ export async function annotationTables(
   const stemOf = (name: string): string => path.parse(name).name;
   const sampleNames = new Set(media.namesAmong(names.map(stemOf)));
   const isSidecar = (name: string) => sampleNames.has(stemOf(name)) && !splitInName(path.basename(name));
-  const byFolder = new Map<string, string[]>();
-  for (const name of names.filter((one) => !isSidecar(one)))
-    if (!byFolder.get(path.dirname(name))?.push(name)) byFolder.set(path.dirname(name), [name]);
+  const tables = names.filter((one) => !isSidecar(one));
+  const byFolder = groupBy(tables, path.dirname);
   const candidates = [...byFolder.values()].filter(({ length }) => length <= tablesMax).flat();
   const namesFile = (value: string): boolean => dataset.names(value, of);
   const found: AnnotationTable[] = [];
@@ -115,9 +116,10 @@ export function labelTables(joined: readonly AnnotationTable[], test: SplitFile)
 }
 
 function hasLabelColumn({ table, files }: AnnotationTable): boolean {
-  const names = commonColumnNames('label').flat();
-  const named = table.header.some((name) => names.includes(columnKey(name)));
-  return named || evidentLabel(table, { path: table.header[files.column] }) !== undefined;
+  return (
+    table.header.some((name) => isNamedLike(name, 'label')) ||
+    evidentLabel(table, { path: table.header[files.column] }) !== undefined
+  );
 }
 
 /** Returns the most likely table, and for each split the tables in its folder that are named most like it. */
@@ -154,8 +156,4 @@ function familyOf({ name }: SplitFile): string {
   return wordsOf(name)
     .filter((word) => !splitNamed(word))
     .join(' ');
-}
-
-function depthOf(name: string): number {
-  return name.split('/').length;
 }

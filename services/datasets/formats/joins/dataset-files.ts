@@ -60,8 +60,8 @@ export class DatasetFiles {
       return { root, files: Array.from(filesBelow(root, anyMedia.extensions), (file) => file.slice(start)) };
     };
     return new DatasetFiles(() => {
-      const own = below(path.dirname(table));
-      return isApartFromMedia(own.root, own.files) ? below(path.dirname(own.root)) : own;
+      const beside = below(path.dirname(table));
+      return isApartFromMedia(beside.root, beside.files) ? below(path.dirname(beside.root)) : beside;
     });
   }
 

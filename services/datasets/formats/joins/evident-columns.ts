@@ -5,7 +5,7 @@ import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { isSampleFile } from '../data-path.ts';
 import { areTypically } from '../shared/typical.ts';
-import { columnKey, commonColumnNames, isTimeColumn, timeColumns } from '../tables/column-names.ts';
+import { columnKey, isNamedLike, isTimeColumn, timeColumns } from '../tables/column-names.ts';
 import { positionalName } from '../tables/missing-header.ts';
 import { type CsvRows, cellsOf, firstRows, type Row } from '../tables/table-rows.ts';
 import { timedLabelColumn } from '../tags/timed-labels.ts';
@@ -16,7 +16,6 @@ import { folderNameOf, type MediaIndex, type Naming } from './media-index.ts';
 export interface FileColumn {
   /** Index of the column. */
   readonly column: number;
-  readonly naming: Naming;
   /** The fraction of the rows that have a file. */
   readonly share: number;
   /** Number of different files. */
@@ -57,10 +56,8 @@ function bestColumn(table: CsvRows, media: MediaIndex): FileColumn | null {
 function nameRank(name: string): number {
   const key = columnKey(name);
   const isRowNumber = /^(|index|idx|row|unnamed\d+)$/.test(key);
-  return isRowNumber ? 3 : [isPathName(name), /id$|name|file/.test(key), true].indexOf(true);
+  return isRowNumber ? 3 : [isNamedLike(name, 'path'), /id$|name|file/.test(key), true].indexOf(true);
 }
-
-const isPathName = (name: string): boolean => commonColumnNames('path').flat().includes(columnKey(name));
 
 /** Fewer numbered files can match any column of numbers by chance. */
 const numberedFilesMin = 10;
@@ -70,9 +67,8 @@ const rowsPerNumberMax = 4;
 /** Returns the columns that name most of their rows' files or, as in a partial download, most of the media. */
 function columnsUnder(naming: Naming, { header, rows }: CsvRows, media: MediaIndex): FileColumn[] {
   const times = timeColumns(header);
-  const labelNames = commonColumnNames('label').flat();
   const columns = [...header.entries()]
-    .filter(([, name]) => !isTimeColumn(name) && !labelNames.includes(columnKey(name)))
+    .filter(([, name]) => !isTimeColumn(name) && !isNamedLike(name, 'label'))
     .map(([column]) => ({ column, naming, times, matched: 0, numbers: 0, files: new Set<string>() }));
   let count = 0;
   for (const { values } of rows) {
@@ -90,9 +86,7 @@ function columnsUnder(naming: Naming, { header, rows }: CsvRows, media: MediaInd
     const coversMedia = 2 * size > media.files.length;
     const isPartial = coversMedia && size >= (areNumbers ? numberedFilesMin : 2);
     const mayBeChance = areNumbers && times.length === 0 && !coversMedia && matched > rowsPerNumberMax * size;
-    return (2 * matched > count || isPartial) && !mayBeChance
-      ? [{ column, naming, share: matched / count, files: size }]
-      : [];
+    return (2 * matched > count || isPartial) && !mayBeChance ? [{ column, share: matched / count, files: size }] : [];
   });
 }
 
@@ -116,7 +110,7 @@ function pathColumn(table: CsvRows, of: SampleFiles, dataset: DatasetFiles): str
   const isNamed =
     header.includes('path') ||
     !!table.binary?.embedded.length ||
-    header.some((name, index) => isPathName(name) && holdsPaths(index));
+    header.some((name, index) => isNamedLike(name, 'path') && holdsPaths(index));
   return isNamed ? undefined : header[fileColumn(table, dataset.media(of))?.column ?? -1];
 }
 

@@ -2,12 +2,14 @@
 // derive from values and which folders count. A row that still fits several files has none.
 
 import path from 'node:path';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { looseKey } from '../shared/file-spellings.ts';
 import { namesOf, pathKey, uploadedNamesOf } from '../shared/find-file.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { secondsFrom } from '../shared/times.ts';
 import { spread } from '../shared/typical.ts';
-import { folderNameOf, looseKey, type MediaIndex, type Naming } from './media-index.ts';
+import { folderNameOf, type MediaIndex, type Naming } from './media-index.ts';
 import { inChosenFolders } from './rival-folders.ts';
 
 export interface RowsToMatch {
@@ -164,11 +166,8 @@ function preferring(files: readonly string[], test: (file: string) => boolean): 
  * description of the first tie, in which neither path gets the file.
  */
 function settleRivalPaths(files: (string | undefined)[], { rows, column }: RowsToMatch): string | undefined {
-  const claims = new Map<string, number[]>();
-  for (const [i, file] of files.entries()) {
-    if (file === undefined || !/[/\\]/.test(rows[i]?.[column] ?? '')) continue;
-    if (!claims.get(file)?.push(i)) claims.set(file, [i]);
-  }
+  const withFolders = [...files.keys()].filter((i) => files[i] !== undefined && /[/\\]/.test(rows[i]?.[column] ?? ''));
+  const claims = groupBy(withFolders, (i) => files[i] as string);
   let tie: string | undefined;
   for (const [file, claimants] of claims) {
     if (claimants.length === 1) continue;

@@ -2,7 +2,7 @@
 // extension, or an id that the file name extends. Case and Unicode normalization do not matter.
 
 import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
-import { nameKey } from '@thaw/common/text/same-name.ts';
+import { looseKey } from '../shared/file-spellings.ts';
 import { uploadedName } from '../shared/find-file.ts';
 
 /**
@@ -154,10 +154,6 @@ export function folderNameOf(file: string): string {
   // A final slash marks a folder of frames.
   const end = file.lastIndexOf('/', file.length - 2);
   return end < 0 ? '' : file.slice(file.lastIndexOf('/', end - 1) + 1, end);
-}
-
-export function looseKey(name: string): string {
-  return (/^[!-~]*$/.test(name) ? name : nameKey(name)).toLowerCase();
 }
 
 function withoutZeros(id: string): string {

@@ -9,15 +9,15 @@ type Candidates = readonly (readonly string[])[];
 
 /** Returns the candidates without those in rejected folders. `split` is the split that the table is named after. */
 export function inChosenFolders(rows: Candidates, split: SplitName | undefined): Candidates {
-  const own = split ? withoutOtherSplits(rows, split) : rows;
-  if (!own.some(({ length }) => length > 1)) return own;
-  const rejected = rejectedFolders(own, '', split);
+  const inSplit = split ? withoutOtherSplits(rows, split) : rows;
+  if (!inSplit.some(({ length }) => length > 1)) return inSplit;
+  const rejected = rejectedFolders(inSplit, '', split);
   const isChosen = (file: string): boolean => {
     for (let end = 0; end >= 0; end = file.indexOf('/', end + 1))
       if (rejected.has(file.slice(0, end + 1))) return false;
     return true;
   };
-  return own.map((files) => files.filter(isChosen));
+  return inSplit.map((files) => files.filter(isChosen));
 }
 
 /** Returns a function that gives the split of a file's outermost folder that is named after one. */
@@ -40,10 +40,12 @@ function folderSplits(): (file: string) => SplitName | undefined {
 /** Drops the files of other splits if the table's own split has most of its files. */
 function withoutOtherSplits(rows: Candidates, split: SplitName): Candidates {
   const splitOf = folderSplits();
-  const isOwn = (file: string): boolean => splitOf(file) === split;
+  const isInSplit = (file: string): boolean => splitOf(file) === split;
   const found = rows.filter(({ length }) => length > 0);
-  if (2 * found.filter((files) => files.some(isOwn)).length <= found.length) return rows;
-  return rows.map((files) => (files.every(isOwn) ? files : files.filter((file) => isOwn(file) || !splitOf(file))));
+  if (2 * found.filter((files) => files.some(isInSplit)).length <= found.length) return rows;
+  return rows.map((files) =>
+    files.every(isInSplit) ? files : files.filter((file) => isInSplit(file) || !splitOf(file)),
+  );
 }
 
 const mediaFolder = /^(jpeg)?(images?|imgs?|videos?|clips?)\/$/i;

@@ -23,12 +23,15 @@ export function accountForTask(
   { ledger, location }: TaskPosition,
 ): void {
   ledger.useFields(task, taskFields, location);
-  const annotations = [task.annotations ?? task.completions].flat().filter(isFields);
-  const [first, ...others] = annotations.filter((one) => one.was_cancelled !== true);
+  const [first, ...others] = [task.annotations ?? task.completions].flat().filter(isSubmitted);
   if (others.length > 0) {
     const remedy = 'only the first submitted annotation of a task is read';
     ledger.skip({ kind: 'annotation', name: 'additional', location, count: others.length, remedy });
   }
   for (const result of [first?.result].flat().filter(isFields))
     if (!isUsed(result)) ledger.skip({ kind: 'annotation', name: String(result.type), location });
+}
+
+export function isSubmitted(annotation: unknown): annotation is Fields {
+  return isFields(annotation) && annotation.was_cancelled !== true;
 }

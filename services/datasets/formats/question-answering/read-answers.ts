@@ -7,6 +7,7 @@ import { offsetConventions, offsetConverter } from '@thaw/common/text/characters
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { joinQuestion } from '@thaw/tasks/modalities/texts/question-text.ts';
 import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
+import { quoted } from '../entities/align-entities.ts';
 import { booleanIn, isEmptyValue, structureIn } from '../shared/cell-values.ts';
 
 export interface ListedQuestion {
@@ -122,8 +123,6 @@ function answerOf(text: unknown, start?: unknown): Answer {
   return { text: String(text ?? ''), ...(typeof offset === 'number' && { start: offset }) };
 }
 
-const shownMax = 40;
-
 interface AnswerSearch {
   /** Normalizes line endings in the same way as for the stored context. */
   readonly linesOf: (text: string) => string;
@@ -137,7 +136,7 @@ function findAnswer(
   context: string,
   { linesOf, startsOf }: AnswerSearch,
 ): { start: number; end: number } | string {
-  const shown = JSON.stringify(text.length > shownMax ? `${text.slice(0, shownMax)}…` : text);
+  const shown = quoted(text);
   if (text.trim() === '') return 'has an empty answer';
   const starts = start === undefined ? occurrences(text, context) : startsOf(start);
   const found = starts.find((one) => context.startsWith(text, one));

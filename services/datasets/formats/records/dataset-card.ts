@@ -59,10 +59,10 @@ function columnsIn({ dataset_info: info, configs }: Fields, below: string): Map<
   const parts = below.split(path.sep);
   const pathsOf = (name: unknown): string =>
     JSON.stringify([configs].flat().filter((one) => isFields(one) && one.config_name === name));
-  const own = all.filter(
+  const matching = all.filter(
     ({ config_name: name }) => parts.includes(String(name)) || pathsOf(name).includes(`"${parts[0]}/`),
   );
-  const described = (own.length > 0 ? own : all).map(({ features }) => features);
+  const described = (matching.length > 0 ? matching : all).map(({ features }) => features);
   const columns = new Map<string, ClassNames>();
   for (const [name, features] of groupBy(described.flat().filter(isFields), (one) => String(one.name))) {
     const names = new Set(features.map((one) => JSON.stringify(one))).size === 1 && namesIn(features[0]);

@@ -1,6 +1,7 @@
 // Iterates over the objects of a JSONL file or a JSON array in any layout, with their line numbers.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { isFields } from '@thaw/common/text/parsed-fields.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { linesOf, type TextLine } from './text-lines.ts';
 
@@ -44,7 +45,7 @@ function objectIn(content: string, location: string, expected: string): ListedOb
   let why = '';
   try {
     const value: unknown = JSON.parse(content);
-    if (isObject(value) && !Array.isArray(value) && !holdsObjects(value)) return value;
+    if (isFields(value) && !holdsObjects(value)) return value;
   } catch (thrown) {
     why = thrown instanceof Error ? ` (${thrown.message})` : '';
   }
@@ -59,11 +60,7 @@ function objectIn(content: string, location: string, expected: string): ListedOb
  */
 function holdsObjects(value: ListedObject['object']): boolean {
   const inner = Object.values(value);
-  return inner.length > 0 && inner.every((one) => isObject(one) && !Array.isArray(one));
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null;
+  return inner.length > 0 && inner.every(isFields);
 }
 
 /** The tokens needed to find objects: strings, brackets, line endings, and numbers or keywords. */
@@ -95,7 +92,7 @@ function* valuesOf(text: string, file: string): Generator<TextLine> {
 function hasObjectInLine(text: string): boolean {
   const [first = ''] = text.trimStart().split('\n', 1);
   try {
-    return isObject(JSON.parse(first)) && first.startsWith('{');
+    return isFields(JSON.parse(first));
   } catch {
     return false;
   }

@@ -29,3 +29,11 @@ const headBytes = 4096;
 export function headOf(file: string): Promise<Buffer> {
   return storageOf(file).withRanges(file, (read) => read(0, headBytes));
 }
+
+/** Decodes the bytes of a file, or throws DataInvalid with the line that cannot be decoded and what was `expected`. */
+export function requireText(bytes: Uint8Array, file: string, expected: string, encoding?: string): string {
+  const text = decodeText(bytes, encoding);
+  if (typeof text === 'string') return text;
+  const location = text.line === undefined ? file : `${file}:${text.line}`;
+  throw new ThawError('DataInvalid', `${location}: found ${text.found}; expected ${expected}`);
+}

@@ -4,6 +4,7 @@
 import path from 'node:path';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { storageOf } from '../../storage/mounts.ts';
+import { once } from './once.ts';
 
 interface Folder {
   readonly names: ReadonlySet<string>;
@@ -66,14 +67,6 @@ function listFolder(location: string, extensions: ReadonlySet<string>): Folder |
   };
 }
 
-function once<Made>(make: () => Made): () => Made {
-  let value: Made | undefined;
-  return () => {
-    value ??= make();
-    return value;
-  };
-}
-
 function byKey(names: readonly string[], keyOf: (name: string) => string): ReadonlyMap<string, string | null> {
   const found = new Map<string, string | null>();
   for (const name of names) {
@@ -83,10 +76,10 @@ function byKey(names: readonly string[], keyOf: (name: string) => string): Reado
   return found;
 }
 
-function looseKey(name: string): string {
-  return nameKey(name).toLowerCase();
-}
-
 function inFolder(folder: string, name: string | null | undefined): string | null {
   return name ? path.join(folder, name) : null;
+}
+
+export function looseKey(name: string): string {
+  return (/^[!-~]*$/.test(name) ? name : nameKey(name)).toLowerCase();
 }

@@ -70,10 +70,10 @@ export class FileFinder {
     const match = this.#inexact.get(name) ?? this.#match(name);
     if (!match || match.length === Infinity || this.#isByEarlierRules) return match?.file ?? null;
     const claim = this.#allClaims().get(match.file);
-    const own = pathKey(name);
+    const listedPath = pathKey(name);
     for (const rival of claim && claim.length >= match.length ? claim.paths : []) {
-      if (rival === own) continue;
-      this.#ambiguity ??= `${own} and ${rival} both match ${match.file}`;
+      if (rival === listedPath) continue;
+      this.#ambiguity ??= `${listedPath} and ${rival} both match ${match.file}`;
       return null;
     }
     return match.file;

@@ -41,15 +41,15 @@ export function splitsOfFiles(names: readonly string[]): ReadonlyMap<string, Spl
   const words = names.map(wordsOf);
   // Words that all names begin with are the dataset's name, as in training_data_train and training_data_test.
   const shared = Math.max(0, words[0]?.findIndex((word, i) => words.some((other) => other[i] !== word)) ?? 0);
-  const own = words.map((all) => all.slice(shared).join(' '));
-  const found = own.map((name) => splitInName(name));
-  const isEval = (i: number): boolean => found[i] === 'validation' && /\beval\b/.test(own[i] as string);
+  const endings = words.map((all) => all.slice(shared).join(' '));
+  const found = endings.map((name) => splitInName(name));
+  const isEval = (i: number): boolean => found[i] === 'validation' && /\beval\b/.test(endings[i] as string);
   // Next to another validation set, "eval" is the test set.
   const isEvalTest = !found.includes('test') && found.some((set, i) => set === 'validation' && !isEval(i));
   const unnamed = found.includes('train') ? undefined : 'train';
   // Without a training file, a name such as unit_testing or web_dev is a topic.
   const isTopic = (name: string, i: number): boolean => found[i] !== undefined && !splitNamed(name.split(' ')[0] ?? '');
-  if (unnamed && found.includes(undefined) && own.some(isTopic)) return null;
+  if (unnamed && found.includes(undefined) && endings.some(isTopic)) return null;
   const assigned = new Map<string, SplitName>();
   for (const [i, name] of names.entries()) {
     const set = isEvalTest && isEval(i) ? 'test' : (found[i] ?? unnamed);

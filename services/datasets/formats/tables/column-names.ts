@@ -90,8 +90,7 @@ export function timeKey(name: string): string {
 
 /** Whether a column is named like a start or end time, in any unit. */
 export function isTimeColumn(name: string): boolean {
-  const times = [...commonColumnNames('start'), ...commonColumnNames('end')].flat();
-  return times.includes(timeKey(name)) || nonSecondTimeColumns.test(columnKey(name));
+  return isNamedLike(name, 'start', 'end') || nonSecondTimeColumns.test(columnKey(name));
 }
 
 /** Returns the indices of such columns. */
@@ -105,4 +104,10 @@ export function timeColumns(header: readonly string[]): number[] {
  */
 export function fillsTemplate(name: string, label: string | undefined): boolean {
   return label === 'template' && (name === 'label' || name === 'placeholders');
+}
+
+/** Whether a name is a common one for any of these columns. */
+export function isNamedLike(name: string, ...columns: KnownColumn[]): boolean {
+  const keyFor = (column: KnownColumn) => (column === 'start' || column === 'end' ? timeKey(name) : columnKey(name));
+  return columns.some((column) => commonColumnNames(column).flat().includes(keyFor(column)));
 }

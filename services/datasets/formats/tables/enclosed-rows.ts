@@ -1,6 +1,7 @@
 // Recovers rows that stray quotation marks have merged. In a file written without quoting, a quotation can open in one
 // row and close in a later one, and a CSV parser reads everything between as a single value.
 
+import { once } from '../shared/once.ts';
 import type { Row } from './table-rows.ts';
 
 /** Maximum number of distinct values in a class column. */
@@ -8,11 +9,7 @@ const classesMax = 1000;
 
 /** Returns the rows, with wrongly merged rows separated again. */
 export function withEnclosedRows(rows: Iterable<Row>, separator: string): Iterable<Row> {
-  let known: readonly ReadonlySet<string>[] | undefined;
-  const classes = (): readonly ReadonlySet<string>[] => {
-    known ??= classesOf(rows);
-    return known;
-  };
+  const classes = once(() => classesOf(rows));
   const all = function* (): Generator<Row> {
     let columns = 0;
     for (const row of rows) {

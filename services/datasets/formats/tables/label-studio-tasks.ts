@@ -2,8 +2,7 @@
 
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { KnownFields } from '../accounting/input-ledger.ts';
-import type { TaskPosition } from '../label-studio/account-task.ts';
-import { accountForTask } from '../label-studio/account-task.ts';
+import { accountForTask, isSubmitted, type TaskPosition } from '../label-studio/account-task.ts';
 
 /** The Label Studio controls that label a whole sample. */
 const controls = ['choices', 'rating', 'number'];
@@ -18,7 +17,7 @@ export const unannotated: readonly never[] = [];
 export function taskColumns(task: Fields): Fields {
   const { data, annotations } = task;
   if (!isFields(data) || !Array.isArray(annotations)) return task;
-  const done = annotations.find((one: unknown) => isFields(one) && one.was_cancelled !== true);
+  const done = annotations.find(isSubmitted);
   if (!isFields(done)) return { ...data, label: unannotated };
   const results: unknown = done.result;
   const labels = (Array.isArray(results) ? results : []).flatMap((result: unknown) => {

@@ -25,7 +25,7 @@ import { isBlankRow, isUnlabeled, lackingColumn } from './missing.ts';
 import { whyNoValue } from './missing-values.ts';
 import { notANumberText } from './numbers/number-labels.ts';
 import { parseNumber } from './numbers/parse-number.ts';
-import type { CsvRows, Row } from './table-rows.ts';
+import { type CsvRows, type Row, rowId } from './table-rows.ts';
 import { parseTimeRange } from './time-ranges.ts';
 
 export interface TableReadOptions extends SampleReadOptions {
@@ -144,11 +144,6 @@ function requireLabel(
     ? `, ${why}; expected a class in every row: fix the cell, or delete the row`
     : stored === 'number' && !parseNumber(label) && notANumberText(label);
   if (problem) throw new ThawError('DataInvalid', `${file}:${row.line}: found the label "${label}"${problem}`);
-}
-
-/** Returns the fallback id of a row: its file name and line. */
-function rowId({ position, line }: Row, file: string): string {
-  return `${path.basename(file)}:${position ?? line}`;
 }
 
 /** Returns the row's text or text pair. */

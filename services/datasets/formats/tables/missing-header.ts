@@ -5,7 +5,7 @@ import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { isSampleFile } from '../data-path.ts';
 import { numberIn } from '../shared/cell-values.ts';
-import { columnKey, commonColumnNames } from './column-names.ts';
+import { isNamedLike } from './column-names.ts';
 import { separatedRows } from './separated-rows.ts';
 import type { CsvRows } from './table-rows.ts';
 import { firstRows } from './table-rows.ts';
@@ -49,8 +49,7 @@ function isSample(
   const isLabel = row.map(
     (cell, index) => cell !== '' && (numberIn(cell) !== undefined || distinct.some((other) => other[index] === cell)),
   );
-  const names = (['path', 'text', 'label'] as const).flatMap(commonColumnNames).flat();
-  if (row.some((cell, index) => !isLabel[index] && names.includes(columnKey(cell)))) return false;
+  if (row.some((cell, index) => !isLabel[index] && isNamedLike(cell, 'path', 'text', 'label'))) return false;
   const isText = (cell: string): boolean => /\S\s+\S+\s+\S|[.!?。]$|\P{ASCII}{8}/u.test(cell);
   if (row.some((cell) => isSampleFile(of, cell)) || (isLabel.includes(true) && row.some(isText))) return true;
   // The first row's own file may be missing; then its other cells must repeat below it.

@@ -146,18 +146,18 @@ export function misplacedWarnings(
   const { length, misplaced, segmentCount = 0 } = samples;
   if (misplaced.length === 0) return [];
   const { noun, problem: what, skipped, mayRemain } = misplacedWords[labels] ?? otherWords;
-  const all = segmentCount || (mayRemain ? Math.max(length, misplaced.length) : length + misplaced.length);
+  const total = segmentCount || (mayRemain ? Math.max(length, misplaced.length) : length + misplaced.length);
   const named = listText(
     misplaced.map(({ id, reason }) => (reason === what ? id : `${id} ${reason}`)),
     namedMax,
   );
   const wrong = misplaced.length === 1 ? what : what.replace(/^has/, 'have');
-  const found = `${misplaced.length} of ${plural(all, noun)} ${wrong}`;
+  const found = `${misplaced.length} of ${plural(total, noun)} ${wrong}`;
   const limit = { maxBadSamples: missingMax, badSampleFloor };
-  if (misplaced.length <= badSamplesAllowed(limit, all)) return [`${found}; skipping these ${skipped}: ${named}`];
+  if (misplaced.length <= badSamplesAllowed(limit, total)) return [`${found}; skipping these ${skipped}: ${named}`];
   throw new ThawError(
     'DataInvalid',
-    `spec.data.source: ${found}: ${named}; ${limitText(limit, misplaced.length, all)}`,
+    `spec.data.source: ${found}: ${named}; ${limitText(limit, misplaced.length, total)}`,
   );
 }
 

@@ -81,14 +81,14 @@ export async function readWithNames(file: string, field: string, reading: TableR
   // Names that were specified for another table leave the roles open in a table that lacks them.
   const mayLack = (role: string): boolean =>
     (mayLackNamed && role === 'label') || (role === 'path' && !!(mayLackNamed || table.hasOnlyPaths));
-  const own: ColumnNames = Object.fromEntries(
+  const stated: ColumnNames = Object.fromEntries(
     Object.entries(columns).filter(
       ([role, name]) => !mayLack(role) || columnOf(String(name), given.header) !== undefined,
     ),
   );
   return {
     given,
-    named: { ...positionalColumns(given, of), ...own, ...evidentColumns(given, { of, dataset, named: own }) },
+    named: { ...positionalColumns(given, of), ...stated, ...evidentColumns(given, { of, dataset, named: stated }) },
   };
 }
 

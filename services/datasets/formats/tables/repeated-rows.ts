@@ -78,8 +78,8 @@ export function withoutSharedRows(
     if (!areExceptions(shared.length, Math.min(samples.length, ownerOf(first).listing.samples.length))) return part;
     const remedy = `a sample that is also in ${ownerOf(first).name} is used only there`;
     ledger.skip({ kind: 'row', name: 'repeated', value: first.id, count: shared.length, location: part.name, remedy });
-    const own = filterSamples(samples, root, (sample) => ownerOf(sample).set === part.set);
-    return { ...part, listing: { ...part.listing, samples: own } };
+    const remaining = filterSamples(samples, root, (sample) => ownerOf(sample).set === part.set);
+    return { ...part, listing: { ...part.listing, samples: remaining } };
   });
 }
 

@@ -7,9 +7,9 @@ import { textKey } from '@thaw/common/text/text-key.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import {
   columnKey,
-  commonColumnNames,
   fillsTemplate,
   groupColumnNames,
+  isNamedLike,
   isTimeColumn,
   type TableColumns,
 } from './column-names.ts';
@@ -107,9 +107,8 @@ function unassignedColumns(
   { path: file, label, id, split, timeRange }: TableColumns,
 ): number[] {
   const used = new Set([file, label, id, split, timeRange?.start, timeRange?.end]);
-  const names = new Set([...commonColumnNames('label'), ...commonColumnNames('split')].flat());
   const isOther = (name: string): boolean =>
-    names.has(columnKey(name)) || isTimeColumn(name) || fillsTemplate(name, header[label ?? -1]);
+    isNamedLike(name, 'label', 'split') || isTimeColumn(name) || fillsTemplate(name, header[label ?? -1]);
   return [...header.keys()].filter((index) => !used.has(index) && !isOther(header[index] as string));
 }
 

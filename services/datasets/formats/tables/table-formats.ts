@@ -20,6 +20,7 @@ import type { SplitFile } from '../records/split-files.ts';
 import { accountForOwnSplit, splitFileWarnings, useSplitFiles } from '../records/split-files.ts';
 import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
 import { isMinusOne, type TrainingLabels } from '../shared/minus-one.ts';
+import { once } from '../shared/once.ts';
 import type { TableReadOptions } from './list-rows.ts';
 import { openTable, trainingLabelsOf } from './open-table.ts';
 import { withoutSharedRows } from './repeated-rows.ts';
@@ -71,17 +72,13 @@ async function readTables(found: FoundTables, dataPath: DataPath, options: Folde
   const tables = labeled.map((table) => (hasSplits ? table : { ...table, set: undefined }));
   useSplitFiles(tables, ledger);
   accountForAlternatives(found, ledger);
-  let training: Promise<TrainingLabels> | undefined;
-  const trainingLabels = () => {
-    training ??= readTrainingLabels(tables, field);
-    return training;
-  };
+  const trainingLabels = once(() => readTrainingLabels(tables, field));
   const parts: ListingPart[] = [];
   // The digests of extracted samples are stored by position, so the parts must stay in the order of reading.
-  for (const { file, name, set, options: own } of tables) {
+  for (const { file, name, set, options: tableOptions } of tables) {
     const prefix = `${path.basename(name)}:`;
     const idOf = (id: string): string => `${name}:${id.startsWith(prefix) ? id.slice(prefix.length) : id}`;
-    const listing = await readSampleTable(file, field, { ...own, trainingLabels });
+    const listing = await readSampleTable(file, field, { ...tableOptions, trainingLabels });
     for (const sample of listing.samples) accountForOwnSplit({ file, set }, sample.set, ledger);
     parts.push({ name, set, idOf, listing });
   }
@@ -108,9 +105,10 @@ async function labeledTables(found: FoundTables, field: string, options: FolderO
     }
     ledger.useFile(file);
     // The answers have their own column names, or none.
-    const own = { ...options, mayLackNamed: true };
+    const lenient = { ...options, mayLackNamed: true };
     const [labels] = labelTables(found.joined, table);
-    if (labels && (await tryTable(labels.file, field, own))) labeled.set(labels.name, { ...labels, options: own });
+    if (labels && (await tryTable(labels.file, field, lenient)))
+      labeled.set(labels.name, { ...labels, options: lenient });
     else skipTestSet(table, found, options);
   }
   // The first table provides the summary of the dataset, for which the answers are least typical.

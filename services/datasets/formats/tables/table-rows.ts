@@ -175,3 +175,8 @@ function* labeledRows(
     }
   }
 }
+
+/** Returns the fallback id of a row: its file name and line. */
+export function rowId({ position, line }: Row, file: string): string {
+  return `${path.basename(file)}:${position ?? line}`;
+}

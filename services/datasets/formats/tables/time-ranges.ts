@@ -1,11 +1,10 @@
 // Parses time ranges in tables, and decides whether they refer to the listed files.
 
-import path from 'node:path';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { secondsFrom, type UnitProblem, unitProblem } from '../shared/times.ts';
 import { areExceptions, spread } from '../shared/typical.ts';
 import type { TableColumns, TimeRangeColumns } from './column-names.ts';
-import { cellsOf, type Row } from './table-rows.ts';
+import { cellsOf, type Row, rowId } from './table-rows.ts';
 
 /** Largest time in seconds, whose milliseconds fit into 32 bits. */
 const secondsMax = 4_000_000;
@@ -65,16 +64,16 @@ export async function probeUnit(
   const names = spread([...new Set(cellsOf(rows, name))], probedFilesMax);
   const byFile = new Map(names.map((one) => [one, [] as Row[]]));
   for (const row of rows) byFile.get(row.values[name] ?? '')?.push(row);
-  const timesOf = ({ values, line, position }: Row) => {
-    const [first = '', last = ''] = [values[timeRange.start], values[timeRange.end]];
+  const timesOf = (row: Row) => {
+    const [first = '', last = ''] = [row.values[timeRange.start], row.values[timeRange.end]];
     const [start, end] = [secondsFrom(first), secondsFrom(last || first)];
-    const location = `${path.basename(file)}:${position ?? line}`;
+    const location = rowId(row, file);
     return end >= start ? [{ start, end, isClockTime: (last || first).includes(':'), location }] : [];
   };
   const probe = async (count: number) => {
-    const videos = spread([...byFile], count).map(async ([id, own]) => {
-      const seconds = own[0] && (await secondsOf(own[0]));
-      return seconds ? [{ id, seconds, segments: own.flatMap(timesOf) }] : [];
+    const videos = spread([...byFile], count).map(async ([id, fileRows]) => {
+      const seconds = fileRows[0] && (await secondsOf(fileRows[0]));
+      return seconds ? [{ id, seconds, segments: fileRows.flatMap(timesOf) }] : [];
     });
     return unitProblem((await Promise.all(videos)).flat());
   };

@@ -6,15 +6,14 @@ import { splitNamed } from '../shared/split-names.ts';
 import { expectedTime, secondsFrom, unitRemedy } from '../shared/times.ts';
 import { areTypically } from '../shared/typical.ts';
 import { accountForColumns } from './account-columns.ts';
-import type { TableColumns } from './column-names.ts';
 import {
   columnKey,
-  commonColumnNames,
   fillsTemplate,
   groupColumnNames,
+  isNamedLike,
   isTimeColumn,
   nonSecondTimeColumns,
-  timeKey,
+  type TableColumns,
 } from './column-names.ts';
 import { type CsvRows, cellsOf } from './table-rows.ts';
 import { otherTexts } from './text-pairs.ts';
@@ -107,11 +106,10 @@ function restatesLabel({ header, rows }: CsvRows, name: string, label: number | 
 
 /** Warns about time columns that cannot be used, and shows an invalid value. */
 export function unusedTimeWarnings(list: CsvRows): string[] {
-  const times = [...commonColumnNames('start'), ...commonColumnNames('end')].flat();
   const invalid: string[] = [];
   const found = list.header.flatMap((name, index) => {
     if (nonSecondTimeColumns.test(columnKey(name))) return [`"${name}"`];
-    if (!times.includes(timeKey(name))) return [];
+    if (!isNamedLike(name, 'start', 'end')) return [];
     const wrong = notSeconds(list, index);
     if (wrong !== undefined) invalid.push(wrong);
     return [wrong === undefined ? `"${name}"` : `"${name}" (with "${wrong}")`];

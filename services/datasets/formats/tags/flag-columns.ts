@@ -6,7 +6,7 @@ import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { booleanIn, isEmptyValue } from '../shared/cell-values.ts';
 import { accountForColumns } from '../tables/account-columns.ts';
-import { columnKey, commonColumnNames, timeKey } from '../tables/column-names.ts';
+import { columnKey, commonColumnNames, isNamedLike } from '../tables/column-names.ts';
 import type { CsvRows, Row } from '../tables/table-rows.ts';
 import { withColumns } from '../tables/table-rows.ts';
 
@@ -56,15 +56,9 @@ export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTab
   return { ...list, header: [...others, 'label'], rows: { [Symbol.iterator]: all } };
 }
 
-/** Whether a column has a common name for labels, such as "class" or "category". */
-export function hasUsualLabel(header: readonly string[]): boolean {
-  const labelNames = commonColumnNames('label').flat();
-  return header.some((name) => labelNames.includes(columnKey(name)));
-}
-
 /** Detects a label column with a common name in the plural, such as "tags". */
 function withPlural(list: CsvRows, columns: ColumnNames): LabeledTable {
-  if (columns.label !== undefined || hasUsualLabel(list.header)) return list;
+  if (columns.label !== undefined || list.header.some((name) => isNamedLike(name, 'label'))) return list;
   const labelNames = commonColumnNames('label').flat();
   const keys = list.header.map(columnKey);
   const plurals = list.header.filter((_, index) => {
@@ -106,10 +100,8 @@ function isTrue({ values, line }: Row, { position, header, file }: Cell): boolea
 function flagColumns({ header, rows }: CsvRows, { columns = {}, group }: FlagOptions): number[] {
   if (columns.label !== undefined || header.some((name) => /^labels?$/i.test(name.trim()))) return [];
   const used = new Set([...Object.values(columns), group, 'id']);
-  const others = (['path', 'text', 'split', 'group'] as const).flatMap((column) => commonColumnNames(column).flat());
-  const times = [...commonColumnNames('start'), ...commonColumnNames('end')].flat();
   const isFree = (name: string): boolean =>
-    name !== '' && !used.has(name) && !others.includes(columnKey(name)) && !times.includes(timeKey(name));
+    name !== '' && !used.has(name) && !isNamedLike(name, 'path', 'text', 'split', 'group', 'start', 'end');
   const cells = header.map(() => ({ crosses: 0, filled: 0, odd: 0 }));
   for (const { values } of rows) {
     for (const [index, count] of cells.entries()) {
@@ -123,8 +115,7 @@ function flagColumns({ header, rows }: CsvRows, { columns = {}, group }: FlagOpt
     }
   }
   const areFlags = cells.map(({ crosses, filled, odd }) => crosses > 0 && odd <= oddMax * filled);
-  const labels = commonColumnNames('label').flat();
-  const hasLabelColumn = header.some((name, index) => labels.includes(columnKey(name)) && !areFlags[index]);
+  const hasLabelColumn = header.some((name, index) => isNamedLike(name, 'label') && !areFlags[index]);
   const found = [...header.keys()].filter((index) => areFlags[index] && isFree(header[index] as string));
   return hasLabelColumn || found.length < 2 ? [] : found;
 }

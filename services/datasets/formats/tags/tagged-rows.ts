@@ -83,7 +83,7 @@ function withTags(
     : structure
       ? tagsInList(structure)
       : hasTimes
-        ? timedTags(cell)
+        ? timedLabelsIn(cell)
         : readTags(cell, separator, dataRules);
   const refuse = (found: string, expected: string): never => {
     throw new ThawError('DataInvalid', `${file}:${line}: found ${found}; expected ${expected}`);
@@ -95,11 +95,6 @@ function withTags(
   if (wrong !== undefined) refuse(`the label "${wrong}", ${whyNoValue(wrong)}`, 'labels, or an empty cell for none');
   const others = new Map([...(structures ?? [])].filter(([column]) => column !== index));
   return { ...row, values: values.with(index, JSON.stringify(tags)), ...(structures && { structures: others }) };
-}
-
-function timedTags(cell: string): readonly string[] | null {
-  const actions = timedLabelsIn(cell);
-  return actions && [...new Set(actions.map(({ name }) => name))];
 }
 
 /** The first row of a sample that has several rows. `tags` collects the labels of all of them. */

@@ -3,22 +3,16 @@
 import { areTypically } from '../shared/typical.ts';
 import { type CsvRows, cellsOf } from '../tables/table-rows.ts';
 
-interface TimedLabel {
-  readonly name: string;
-  readonly start: number;
-  readonly end: number;
-}
-
 /** Returns the actions in a cell; null if the cell has another form. */
-export function timedLabelsIn(cell: string): TimedLabel[] | null {
-  const labels: TimedLabel[] = [];
+export function timedLabelsIn(cell: string): string[] | null {
+  const labels: string[] = [];
   for (const part of cell.split(/[;|]/)) {
     if (part.trim() === '') continue;
-    const [, name, start, end] = /^(\S.*?) +(\d+(?:\.\d+)?) +(\d+(?:\.\d+)?)$/.exec(part.trim()) ?? [];
+    const [, name] = /^(\S.*?)(?: +\d+(?:\.\d+)?){2}$/.exec(part.trim()) ?? [];
     if (name === undefined) return null;
-    labels.push({ name, start: Number(start), end: Number(end) });
+    labels.push(name);
   }
-  return labels;
+  return [...new Set(labels)];
 }
 
 /** Whether a column lists actions with times. A list of class indices, such as "3 7 12", has no fraction or name. */

@@ -25,7 +25,7 @@ export function groupField(sidecars: readonly (readonly Sidecar[])[], options: T
   const named = namedGroup(options);
   if (named === undefined && !options.of.hasTimeRanges) return undefined;
   const names = new Set<string>();
-  for (const own of sidecars) for (const { fields = {} } of own) for (const name in fields) names.add(name);
+  for (const files of sidecars) for (const { fields = {} } of files) for (const name in fields) names.add(name);
   const byKey = new Map(Array.from(names, (name) => [columnKey(name), name]));
   return (named === undefined ? sourceFields : [columnKey(named)]).flatMap((key) => byKey.get(key) ?? [])[0];
 }

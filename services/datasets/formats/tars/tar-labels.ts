@@ -101,8 +101,8 @@ export class LabelSources {
     for (const [key, value] of Object.entries(fields)) {
       // Large values would stay in memory until the end of the tar.
       kept[key] = text.length > unusedBytesMax && typeof value === 'object' && !isEmptyValue(value) ? '…' : value;
-      const own = this.rankOfField(key);
-      if (own >= 0 && own <= rank && typeof value !== 'object') [rank, label] = [own, String(value)];
+      const fieldRank = this.rankOfField(key);
+      if (fieldRank >= 0 && fieldRank <= rank && typeof value !== 'object') [rank, label] = [fieldRank, String(value)];
     }
     return { name, extension, fields: kept, label: labelOf(rank, label) };
   }

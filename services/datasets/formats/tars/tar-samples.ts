@@ -115,8 +115,8 @@ function samplesOf(key: string, { found, sidecars }: Group, { tar, options, unus
   }
   for (const sidecar of rest) {
     const { name } = sidecar;
-    const [own, shared] = [byOwner.get(ownerOf(sidecar)), byOwner.get(key)];
-    if (own) own.sidecars.push(sidecar);
+    const [owner, shared] = [byOwner.get(ownerOf(sidecar)), byOwner.get(key)];
+    if (owner) owner.sidecars.push(sidecar);
     else if (shared) shared.sidecars.push({ name, extension: `.${partsOf(name)[1]}` });
     else unused.addUnmatched(sidecar);
   }

@@ -2,12 +2,12 @@
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { classesIn } from '@thaw/common/labels/annotations.ts';
 import { background } from '@thaw/common/labels/label.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { SampleList } from '../../../sample-list.ts';
+import { classesPerSplit } from '../../../splits/class-checks.ts';
 
 interface ClassOptions {
   readonly labels: LabelKind;
@@ -25,16 +25,8 @@ export function annotatedClasses(
 ): string[] {
   const { stored, stratified, region, textLayout } = labelRules(labels);
   if (stored !== 'annotations') return [];
-  const [present, inTraining] = [new Set<string>(), new Set<string>()];
-  let row = 0;
-  for (const { regions } of listed) {
-    for (const label of classesIn(regions as Uint8Array)) {
-      const name = listed.annotationClasses[label] as string;
-      present.add(name);
-      if (sets[row] === 'train') inTraining.add(name);
-    }
-    row += 1;
-  }
+  const { train: inTraining, validation, test } = classesPerSplit(listed, sets);
+  const present = new Set([...inTraining, ...validation, ...test]);
   if (stratified === 'nothing') return [...present].sort(compareNames);
   requireEnoughClasses([...present], { labels, location });
   const missing = [...present].filter((name) => !inTraining.has(name)).sort(compareNames);

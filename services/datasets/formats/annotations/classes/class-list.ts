@@ -2,10 +2,11 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { nullIfMissing, readFile } from '../../../storage/mounts.ts';
+import { requireText } from '../../records/read-text.ts';
+import { depthOf } from '../../shared/path-parts.ts';
 import type { AnnotationSource, ListedSkeleton } from '../listed-image.ts';
 
 export interface ClassList {
@@ -63,10 +64,6 @@ export async function findClassList({ root, files, named }: Folder): Promise<Cla
   return null;
 }
 
-function depthOf(file: string): number {
-  return file.split('/').length;
-}
-
 async function readClassList(file: string): Promise<ClassList | null> {
   const bytes = await readFile(file).catch(nullIfMissing);
   return bytes && classListIn(bytes, file);
@@ -74,11 +71,7 @@ async function readClassList(file: string): Promise<ClassList | null> {
 
 /** Parses a class list file; null if it lists no classes. Throws DataInvalid. */
 export function classListIn(bytes: Uint8Array, file: string): ClassList | null {
-  const text = decodeText(bytes);
-  if (typeof text !== 'string') {
-    const location = text.line === undefined ? file : `${file}:${text.line}`;
-    throw new ThawError('DataInvalid', `${location}: found ${text.found}; expected class names in UTF-8`);
-  }
+  const text = requireText(bytes, file, 'class names in UTF-8');
   if (/\.ya?ml$/.test(file)) return yamlList(text, file);
   const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
   if (file.endsWith('.csv')) return { file, names: numberedNames(lines) };

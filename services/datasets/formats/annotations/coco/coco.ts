@@ -20,6 +20,7 @@ import type {
 } from '../listed-image.ts';
 import { scaled, withBounds } from '../object-bounds.ts';
 import { numberSchema, parseWithSchema } from '../parse-labels.ts';
+import { isTransposed } from '../require-size.ts';
 import { accountForAnnotation, cocoFields } from './coco-fields.ts';
 import { skeletonFields, skeletonOfCategory } from './coco-keypoints.ts';
 import { objectOf } from './coco-object.ts';
@@ -217,16 +218,12 @@ function* imagesOf(list: CocoFile, { index, root, missing, finder }: ImageContex
         });
       });
       const size = width && height ? { width, height } : undefined;
-      return index.isOfLabelStudio && size && isRotated(size, uprightSize)
+      return index.isOfLabelStudio && size && isTransposed(size, uprightSize)
         ? { kind: 'objects', objects: objects.map((object) => upright(object, size, uprightSize)) }
         : { kind: 'objects', objects, size };
     };
     yield { id: path.relative(root, file).replaceAll(path.sep, '/'), file, location, read, set, group: groupOf(name) };
   }
-}
-
-function isRotated(listed: SampleSize, uprightSize: SampleSize): boolean {
-  return listed.width === uprightSize.height && listed.height === uprightSize.width;
 }
 
 /**

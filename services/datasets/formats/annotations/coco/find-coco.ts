@@ -7,7 +7,7 @@ import { type LabelWriter, labelOf } from '../../label-writer.ts';
 import { skipFiles } from '../../shared/skip-files.ts';
 import { annotationFormat } from '../annotation-format.ts';
 import { isBoxTable } from '../box-tables/box-records.ts';
-import type { AnnotationSource } from '../listed-image.ts';
+import { type AnnotationSource, openedMax } from '../listed-image.ts';
 import { pairFiles, splitOfPath } from '../pair-files.ts';
 import { haveSplits, predefinedSplitWarnings } from '../splits/predefined-splits.ts';
 import { type CocoFile, readCoco } from './coco.ts';
@@ -46,8 +46,6 @@ const cocoWriter: LabelWriter = {
 /** Common names of object annotation files. COCO also has caption files and keypoint files. */
 const knownName = /(^|\/)(instances_[^/]*|_annotations\.coco|result)\.json$/;
 const keypointsFileName = /(^|\/)person_keypoints_[^/]*\.json$/;
-/** Maximum number of JSON files to try if none has a common COCO name. */
-const openedMax = 16;
 
 export const coco = annotationFormat('COCO', [cocoWriter, boxTasks], async (source) => {
   if (/\.(xml|[ct]sv|jsonl|ndjson|parquet)$/i.test(source.only ?? '')) return null;

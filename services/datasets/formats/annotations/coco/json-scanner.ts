@@ -3,9 +3,9 @@
 
 import { isUtf8 } from 'node:buffer';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { readFile } from '../../../storage/mounts.ts';
+import { requireText } from '../../records/read-text.ts';
 import { structureIn } from '../../shared/cell-values.ts';
 
 const [quote, backslash, comma, openList, closeList, openObject, closeObject] = Buffer.from('"\\,[]{}');
@@ -45,10 +45,6 @@ export class JsonScanner {
       return [key, Array.isArray(parsed) ? parsed[0] : text];
     });
     return Object.fromEntries(entries);
-  }
-
-  isList(start: number): boolean {
-    return this.#bytes[start] === openList;
   }
 
   eachElement(start: number, visit: Visit): void {
@@ -150,8 +146,5 @@ export async function openJson(file: string): Promise<JsonScanner> {
   const hasBom = bytes[0] === 0xef;
   // A zero byte indicates UTF-16 or a binary file.
   if (isUtf8(bytes) && bytes[1] !== 0) return new JsonScanner(hasBom ? bytes.subarray(3) : bytes, file);
-  const text = decodeText(bytes);
-  if (typeof text === 'string') return new JsonScanner(Buffer.from(text), file);
-  const location = text.line === undefined ? file : `${file}:${text.line}`;
-  throw new ThawError('DataInvalid', `${location}: found ${text.found}; expected JSON in UTF-8`);
+  return new JsonScanner(Buffer.from(requireText(bytes, file, 'JSON in UTF-8')), file);
 }

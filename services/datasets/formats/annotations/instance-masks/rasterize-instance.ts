@@ -11,7 +11,7 @@ import {
   type Run,
 } from '@thaw/common/labels/instance-mask.ts';
 import type { Edges, Rle } from '../listed-image.ts';
-import type { BoundedObject } from '../object-bounds.ts';
+import { type BoundedObject, cornersOf } from '../object-bounds.ts';
 
 /** Returns an object's instance mask, or its filled box if it has no segmentation. `size` is the image size. */
 export function rasterizeInstance(
@@ -19,8 +19,7 @@ export function rasterizeInstance(
   size: SampleSize,
 ): InstanceMask {
   if (runs && !polygons) return resizeRle(runs, edges, size);
-  const [left, top, right, bottom] = edges;
-  const all = polygons ?? [[left, top, right, top, right, bottom, left, bottom]];
+  const all = polygons ?? [cornersOf(edges)];
   return maskFromRuns(
     all.flatMap((corners) => polygonRuns(corners, size)),
     size.height,

@@ -5,6 +5,7 @@ import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { maskSideMax } from '@thaw/common/labels/annotations.ts';
 import type { Mask } from '@thaw/common/labels/label.ts';
 import type { Edges, Rle } from '../listed-image.ts';
+import { cornersOf } from '../object-bounds.ts';
 
 export interface DrawnObject {
   /** The object's class index. */
@@ -34,10 +35,6 @@ export function drawMask(size: SampleSize, objects: readonly DrawnObject[], fill
     else if (edges) fillPolygon(mask, size, { points: cornersOf(edges), value });
   }
   return mask;
-}
-
-function cornersOf([left, top, right, bottom]: Edges): number[] {
-  return [left, top, right, top, right, bottom, left, bottom];
 }
 
 function areaOf({ polygons, runs, edges }: DrawnObject, { width, height }: SampleSize): number {

@@ -4,7 +4,8 @@ import path from 'node:path';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { background } from '@thaw/common/labels/label.ts';
-import { type LabelWriter, labelOf, type SuggestedSample, stemOf } from '../../label-writer.ts';
+import { type LabelWriter, labelOf, type SuggestedSample } from '../../label-writer.ts';
+import { withoutExtension } from '../../shared/path-parts.ts';
 import { annotationFormat } from '../annotation-format.ts';
 import { normalizeClassName } from '../classes/reserved-classes.ts';
 import { namesInCvat } from '../cvat.ts';
@@ -28,10 +29,10 @@ export const maskWriter: LabelWriter = {
     const colors = classes.map((name) => vocColor(objects.indexOf(name) + 1));
     const lines = [background, ...objects].map((name, i) => `${checkedName(name)}:${rgbOf(vocColor(i)).join(',')}::\n`);
     yield { path: 'labelmap.txt', content: lines.join('') };
-    const stems = samples.map(({ name }) => `${stemOf(name)}\n`);
+    const stems = samples.map(({ name }) => `${withoutExtension(name)}\n`);
     yield { path: 'ImageSets/Segmentation/default.txt', content: stems.join('') };
     for (const sample of samples) {
-      yield { path: `SegmentationClass/${stemOf(sample.name)}.png`, content: pngOf(sample, colors) };
+      yield { path: `SegmentationClass/${withoutExtension(sample.name)}.png`, content: pngOf(sample, colors) };
     }
   },
 };
@@ -79,9 +80,8 @@ async function namedMasks(files: readonly string[], source: AnnotationSource): P
   const annotated = called.length > 0 && !source.isAsBefore ? await namesInCvat(source) : new Set();
   const named = called.filter((file) => !annotated.has(path.posix.basename(file)));
   if (named.length > 0) return new Set(named);
-  const stemOf = (file: string): string => file.slice(0, -path.posix.extname(file).length);
-  const photographs = new Set(files.filter((file) => /\.jpe?g$/i.test(file)).map(stemOf));
-  return new Set(files.filter((file) => /\.png$/i.test(file) && photographs.has(stemOf(file))));
+  const photographs = new Set(files.filter((file) => /\.jpe?g$/i.test(file)).map(withoutExtension));
+  return new Set(files.filter((file) => /\.png$/i.test(file) && photographs.has(withoutExtension(file))));
 }
 
 /** Rejects per-object masks whose file names do not identify their image or class. */

@@ -33,8 +33,8 @@ export function chooseMasks({ series, imagesOf, ambiguous }: FoundMasks): Chosen
     const repeated = [...byImage.keys()].filter((image) => masksOf.has(image)).length;
     // A type that covers other images completes the dataset, as when each split names its masks differently.
     const isAlternative = 2 * repeated > Math.min(byImage.size, masksOf.size);
-    for (const [image, own] of byImage) {
-      const masks = own.map(({ mask }) => mask);
+    for (const [image, imageMatches] of byImage) {
+      const masks = imageMatches.map(({ mask }) => mask);
       if (isAlternative || masksOf.has(image)) for (const mask of masks) alternatives.add(mask);
       else masksOf.set(image, masks);
     }

@@ -3,7 +3,7 @@
 
 import path from 'node:path';
 import { groupBy } from '@thaw/common/data/group-by.ts';
-import { pMapIterable } from 'p-map';
+import pMap from 'p-map';
 import { readFile } from '../../../../storage/mounts.ts';
 import { spread } from '../../../shared/typical.ts';
 import { decodeMask, losslessFileNames } from '../decode-mask.ts';
@@ -48,9 +48,7 @@ export async function findSeries(
     const sample = spread(group, isInspected ? inspectedFilesMax : 0).map((file) => path.join(root, file));
     return { files: group, isNamed: isNamed(group[0] as string), appearance: await appearanceOfSeries(sample) };
   };
-  const series: Series[] = [];
-  for await (const one of pMapIterable(groups.entries(), inspect, { concurrency: masksAtOnce })) series.push(one);
-  return series;
+  return pMap(groups.entries(), inspect, { concurrency: masksAtOnce });
 }
 
 /** Hexadecimal ids have many short runs of letters, which would break a series into hundreds. */

@@ -4,6 +4,7 @@
 
 import path from 'node:path';
 import { groupBy } from '@thaw/common/data/group-by.ts';
+import { withoutExtension } from '../../../shared/path-parts.ts';
 import { commonSplitOfPath } from '../../pair-files.ts';
 import { folderWords, hasLetter, isImageWord, isRoleWord, nameTokens, recurringWords, runsOf } from './path-words.ts';
 
@@ -107,10 +108,10 @@ function* nameRules(images: readonly ParsedPath[], masks: readonly ParsedPath[])
 
 /** Returns a test for the words that state the role of one side's files. */
 function roleTest(
-  own: readonly (readonly string[])[],
+  names: readonly (readonly string[])[],
   other: readonly (readonly string[])[],
 ): (word: string) => boolean {
-  const [recurring, shared] = [recurringWords(own), new Set(other.flat())];
+  const [recurring, shared] = [recurringWords(names), new Set(other.flat())];
   return (word) => hasLetter(word) && !shared.has(word) && (recurring.has(word) || isRoleWord(word));
 }
 
@@ -134,14 +135,10 @@ function areInOtherSplits(image: ParsedPath, mask: ParsedPath): boolean {
 /** Chooses among files of one name, such as images/1.png and depth/1.png. */
 function preferImageFolders(images: readonly ParsedPath[]): string[] {
   const rankOf = ({ file, shared }: ParsedPath): number => {
-    const own = folderWords(file).filter((word) => !shared.includes(word));
-    return own.every(isImageWord) ? 2 : Number(own.some(isImageWord));
+    const unshared = folderWords(file).filter((word) => !shared.includes(word));
+    return unshared.every(isImageWord) ? 2 : Number(unshared.some(isImageWord));
   };
   const ranks = images.length > 1 ? images.map(rankOf) : [0];
   const best = ranks.reduce((one, other) => Math.max(one, other));
   return images.filter((_, i) => ranks[i] === best).map(({ file }) => file);
-}
-
-function withoutExtension(file: string): string {
-  return file.slice(0, file.length - path.posix.extname(file).length);
 }
