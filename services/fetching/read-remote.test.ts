@@ -63,9 +63,12 @@ const refusals: readonly (readonly [what: string, RequestListener, reason: strin
 ];
 
 for (const [what, answer, reason, options] of refusals) {
-  test(`a remote read fails immediately for ${what}`, (context) =>
-    assert.rejects(read(context, answer, options), {
+  test(`a remote read fails immediately for ${what}`, async (context) => {
+    const listener = context.mock.fn(answer);
+    await assert.rejects(read(context, listener, options), {
       code: 'SourceNotFound',
       message: new RegExp(`^data: a.csv .*${reason}`),
-    }));
+    });
+    assert.equal(listener.mock.callCount(), what === 'a redirect loop' ? 11 : 1);
+  });
 }

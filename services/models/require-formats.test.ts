@@ -72,10 +72,12 @@ it('a model is exported to tfjs by default, unless tfjs lacks one of its layers'
   }
 });
 
-it('the export format check rejects SavedModel for action detection', () => {
+it('the export format check rejects ONNX and SavedModel for action detection', () => {
   const ofVideos = { ...found(chain('x', [['Flatten']])), task: 'actionDetection' } as const;
-  assert.throws(() => requireFormats(ofVideos, ['savedModel']), {
-    code: 'NotSupported',
-    message: /: savedModel .*sliding windows; .*safetensors$/,
-  });
+  for (const format of ['onnx', 'savedModel'] as const) {
+    assert.throws(() => requireFormats(ofVideos, [format]), {
+      code: 'NotSupported',
+      message: new RegExp(`: ${format} .*sliding windows; .*safetensors$`),
+    });
+  }
 });

@@ -64,7 +64,7 @@ it('video classification learns a synthetic task, with bitwise identical weights
   assert.ok((accuracy as number) >= 0.75, `accuracy ${accuracy}`);
 });
 
-it('a V-JEPA 2 model is fine-tuned to classify video segments', async () => {
+it('a V-JEPA 2 model learns to classify video segments, first with its head and then with its last block', async () => {
   await writeClipModel(path.join(folder, 'vjepa'), 'V-JEPA 2');
   const job = aTinyJob({
     spec: {
@@ -79,7 +79,11 @@ it('a V-JEPA 2 model is fine-tuned to classify video segments', async () => {
     },
   });
   await writeFile(path.join(folder, 'vjepa.yaml'), job);
-  const [{ test }] = await trainedTwice(folder, 'vjepa.yaml', 'vjepa-out');
+  const [{ test, stages }] = await trainedTwice(folder, 'vjepa.yaml', 'vjepa-out');
+  assert.deepEqual(
+    stages.filter(({ steps }) => steps > 0).map(({ name }) => name),
+    ['head', 'last-block'],
+  );
   const { accuracy } = test as unknown as Readonly<Record<string, number>>;
   assert.ok((accuracy as number) >= 0.75, `accuracy ${accuracy}`);
 });

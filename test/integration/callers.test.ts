@@ -9,7 +9,10 @@ import type { Certificates } from '@thaw/common/certificates/read-certificates.t
 import { expectRole, type Role, roles } from '@thaw/common/certificates/role.ts';
 import { tokenKey } from '@thaw/common/wire/client/connect.ts';
 import type { CallRefusal } from '@thaw/common/wire/server/check-callers.ts';
+import { startServer } from '@thaw/common/wire/server/start-server.ts';
+import { callers } from '@thaw/coordinator/adapters/callers.ts';
 import { type GrpcServer, startGrpcServer, startViewServer } from '@thaw/coordinator/adapters/grpc-server.ts';
+import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { loadHealthService } from '@thaw/proto/load-health.ts';
@@ -19,8 +22,8 @@ const token = 'the token of the job';
 const now = { from: new Date(), days: 1 };
 const answerMilliseconds = 5000;
 
-const thaw = thawProto();
-const methods = [thaw.Session.service, thaw.Blobs.service, thaw.Samples.service, thaw.Jobs.service, loadHealthService()]
+const services = Object.values(thawProto()).flatMap((one) => ('service' in one ? [one.service] : []));
+const methods = [...services, loadHealthService()]
   .flatMap((service) => Object.values(service).map(({ path }) => path))
   .sort();
 
@@ -35,6 +38,11 @@ const table: Readonly<Record<string, { readonly may: readonly Role[]; readonly t
     '/thaw.v1.Blobs/Locate': { may: ['trainer'], token: 'always' },
     '/thaw.v1.Blobs/Pull': { may: ['trainer'], token: 'always' },
     '/thaw.v1.Blobs/Store': { may: ['trainer'], token: 'always' },
+    '/thaw.v1.Features/List': { may: ['trainer'], token: 'always' },
+    '/thaw.v1.Features/Locate': { may: ['trainer'], token: 'always' },
+    '/thaw.v1.Features/Read': { may: ['trainer'], token: 'always' },
+    '/thaw.v1.Features/Reserve': { may: ['trainer'], token: 'always' },
+    '/thaw.v1.Features/Write': { may: ['trainer'], token: 'always' },
     '/thaw.v1.Jobs/Cancel': { may: ['operator'], token: 'open' },
     '/thaw.v1.Jobs/Get': { may: roles, token: 'open' },
     '/thaw.v1.Jobs/ReportExit': { may: ['operator'], token: 'open' },
@@ -109,6 +117,7 @@ after(async () => {
 });
 
 it('every gRPC method has an access rule, and no rule names an unknown method', () => {
+  assert.deepEqual(Object.keys(callers).sort(), methods);
   assert.deepEqual(Object.keys(table).sort(), methods);
 });
 
@@ -188,9 +197,17 @@ it('a trainer certificate that is bound to a job is accepted only by that job', 
   assert.match(error.details, /for job 02OTHER; expected one for job 01TEST$/);
 });
 
-it('the coordinator rejects a call to an unknown gRPC method', async () => {
-  const error = await call(ofRole.get('operator') as Client, '/thaw.v1.Jobs/Destroy', token);
-  assert.ok(error?.code === status.PERMISSION_DENIED || error?.code === status.UNIMPLEMENTED);
+it('a gRPC method that is served without an access rule is rejected', async (context) => {
+  const { '/thaw.v1.Jobs/Get': _, ...rules } = callers;
+  const server = await startServer('127.0.0.1:0', { ...openAccess, rules }, (one) =>
+    one.addService(thawProto().Jobs.service, quietServices().jobs),
+  );
+  context.after(() => server.close(0));
+  const client = new Client(`127.0.0.1:${server.port}`, credentials.createInsecure());
+  clients.push(client);
+  assert.equal((await call(client, '/thaw.v1.Jobs/Get', token))?.code, status.PERMISSION_DENIED);
+  assert.equal((await call(client, '/thaw.v1.Jobs/Destroy', token))?.code, status.UNIMPLEMENTED);
+  assert.equal(await call(client, '/thaw.v1.Jobs/Resume', token), null);
 });
 
 it('a gRPC connection fails if the client is untrusted or the server only poses as the coordinator', async () => {
@@ -226,5 +243,5 @@ it('a gRPC connection fails if the client is untrusted or the server only poses 
 
 /** The call reached the method, which may reject it for its own reasons. */
 function isThrough(error: ServiceError | null): boolean {
-  return error === null || error.code === status.INVALID_ARGUMENT || error.code === status.UNIMPLEMENTED;
+  return error === null || [status.INVALID_ARGUMENT, status.NOT_FOUND, status.UNIMPLEMENTED].includes(error.code);
 }

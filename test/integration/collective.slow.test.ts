@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { philox } from '@thaw/common/random/stream.ts';
 import { encodeHeader, type FrameHeader, identity64, stateTransferStage } from '@thaw/common/wire/frames/frame.ts';
@@ -249,15 +250,17 @@ test('all-reduce fails with a "not reachable" error when the broker is killed', 
   await Promise.all(cluster.collectives.map((collective) => collective.close()));
 });
 
-test('connecting to the broker with wrong credentials fails with an authorization error', { skip }, async (t) => {
+test('connecting to the broker with wrong credentials fails at the first attempt', { skip }, async (t) => {
   const server = await startNatsServer(file ?? '', ['--auth', 'secret']);
   t.after(() => server.stop());
   const { port } = new URL(server.url);
   const options = { name: 'a', onLost() {}, onDrain() {} };
   const good = await connectNats({ ...options, url: `nats://secret@127.0.0.1:${port}` });
   await good.close();
+  const attempts = t.mock.method(Socket.prototype, 'connect');
   const bad = connectNats({ ...options, url: `nats://wrong@127.0.0.1:${port}` });
   await assert.rejects(bad, { code: 'BrokerLost', message: /Authorization Violation/ });
+  assert.equal(attempts.mock.calls.filter((call) => JSON.stringify(call.arguments).includes(port)).length, 1);
 });
 
 test('16-bit all-reduce halves the traffic and gives every trainer the same approximate sums', {

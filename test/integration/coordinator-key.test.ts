@@ -5,11 +5,13 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { Kvm } from '@nats-io/kv';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { connectBroker } from '@thaw/coordinator/adapters/broker.ts';
 import { openEventStream } from '@thaw/coordinator/adapters/event-stream.ts';
 import { openJobKey } from '@thaw/coordinator/adapters/job-key.ts';
 import { initialState } from '@thaw/coordinator/core/state/initial-state.ts';
+import { decodeState, encodeState } from '@thaw/coordinator/core/state/stored-form.ts';
 import { aPlan } from '@thaw/coordinator/testing/builders.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type NatsServer, natsServerFile, startNatsServer } from '../support/nats-server.ts';
@@ -61,10 +63,18 @@ describe('coordinator state in NATS', {
   it('the leader can safely retry a write that has already succeeded', async () => {
     const key = await openJobKey(broker, { uid: 'LOST', monotonic });
     const taken = await key.take(stateOf('LOST'));
-    const next = { ...taken, write: 1 };
+    const kv = await new Kvm(broker).open('thaw-LOST');
+    const stored = async () => {
+      const entry = await kv.get('job');
+      return entry && { revision: entry.revision, write: decodeState(entry.value).write };
+    };
+    const next = { ...taken, write: 5 };
+    // The broker has stored the write, but the leader has not received the acknowledgment.
+    const revision = await kv.put('job', encodeState(next));
     await key.save(next);
-    await key.save(next);
-    await key.save({ ...taken, write: 2 });
+    assert.deepEqual(await stored(), { revision, write: 5 });
+    await key.save({ ...taken, write: 6 });
+    assert.deepEqual(await stored(), { revision: revision + 1, write: 6 });
   });
 
   for (const order of ['first', 'second'] as const) {

@@ -29,6 +29,7 @@ const contentOf = (name: string): string => (name === 'a/1.png' ? 'large'.repeat
 /** `treats` replaces a file's response for trainers. Their URLs have a query, and the coordinator gets the real file. */
 async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not at all', tar?: Buffer) {
   const asked: string[] = [];
+  const rangeBytes: number[] = [];
   const { deadline, timing, seconds } = instantRetries();
   const faults = { outageSeconds: 0, breaks: 0 };
   const web = createServer(({ url = '', headers, socket }, response) => {
@@ -37,6 +38,7 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
     asked.push(`${isCoordinator ? 'coordinator' : 'trainer'} ${name}`);
     const [, start, end] = /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? '') ?? [];
     if (tar) {
+      if (!isCoordinator) rangeBytes.push(Number(end) + 1 - Number(start));
       const range = `bytes ${start}-${end}/${tar.length}`;
       response
         .writeHead(206, { 'content-range': range, etag: '"1"' })
@@ -90,7 +92,7 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
   });
   const { paths, ids } = data.manifest.sets.train;
   const rows = Array.from({ length: paths.length }, (_, row) => row);
-  const readAll = async (): Promise<void> => {
+  const readAll = async (): Promise<string[]> => {
     const texts = await Promise.all(
       rows.map(async (row) => {
         const chunks: Uint8Array[] = [];
@@ -100,8 +102,9 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
     );
     const named = Array.from(ids, (id) => contentOf(id.replace('set.tar/', '')));
     assert.deepEqual(texts, named);
+    return texts;
   };
-  return { faults, asked, counted, said, readAll, samples: paths.length };
+  return { faults, asked, rangeBytes, counted, said, readAll, samples: paths.length };
 }
 
 test('a trainer downloads samples directly from the data server, not through the coordinator', async (context) => {
@@ -111,11 +114,12 @@ test('a trainer downloads samples directly from the data server, not through the
   assert.deepEqual([counted.bytes, said], [0, []]);
 });
 
-test('a trainer fetches each sample from a remote tar archive with one direct request', async (context) => {
+test('a trainer fetches only its samples from a remote tar archive, with one direct request each', async (context) => {
   const tar = tarFile(Object.fromEntries(names.flatMap((name) => [[name, contentOf(name)]])));
-  const { asked, counted, readAll, samples } = await served(context, 'well', tar);
+  const { asked, counted, rangeBytes, readAll, samples } = await served(context, 'well', tar);
   const before = asked.length;
-  await readAll();
+  const texts = await readAll();
+  assert.deepEqual(rangeBytes.toSorted(), texts.map(({ length }) => length).toSorted());
   assert.deepEqual([asked.length - before, counted.bytes], [samples, 0]);
 });
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
+import { createServer, type Socket } from 'node:net';
 import os from 'node:os';
 import type { TestContext } from 'node:test';
 import { it } from 'node:test';
@@ -11,7 +12,7 @@ import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { brokerFallbackText } from '@thaw/results/event-text.ts';
 import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { hangingUpServer } from '../../../test/support/loopback-server.ts';
+import { hangingUpServer, listenOnLoopback } from '../../../test/support/loopback-server.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedPrograms, withoutPauses } from '../testing/scripted-processes.ts';
 import { joinCommand } from './join.ts';
@@ -20,11 +21,14 @@ for (const data of ['nowhere', 'list.csv']) {
   it(`thaw join rejects --data ${data}, which is not a folder, before connecting`, async (context) => {
     const cwd = await folderWith(context, { 'list.csv': 'path,label\n' });
     const world = capturedWorld({ cwd, cacheDirectory: cwd });
-    const joining = joinCommand(world).parseAsync(['127.0.0.1:9', '--data', data], { from: 'user' });
+    const onConnection = context.mock.fn((socket: Socket) => socket.destroy());
+    const address = await listenOnLoopback(context, createServer(onConnection));
+    const joining = joinCommand(world).parseAsync([address, '--data', data], { from: 'user' });
     await assert.rejects(joining, {
       code: 'SourceNotFound',
       message: new RegExp(`^--data ${data}: .* ${cwd}/${data}; `),
     });
+    assert.equal(onConnection.mock.callCount(), 0);
   });
 }
 

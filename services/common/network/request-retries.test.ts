@@ -102,8 +102,11 @@ test('a request is retried without limit as long as each attempt makes progress'
 
 test('a request to a server with an untrusted certificate fails without a long wait for retries', async () => {
   const cause = Object.assign(new Error('self-signed'), { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
-  const { outcome } = await withDeadline(() => Promise.reject(withRemedy(new Error('fetch failed', { cause }), [])));
+  const { outcome, pauses } = await withDeadline(() =>
+    Promise.reject(withRemedy(new Error('fetch failed', { cause }), [])),
+  );
   assert.ok(outcome instanceof RetriesExhausted);
+  assert.deepEqual(pauses, [125, 250, 500, 1000]);
 });
 
 test('the retry status shows the latest error of a request that is still failing', () => {

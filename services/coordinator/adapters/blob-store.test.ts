@@ -72,8 +72,12 @@ it('a pending blob deletion is cancelled if the same blob is stored again', asyn
   assert.equal(await store.keep(digest), false);
 });
 
-it('the blob store rejects a digest that contains path traversal', async () => {
-  await assert.rejects(store.verify('sha256:../../etc/passwd'), { code: 'BlobNotFound' });
+it('the blob store never reads a file outside its folder', async () => {
+  await writeFile(path.join(folder, 'outside'), 'not a blob');
+  const digest = 'sha256:/../../outside';
+  for (const read of [store.verify, store.read, store.file])
+    await assert.rejects(read(digest), { code: 'BlobNotFound' });
+  assert.throws(() => store.stream(digest, 0), { code: 'BlobNotFound' });
 });
 
 it('a failed blob write reports the path', async () => {

@@ -10,6 +10,7 @@ import { resultFiles } from '@thaw/results/result-files.ts';
 import { parse } from 'yaml';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { serveHttp } from '../../../test/support/loopback-server.ts';
 import { showRun } from '../live/testing/shown-run.ts';
 import { aPreparedJob } from '../testing/a-prepared-job.ts';
 import { aStage } from '../testing/builders.ts';
@@ -66,9 +67,18 @@ test('an invalid tracking URI causes a warning that hides its password', async (
   assert.doesNotMatch(warnings.join(), /secret/);
 });
 
-test('opening an HTTP tracking URI does not contact the MLflow server', async () => {
-  for (const trackingUri of ['http://127.0.0.1:5000', 'https://127.0.0.1:5000'])
-    await assert.doesNotReject(openStore({ trackingUri, credentialsFile: '' }, systemClock));
+test('opening an HTTP tracking URI does not contact the MLflow server', async (context) => {
+  const requests: unknown[] = [];
+  const address = await serveHttp(context, ({ url }, response) => {
+    requests.push(url);
+    response.end();
+  });
+  const open = (scheme: string) =>
+    openStore({ trackingUri: `${scheme}://${address}`, credentialsFile: '' }, systemClock);
+  await open('https');
+  const store = await open('http');
+  await store.updateRun('run', 'RUNNING', null);
+  assert.deepEqual(requests, ['/api/2.0/mlflow/runs/update']);
 });
 
 test("a warning says that the run's outcome was not recorded if the MLflow folder is unwritable", async (context) => {

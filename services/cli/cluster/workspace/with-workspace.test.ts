@@ -22,7 +22,7 @@ async function aCluster(context: TestContext, answers: KubectlResponses = {}) {
   const { kubectl, calls } = fakeKubectl({ ...workspaceResponses, ...answers }, answers.exec ? undefined : root);
   const use = <T>(work: (workspace: Workspace) => Promise<T>) => withWorkspace(world, kubectl, { claim: 'thaw' }, work);
   const isPodDeleted = (): boolean => /^delete pods thaw-workspace-\w{8} /.test(calls.at(-1) ?? '');
-  return { root, world, kubectl, use, isPodDeleted };
+  return { root, world, kubectl, calls, use, isPodDeleted };
 }
 
 test('reading a file from the cluster workspace fails for a missing file or a path outside the workspace', async (context) => {
@@ -146,11 +146,12 @@ test('the CLI prints the reason and keeps waiting while its helper pod is in Ima
 });
 
 test('reading from a workspace never creates a PersistentVolumeClaim', async (context) => {
-  const { use } = await aCluster(context, { 'get persistentvolumeclaims': '' });
+  const { use, calls } = await aCluster(context, { 'get persistentvolumeclaims': '' });
   await assert.rejects(
     use(async () => null),
     { code: 'SourceNotFound', message: /PersistentVolumeClaim thaw/ },
   );
+  assert.deepEqual(new Set(calls.map((call) => call.split(' ')[0])), new Set(['get']));
 });
 
 test('Ctrl-C cancels a workspace operation and deletes the workspace pod', async (context) => {

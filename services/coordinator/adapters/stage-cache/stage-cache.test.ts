@@ -140,6 +140,12 @@ describe('cached stages', () => {
     assert.deepEqual(warnings, []);
   });
 
+  it('are reused up to the first one that is missing from the cache', async () => {
+    const kept = await keepBoth();
+    await rm(fileOf(kept[1]));
+    assert.deepEqual((await search(aJob('other'), kept)).results, [kept[0]]);
+  });
+
   it('are not reused if an earlier stage is missing from the cache', async () => {
     const kept = await keepBoth();
     await rm(fileOf(kept[0]));
