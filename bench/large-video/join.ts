@@ -1,7 +1,6 @@
 // Measures how soon a trainer that joins in the middle of an unfrozen stage trains. Its features are in a bucket.
 
-import type { Disturbance, Setup } from './scenarios.ts';
-import { runJob, streamedFeatures } from './scenarios.ts';
+import { type Disturbance, runJob, type Setup, streamedFeatures } from './scenarios.ts';
 import { fourBlocks, slowed } from './unfrozen.ts';
 
 const localSteps = 2;

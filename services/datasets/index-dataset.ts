@@ -1,8 +1,7 @@
 // Builds the manifest for a job's dataset: lists the samples, splits them, and computes each file's digest. Reports
 // problems with the dataset, but decodes no sample.
 
-import type { Column } from '@thaw/common/data/columns.ts';
-import { type DigestColumn, TextList } from '@thaw/common/data/columns.ts';
+import { type Column, type DigestColumn, TextList } from '@thaw/common/data/columns.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { DataManifest, SplitName } from '@thaw/common/data/manifest.ts';

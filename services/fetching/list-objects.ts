@@ -1,8 +1,7 @@
 // Requests one page of a bucket's listing (ListObjectsV2).
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { XmlElement } from '@thaw/common/text/xml.ts';
-import { findElement, findElements, findText, parseXml } from '@thaw/common/text/xml.ts';
+import { findElement, findElements, findText, parseXml, type XmlElement } from '@thaw/common/text/xml.ts';
 import { readRemote } from './read-remote.ts';
 import { type BucketRoot, keyOfPath, pathOfKey } from './remote-root.ts';
 import { percentEncoded } from './source-url.ts';

@@ -3,8 +3,7 @@
 
 import path from 'node:path';
 import type { FieldPath } from '@thaw/common/schema/problem.ts';
-import type { Fields } from '@thaw/common/text/parsed-fields.ts';
-import { isFields } from '@thaw/common/text/parsed-fields.ts';
+import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { apiVersion, jobKind, jobSchema } from './schema/job.ts';
 
 export interface CompletedJob {

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { advance, afterRun, type SweepPlan, sweepPlan, unlimitedEpochs, wantedRuns, withTrial } from './advance.ts';
-import type { Trial } from './compare-trials.ts';
-import { rungsOf } from './compare-trials.ts';
+import { rungsOf, type Trial } from './compare-trials.ts';
 import { parseSweep } from './parse-sweep.ts';
 import { testedSummary } from './tested-metrics.ts';
 

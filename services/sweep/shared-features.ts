@@ -4,8 +4,7 @@
 import { canonicalJson } from '@thaw/common/data/digest.ts';
 import { rankedCount } from '@thaw/graph/stages/ranked.ts';
 import { resolveStages } from '@thaw/job/resolve.ts';
-import type { JobFile } from '@thaw/job/schema/job.ts';
-import { alsoForMax } from '@thaw/job/schema/job.ts';
+import { alsoForMax, type JobFile } from '@thaw/job/schema/job.ts';
 import type { Trial } from './compare-trials.ts';
 import { jobsOfValues, type ParsedSweep, trialName } from './parse-sweep.ts';
 

@@ -1,7 +1,6 @@
 // Defines each task as a modality (the kind of samples) and an objective (the training target).
 
-import type { LabelRules } from '@thaw/common/labels/label-kinds.ts';
-import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import { type LabelRules, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { withPackedAttention } from '@thaw/graph/packed-attention.ts';

@@ -2,8 +2,7 @@
 // lists are checked against them. Case names seed the test data.
 
 import { addFeaturePyramid } from '@thaw/graph/feature-pyramid.ts';
-import type { Graph } from '@thaw/graph/graph.ts';
-import { graphVersion } from '@thaw/graph/graph.ts';
+import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
 import { addLayer } from '@thaw/graph/infer.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { activations } from '@thaw/graph/layers/layer-config.ts';

@@ -1,7 +1,6 @@
 // Formats the summary of how a dataset was read.
 
-import type { DataReading } from '@thaw/common/data/data-reading.ts';
-import { readingLines } from '@thaw/common/data/data-reading.ts';
+import { type DataReading, readingLines } from '@thaw/common/data/data-reading.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 
 const titleCells = 10;

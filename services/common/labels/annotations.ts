@@ -3,8 +3,7 @@
 
 import { assertNever, invariant } from '../errors/thaw-error.ts';
 import type { SampleSize } from './affine.ts';
-import type { Label } from './label.ts';
-import { type AnswerSpan, ignoreIndex, type LabeledBox, type Mask, type Tags, tagSet } from './label.ts';
+import { type AnswerSpan, ignoreIndex, type Label, type LabeledBox, type Mask, type Tags, tagSet } from './label.ts';
 import { packAnswer, unpackAnswer } from './packed-answer.ts';
 import { formOf, packObjects, unpackObjects } from './packed-objects.ts';
 import { PackedReader, pushVarint } from './varint.ts';

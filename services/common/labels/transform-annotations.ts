@@ -4,8 +4,7 @@ import { assertNever } from '../errors/thaw-error.ts';
 import { composeAffine, type InputTransform, inverse, transformPoint } from './affine.ts';
 import type { SpatialAnnotations } from './annotations.ts';
 import { type InstanceMask, isInMask, maskWithinBox } from './instance-mask.ts';
-import type { Label } from './label.ts';
-import { type Boxes, ignoreIndex, type Keypoint, type LabeledBox, type Mask, type Pose } from './label.ts';
+import { type Boxes, ignoreIndex, type Keypoint, type Label, type LabeledBox, type Mask, type Pose } from './label.ts';
 import type { Skeleton } from './skeleton.ts';
 
 /** Minimum fraction of a box's area that must remain visible. A box with less is dropped. */

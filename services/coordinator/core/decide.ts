@@ -29,8 +29,7 @@ import { onReport } from './reports.ts';
 import { countBadSamples } from './stages/bad-samples.ts';
 import { onStagesFound } from './stages/stage-reuse.ts';
 import { record } from './state/event-log.ts';
-import type { CoreEvent, Decision } from './state/events.ts';
-import { followedBy } from './state/events.ts';
+import { type CoreEvent, type Decision, followedBy } from './state/events.ts';
 import { discards } from './state/references.ts';
 import { isTerminal, type JobState } from './state/state.ts';
 

@@ -48,13 +48,13 @@ import { type Decision, followedBy } from './state/events.ts';
 import type { Generation } from './state/member.ts';
 import { allResults, withResult } from './state/pending.ts';
 import { normsProblem, rankBlocks } from './state/ranking.ts';
-import type { Result } from './state/state.ts';
 import {
   type Completions,
   currentStage,
   type EvaluatedSplit,
   isTerminal,
   type JobState,
+  type Result,
   type StageRecord,
   type StoredState,
   sourceEpoch,

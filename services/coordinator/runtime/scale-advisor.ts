@@ -23,8 +23,7 @@ import {
 } from '../core/membership/scale-advice.ts';
 import { exchangeShare, findSlowExchange, type RunningStage } from '../core/membership/slow-exchange.ts';
 import { likelySteps } from '../core/progress/likely-end.ts';
-import type { GroupSize } from '../core/state/state.ts';
-import { isDone, type JobState, type TrainWork } from '../core/state/state.ts';
+import { type GroupSize, isDone, type JobState, type TrainWork } from '../core/state/state.ts';
 
 export interface ScaleAdvisor {
   /**

@@ -3,8 +3,7 @@
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
-import type { SampleListing } from '../sample-list.ts';
-import { SampleList } from '../sample-list.ts';
+import { SampleList, type SampleListing } from '../sample-list.ts';
 import { mergeClasses } from './annotations/classes/remap-classes.ts';
 import { requireSameKeypoints } from './annotations/keypoints/resolve-skeleton.ts';
 

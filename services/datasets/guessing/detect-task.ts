@@ -3,8 +3,7 @@
 import path from 'node:path';
 import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { TaskName } from '@thaw/common/task-names.ts';
-import { taskNames } from '@thaw/common/task-names.ts';
+import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
@@ -41,8 +40,7 @@ import { defaultPairColumns } from '../formats/tables/text-pairs.ts';
 import { isTar } from '../formats/tars/tar-names.ts';
 import { firstTarMembers } from '../formats/tars/tar-shards.ts';
 import { rejectFileList } from './file-lists.ts';
-import type { DetectedTask, TableHints } from './guess-table.ts';
-import { guessTable } from './guess-table.ts';
+import { type DetectedTask, guessTable, type TableHints } from './guess-table.ts';
 
 const nameTask = `name the task with --task (${manualPage('data.md')})`;
 

@@ -2,8 +2,7 @@
 
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
-import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { resolveSplit } from '@thaw/job/resolve.ts';
@@ -32,8 +31,7 @@ import { labelWarnings } from '../splits/label-checks.ts';
 import { storageOf, withAddresses } from '../storage/mounts.ts';
 import { detectTask } from './detect-task.ts';
 import { openLabelError, requireExplained, rivalDoubt } from './explain-dataset.ts';
-import type { DetectedTask } from './guess-table.ts';
-import { guessTable } from './guess-table.ts';
+import { type DetectedTask, guessTable } from './guess-table.ts';
 
 export interface GuessedJob extends DetectedTask {
   /** A small model that can be trained for the task on a laptop. */

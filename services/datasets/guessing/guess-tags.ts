@@ -8,8 +8,7 @@ import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { InputLedger } from '../formats/accounting/input-ledger.ts';
 import { isNamedLike, isTimeColumn } from '../formats/tables/column-names.ts';
 import { findColumns } from '../formats/tables/table-columns.ts';
-import type { CsvRows } from '../formats/tables/table-rows.ts';
-import { firstRows } from '../formats/tables/table-rows.ts';
+import { type CsvRows, firstRows } from '../formats/tables/table-rows.ts';
 import { withLabelColumn } from '../formats/tags/flag-columns.ts';
 import { taggedRows } from '../formats/tags/tagged-rows.ts';
 

@@ -1,8 +1,7 @@
 // Mounts the dataset that an s3:// source names, so that it is read like one on a disk.
 
 import path from 'node:path';
-import type { Column } from '@thaw/common/data/columns.ts';
-import { DigestColumn } from '@thaw/common/data/columns.ts';
+import { type Column, DigestColumn } from '@thaw/common/data/columns.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { splitNames } from '@thaw/common/data/manifest.ts';
+import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { coverClasses, coverTrainingClasses } from './cover-classes.ts';
 import { splitSamples } from './split-samples.ts';

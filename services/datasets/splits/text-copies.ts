@@ -8,8 +8,7 @@ import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
 import type { FileDigestColumn } from '../digests/digest-files.ts';
 import type { SampleList } from '../sample-list.ts';
-import type { HashedSample } from './duplicates.ts';
-import { leakageWarning } from './duplicates.ts';
+import { type HashedSample, leakageWarning } from './duplicates.ts';
 
 /** Larger datasets are only compared by their digests, because this check reads every file on every start. */
 const [filesMax, bytesMax] = [100_000, 2 ** 28];

@@ -11,8 +11,7 @@ import {
 } from '../../../test/support/fixtures/keras-topology.ts';
 import { tinyGraph, tinyOutput } from '../../../test/support/fixtures/tiny-graph.ts';
 import { adapterKernels, withAdapters } from '../adapters/adapters.ts';
-import type { Graph } from '../graph.ts';
-import { graphVersion } from '../graph.ts';
+import { type Graph, graphVersion } from '../graph.ts';
 import { replaceHead } from '../head.ts';
 import { addLayer } from '../infer.ts';
 import type { Layer } from '../layers/layer.ts';

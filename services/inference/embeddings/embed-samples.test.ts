@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
-import type { TestContext } from 'node:test';
-import { it } from 'node:test';
+import { it, type TestContext } from 'node:test';
 import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
-import type { ModelScript } from '@thaw/cli/testing/scripted-processes.ts';
-import { scriptedModels } from '@thaw/cli/testing/scripted-processes.ts';
+import { type ModelScript, scriptedModels } from '@thaw/cli/testing/scripted-processes.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';

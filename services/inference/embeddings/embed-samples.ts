@@ -14,8 +14,7 @@ import { plainText } from '@thaw/terminal/display-width.ts';
 import { loggedProgress } from '@thaw/terminal/progress-line.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import type { InputPart } from '../inputs/input-parts.ts';
-import { nameOfPart, samplesInPart } from '../inputs/input-parts.ts';
+import { type InputPart, nameOfPart, samplesInPart } from '../inputs/input-parts.ts';
 import { listInputs } from '../inputs/list-inputs.ts';
 import { watchVideoLengths } from '../inputs/long-videos.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
@@ -27,8 +26,7 @@ import { isNpy, openEmbeddingOutput, writeEmbeddingSet } from './embedding-files
 import { type EmbeddingMetadata, type EmbeddingSource, embeddingsVersion } from './embedding-set.ts';
 import { areClips, entryFields, entryOf } from './named-samples.ts';
 import { npySidecars } from './npy-embeddings.ts';
-import type { SampleNotes } from './sample-notes.ts';
-import { sampleNotes } from './sample-notes.ts';
+import { type SampleNotes, sampleNotes } from './sample-notes.ts';
 
 export interface EmbedOptions extends DeviceChoice {
   readonly out: string;

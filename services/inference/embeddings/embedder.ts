@@ -18,8 +18,7 @@ import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { asSource } from '@thaw/terminal/command/options.ts';
 import { suggestSimilarFile } from '@thaw/terminal/command/similar-file.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
-import type { TrainedModel } from '../model/open-trained-model.ts';
-import { openTrainedModel, readsPairs } from '../model/open-trained-model.ts';
+import { openTrainedModel, readsPairs, type TrainedModel } from '../model/open-trained-model.ts';
 import { type EmbedderOptions, type OpenedEmbedder, openPretrainedEmbedder } from './pretrained-embedder.ts';
 
 export interface Embedder extends OpenedEmbedder, Pick<TrainedModel, 'clipSeconds'> {

@@ -12,8 +12,7 @@ import { shownPath } from '@thaw/terminal/command/paths.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { isBucketAddress } from '../inputs/input-buckets.ts';
 import { listInputs } from '../inputs/list-inputs.ts';
-import type { NamedFile } from '../inputs/named-file.ts';
-import { fromStdin, sampleBytes } from '../inputs/named-file.ts';
+import { fromStdin, type NamedFile, sampleBytes } from '../inputs/named-file.ts';
 import type { Entry, EntryField } from './embedding-set.ts';
 
 /** Whether the names refer to clips and not to any images. */

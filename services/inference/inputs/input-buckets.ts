@@ -6,8 +6,7 @@ import type { RemoteSample } from '@thaw/common/data/remote-files.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import type { BucketFolder } from '@thaw/datasets/storage/bucket-folder.ts';
 import { mountedPath, withMount } from '@thaw/datasets/storage/mounts.ts';
-import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
-import { bucketRoot } from '@thaw/fetching/remote-root.ts';
+import { type BucketRoot, bucketRoot } from '@thaw/fetching/remote-root.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { SampleLocation } from '../process/messages.ts';
 

@@ -2,8 +2,7 @@
 // model's classes. Every sample is used; a split column is ignored.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
-import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
@@ -24,8 +23,7 @@ import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { asSource } from '@thaw/terminal/command/options.ts';
 import type { LabeledSamples } from '../process/messages.ts';
 import { isBucketAddress } from './input-buckets.ts';
-import type { ListingResources } from './list-pieces.ts';
-import { listPieces } from './list-pieces.ts';
+import { type ListingResources, listPieces } from './list-pieces.ts';
 
 export interface DataOptions extends WithDownloadListener, ListingResources {
   readonly cwd: string;

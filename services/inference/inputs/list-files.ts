@@ -15,8 +15,7 @@ import { isMountedPath, kindOf, mountedAddress, withAddresses } from '@thaw/data
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { isBucketAddress } from './input-buckets.ts';
-import type { ListingResources } from './list-pieces.ts';
-import { listPieces, type PieceOptions } from './list-pieces.ts';
+import { type ListingResources, listPieces, type PieceOptions } from './list-pieces.ts';
 import type { NamedFile } from './named-file.ts';
 
 export interface UnreadableName {

@@ -10,12 +10,9 @@ import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import type { TrainedModel } from '../model/open-trained-model.ts';
-import { readsPairs } from '../model/open-trained-model.ts';
-import type { ListedFiles, ListFilesOptions } from './list-files.ts';
-import { listFiles } from './list-files.ts';
-import type { NamedFile } from './named-file.ts';
-import { fromStdin } from './named-file.ts';
+import { readsPairs, type TrainedModel } from '../model/open-trained-model.ts';
+import { type ListedFiles, type ListFilesOptions, listFiles } from './list-files.ts';
+import { fromStdin, type NamedFile } from './named-file.ts';
 
 interface InputKind extends Pick<ListFilesOptions, 'columns' | 'hasPairs'> {
   /** The kind of sample files to look for. */

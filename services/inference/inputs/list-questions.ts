@@ -13,8 +13,7 @@ import { isBucketAddress } from './input-buckets.ts';
 import type { InputDownloads } from './input-downloads.ts';
 import type { ListFilesOptions } from './list-files.ts';
 import { type ListedFiles, listFiles, samplesIn, tableExtensions, type UnreadableName } from './list-files.ts';
-import type { NamedFile } from './named-file.ts';
-import { fromStdin, sampleBytes } from './named-file.ts';
+import { fromStdin, type NamedFile, sampleBytes } from './named-file.ts';
 
 export interface QuestionOptions {
   /** A question to ask about each context; absent if the files contain the questions. */

@@ -5,16 +5,14 @@ import type { FileSeconds } from '@thaw/common/data/duration-cache.ts';
 import { spread } from '@thaw/datasets/formats/shared/typical.ts';
 import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
 import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
-import type { ClipSampling } from '@thaw/tasks/modalities/clips/sampling.ts';
-import { samplingText, totalFrames } from '@thaw/tasks/modalities/clips/sampling.ts';
+import { type ClipSampling, samplingText, totalFrames } from '@thaw/tasks/modalities/clips/sampling.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import { downloadKey } from './input-downloads.ts';
-import type { NamedFile } from './named-file.ts';
-import { fileOrRange } from './named-file.ts';
+import { fileOrRange, type NamedFile } from './named-file.ts';
 
 export type ClipModel = Pick<TrainedModel, 'task' | 'preprocessing' | 'clipSeconds' | 'testViews'>;
 

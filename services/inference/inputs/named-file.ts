@@ -1,8 +1,7 @@
 // A sample that a command was given, and access to its bytes.
 
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
-import type { FileRange } from '@thaw/common/data/sample-file.ts';
-import { readSampleFile } from '@thaw/common/data/sample-file.ts';
+import { type FileRange, readSampleFile } from '@thaw/common/data/sample-file.ts';
 import type { SampleInput, SampleLocation } from '../process/messages.ts';
 
 /** The argument for stdin, also used as the name of the sample read from it. */

@@ -15,8 +15,7 @@ import type { BadSample as SkippedSample } from '../evaluation/evaluation.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { LabeledSamples } from '../process/messages.ts';
 import type { LabeledData } from './labeled-data.ts';
-import type { SampleAccess } from './named-file.ts';
-import { sampleBytes } from './named-file.ts';
+import { type SampleAccess, sampleBytes } from './named-file.ts';
 
 export interface TokenizedSequences {
   readonly samples: LabeledSamples;

@@ -9,8 +9,7 @@ import { hashedWords } from '@thaw/tasks/modalities/texts/fingerprint.ts';
 import { readText } from '@thaw/tasks/modalities/texts/read-text.ts';
 import type { Suggestion } from '@thaw/tasks/objectives/suggestion.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
-import type { NamedFile, SampleAccess } from '../inputs/named-file.ts';
-import { localAccess, sampleBytes } from '../inputs/named-file.ts';
+import { localAccess, type NamedFile, type SampleAccess, sampleBytes } from '../inputs/named-file.ts';
 import type { SampleLocation } from '../process/messages.ts';
 
 export interface Chosen<T> {

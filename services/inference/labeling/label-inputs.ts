@@ -28,8 +28,7 @@ import { runInferenceSession } from '../prediction/inference-session.ts';
 import { createLocalizer } from '../prediction/localizer.ts';
 import { chooseSamples } from './choose-samples.ts';
 import { destinationPath, requireNew } from './destination.ts';
-import type { SuggestedFile } from './write-labels.ts';
-import { writeLabels } from './write-labels.ts';
+import { type SuggestedFile, writeLabels } from './write-labels.ts';
 
 export interface LabelOptions extends DeviceChoice {
   readonly to: string;

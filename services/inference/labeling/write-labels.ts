@@ -15,8 +15,7 @@ import { readOriginalText } from '@thaw/tasks/modalities/texts/read-text.ts';
 import type { Suggestion } from '@thaw/tasks/objectives/suggestion.ts';
 import { typesIn } from '@thaw/tasks/objectives/token-classification/bio-tags.ts';
 import { labelRulesOf, modalityOf } from '@thaw/tasks/tasks.ts';
-import type { NamedFile, SampleAccess } from '../inputs/named-file.ts';
-import { localAccess, sampleBytes } from '../inputs/named-file.ts';
+import { localAccess, type NamedFile, type SampleAccess, sampleBytes } from '../inputs/named-file.ts';
 import { readsPairs, type TrainedModel } from '../model/open-trained-model.ts';
 import { doing } from './destination.ts';
 

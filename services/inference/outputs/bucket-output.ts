@@ -9,8 +9,7 @@ import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { deleteObject, writeObject } from '@thaw/fetching/write-object.ts';
 import { pMapIterable } from 'p-map';
 import type { InferenceContext } from '../inference-context.ts';
-import type { OutputFile, OutputRequest, PartialFolder } from './output-file.ts';
-import { partialSuffix } from './output-file.ts';
+import { type OutputFile, type OutputRequest, type PartialFolder, partialSuffix } from './output-file.ts';
 
 const concurrentDeletions = 16;
 const probeName = 'access-test';

@@ -8,8 +8,7 @@ import { makeFolder, putInPlace, writeAtomicWith, writeFileAtomic } from '@thaw/
 import { requireLocalPath, requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { isBucketAddress } from '../inputs/input-buckets.ts';
-import type { OutputFile, OutputRequest } from './output-file.ts';
-import { partialSuffix } from './output-file.ts';
+import { type OutputFile, type OutputRequest, partialSuffix } from './output-file.ts';
 
 /** Checks that the destination can be written. Throws NotSupported, StorageFailed or the errors of a bucket. */
 export async function openOutput(context: InferenceContext, request: OutputRequest): Promise<OutputFile> {

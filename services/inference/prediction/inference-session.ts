@@ -15,8 +15,7 @@ import type { TrainedModel } from '../model/open-trained-model.ts';
 import { type Inference, withInference } from '../process/inference-process.ts';
 import type { Localizer } from './localizer.ts';
 import { prepareInputs } from './model-inputs.ts';
-import type { SamplePrediction } from './predict-samples.ts';
-import { inputsPerRequest, predictSamples, undecodedWarnings } from './predict-samples.ts';
+import { inputsPerRequest, predictSamples, type SamplePrediction, undecodedWarnings } from './predict-samples.ts';
 
 export interface InferenceSession {
   readonly result: TrainedModel;

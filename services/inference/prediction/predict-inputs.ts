@@ -14,27 +14,21 @@ import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import type { InputPart } from '../inputs/input-parts.ts';
-import { nameOfPart, samplesInPart } from '../inputs/input-parts.ts';
+import { type InputPart, nameOfPart, samplesInPart } from '../inputs/input-parts.ts';
 import type { ListedFiles } from '../inputs/list-files.ts';
 import { inputKindOf, listInputs, listingOptions } from '../inputs/list-inputs.ts';
-import type { QuestionOptions } from '../inputs/list-questions.ts';
-import { listQuestions } from '../inputs/list-questions.ts';
-import type { NamedFile } from '../inputs/named-file.ts';
-import { fromStdin, sampleBytes } from '../inputs/named-file.ts';
+import { listQuestions, type QuestionOptions } from '../inputs/list-questions.ts';
+import { fromStdin, type NamedFile, sampleBytes } from '../inputs/named-file.ts';
 import { UnreadableSamples } from '../inputs/unreadable-samples.ts';
 import type { DeviceChoice } from '../model/device-choice.ts';
-import type { TrainedModel } from '../model/open-trained-model.ts';
-import { openTrainedModel } from '../model/open-trained-model.ts';
+import { openTrainedModel, type TrainedModel } from '../model/open-trained-model.ts';
 import { openOutput } from '../outputs/open-output.ts';
 import type { OutputFile } from '../outputs/output-file.ts';
 import { ResultJournal } from '../outputs/result-journal.ts';
 import { runInferenceSession } from './inference-session.ts';
 import { createLocalizer } from './localizer.ts';
-import type { SavedPrediction, ViewOptions } from './prediction-view.ts';
-import { PredictionView } from './prediction-view.ts';
-import type { NamedPrediction } from './predictions-csv.ts';
-import { predictionsCsv } from './predictions-csv.ts';
+import { PredictionView, type SavedPrediction, type ViewOptions } from './prediction-view.ts';
+import { type NamedPrediction, predictionsCsv } from './predictions-csv.ts';
 
 export interface PredictOptions extends ViewOptions, QuestionOptions, DeviceChoice {
   /** Path or address of the CSV file to write. */

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
-import type { NamedPrediction } from './predictions-csv.ts';
-import { predictionsCsv } from './predictions-csv.ts';
+import { type NamedPrediction, predictionsCsv } from './predictions-csv.ts';
 
 const csvOf = async (predictions: readonly NamedPrediction[], folder: string) =>
   String(await buffer(predictionsCsv(() => predictions.map((one) => [one]), folder)));

@@ -5,8 +5,7 @@ import path from 'node:path';
 import { type Cell, csvText, formulaSafePath } from '@thaw/common/text/csv-text.ts';
 import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
 import type { PredictedSegment } from '@thaw/tasks/objectives/action-detection/action-segment.ts';
-import type { NamedFile } from '../inputs/named-file.ts';
-import { fromStdin } from '../inputs/named-file.ts';
+import { fromStdin, type NamedFile } from '../inputs/named-file.ts';
 
 export interface VideoPrediction extends NamedFile {
   readonly moments: readonly PredictedSegment[];

@@ -3,8 +3,7 @@
 import { modelOutput } from '@thaw/graph/model-output.ts';
 import type { PredictionContext } from '@thaw/tasks/objectives/objective.ts';
 import { labelRulesOf, modalityOf } from '@thaw/tasks/tasks.ts';
-import type { NamedFile, SampleAccess } from '../inputs/named-file.ts';
-import { sampleBytes } from '../inputs/named-file.ts';
+import { type NamedFile, type SampleAccess, sampleBytes } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 
 /** Identity placement, for predictions without image coordinates. */

@@ -7,8 +7,7 @@ import { loadSegments } from '@thaw/datasets/formats/actions/testing/load-segmen
 import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeSegments } from './prediction-view.ts';
-import type { NamedPrediction } from './predictions-csv.ts';
-import { predictionsCsv } from './predictions-csv.ts';
+import { type NamedPrediction, predictionsCsv } from './predictions-csv.ts';
 import { segmentsCsv } from './segments-csv.ts';
 
 const jump = { class: 'high jump', score: 0.912345, start: 0.256, end: 1.5 };

@@ -12,8 +12,7 @@ import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { requestThread } from '@thaw/trainer/data/request-thread.ts';
 import { semaphore } from '@thaw/trainer/data/semaphore.ts';
 import type { InferenceModel, SampleInput } from './messages.ts';
-import type { DecodedView, Framings, LocalSample, ViewQueue } from './read-sample-input.ts';
-import { sampleViews } from './read-sample-input.ts';
+import { type DecodedView, type Framings, type LocalSample, sampleViews, type ViewQueue } from './read-sample-input.ts';
 import type { SizedModel } from './sized-models.ts';
 
 export interface DecodingOptions extends Pick<InferenceModel, 'task' | 'preprocessing'> {

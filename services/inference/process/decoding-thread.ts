@@ -6,8 +6,7 @@ import type { Sample } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { Numbered } from '@thaw/trainer/data/request-thread.ts';
 import type { DecodingOptions, DecodingReply } from './decoding-pool.ts';
-import type { LocalSample } from './read-sample-input.ts';
-import { decodeViews } from './read-sample-input.ts';
+import { decodeViews, type LocalSample } from './read-sample-input.ts';
 
 const { task, preprocessing: settings, framings } = workerData as DecodingOptions;
 const opening = modalityOf(task).open({ settings, augment: [] });

@@ -14,8 +14,7 @@ import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
 import type { EngineClass } from '@thaw/trainer/engine/engine.ts';
 import type { GeneratedAnswer, TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
-import type { Lending } from './borrowed-files.ts';
-import { fileLender } from './borrowed-files.ts';
+import { fileLender, type Lending } from './borrowed-files.ts';
 import type { TimedJob } from './measure-times.ts';
 import type {
   DescribedEngine,

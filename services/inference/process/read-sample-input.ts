@@ -3,8 +3,7 @@
 import { open, readFile, stat } from 'node:fs/promises';
 import { isFrameFolder, resolveSample } from '@thaw/common/data/frames/frame-folder.ts';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
-import type { FileRange } from '@thaw/common/data/sample-file.ts';
-import { readSampleFile } from '@thaw/common/data/sample-file.ts';
+import { type FileRange, readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import type { Content, FullLengthRow } from '@thaw/tasks/modalities/modality.ts';
 import type { Framing } from '@thaw/tasks/modalities/test-views.ts';

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import type { TestContext } from 'node:test';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';

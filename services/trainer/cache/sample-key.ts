@@ -2,8 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '@thaw/common/data/digest.ts';
-import type { TimeRange } from '@thaw/common/data/manifest.ts';
-import { columnsOf, type DataManifest, identityOf, timeRangeOf } from '@thaw/common/data/manifest.ts';
+import { columnsOf, type DataManifest, identityOf, type TimeRange, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { sampleKeyBytes } from '@thaw/common/features/pack.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { refKey, type SampleRef, takesAugmentation } from './level.ts';

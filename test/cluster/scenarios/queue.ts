@@ -6,8 +6,7 @@
 // Usage: `node --import tsx test/cluster/scenarios/queue.ts`
 
 import assert from 'node:assert/strict';
-import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
-import { conditionOf } from '@thaw/cluster/fine-tune-job.ts';
+import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import { baseName, kueueLabels, labels } from '@thaw/cluster/names.ts';
 import { apply, kubectl, readJob, until, untilCondition, watchJobs } from '../kubectl.ts';
 import { smallJob } from '../small-job.ts';

@@ -1,7 +1,6 @@
 // Maps a blob error to a gRPC status.
 
-import type { sendUnaryData } from '@grpc/grpc-js';
-import { status } from '@grpc/grpc-js';
+import { type sendUnaryData, status } from '@grpc/grpc-js';
 import type { ErrorCode } from '../../errors/catalogue.ts';
 import { toThawError } from '../../errors/thaw-error.ts';
 

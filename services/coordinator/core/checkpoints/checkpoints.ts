@@ -14,11 +14,9 @@ import { formGeneration } from '../membership/generation.ts';
 import { unstoredBestEpoch } from '../state/best-epoch.ts';
 import { scheduleOf, statesIn } from '../state/checkpoint.ts';
 import { record } from '../state/event-log.ts';
-import type { CoreEvent, Decision, Effect } from '../state/events.ts';
-import { followedBy } from '../state/events.ts';
+import { type CoreEvent, type Decision, type Effect, followedBy } from '../state/events.ts';
 import { referenced } from '../state/references.ts';
-import type { Checkpoint, Pending, RestorePoint } from '../state/state.ts';
-import { isTerminal, type JobState } from '../state/state.ts';
+import { type Checkpoint, isTerminal, type JobState, type Pending, type RestorePoint } from '../state/state.ts';
 import { describeDivergence } from './divergence.ts';
 
 /** Number of restore points to retain: the newest, and the previous one in case the newest is corrupt. */

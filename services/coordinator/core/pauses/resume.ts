@@ -10,8 +10,7 @@ import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision, Effect } from '../state/events.ts';
 import { initialState } from '../state/initial-state.ts';
 import { nothingPending } from '../state/pending.ts';
-import type { Checkpoint } from '../state/state.ts';
-import { isTerminal, type JobState } from '../state/state.ts';
+import { type Checkpoint, isTerminal, type JobState } from '../state/state.ts';
 import { stillGathering } from './gathering.ts';
 
 type Restored = Extract<CoreEvent, { readonly kind: 'restored' }>;

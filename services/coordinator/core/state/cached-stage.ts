@@ -5,8 +5,7 @@ import type { Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { lastAcceptedStage } from './accepted-stages.ts';
 import type { Effect } from './events.ts';
-import type { StageResult } from './state.ts';
-import { currentStage, type JobState } from './state.ts';
+import { currentStage, type JobState, type StageResult } from './state.ts';
 
 /** Digests of the states that a cached stage requires. */
 export function statesOf({ latestState, record }: StageResult): Digest[] {

@@ -2,8 +2,7 @@
 // reader, or is reported.
 
 import path from 'node:path';
-import type { Column } from '@thaw/common/data/columns.ts';
-import { TextList } from '@thaw/common/data/columns.ts';
+import { type Column, TextList } from '@thaw/common/data/columns.ts';
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import type { FolderListing } from '../../storage/storage.ts';
 import type { InputLedger } from './input-ledger.ts';

@@ -10,8 +10,7 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { pMapIterable } from 'p-map';
 import { lastSecond, secondsFrom } from '../shared/times.ts';
 import type { Row } from '../tables/table-rows.ts';
-import type { FoundVideo } from './find-videos.ts';
-import { findVideos } from './find-videos.ts';
+import { type FoundVideo, findVideos } from './find-videos.ts';
 import type { SegmentSource } from './listed-video.ts';
 import { durationConcurrency, videoDuration } from './video-durations.ts';
 

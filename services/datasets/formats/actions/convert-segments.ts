@@ -3,8 +3,7 @@
 
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { LabeledBox } from '@thaw/common/labels/label.ts';
-import { background } from '@thaw/common/labels/label.ts';
+import { background, type LabeledBox } from '@thaw/common/labels/label.ts';
 import { durationText, plural } from '@thaw/common/text/number-text.ts';
 import { ClassIndices } from '../annotations/classes/class-indices.ts';
 import { normalizeClassName } from '../annotations/classes/reserved-classes.ts';

@@ -4,16 +4,14 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { openParquet, parquetFileNames, type RowGroupCache } from '../records/parquet-file.ts';
-import type { SplitFile } from '../records/split-files.ts';
-import { splitFileWarnings, useSplitFiles } from '../records/split-files.ts';
+import { type SplitFile, splitFileWarnings, useSplitFiles } from '../records/split-files.ts';
 import { FileFinder } from '../shared/find-file.ts';
 import { splitNamed, wordsOf } from '../shared/split-names.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { embeddedImage, findTables } from './annotation-tables.ts';
 import { boxConvention } from './box-tables/box-convention.ts';
 import { boxRecords, isBoxTable } from './box-tables/box-records.ts';
-import type { BoxRow } from './box-tables/box-rows.ts';
-import { BoxRowReader } from './box-tables/box-rows.ts';
+import { type BoxRow, BoxRowReader } from './box-tables/box-rows.ts';
 import { groupOf } from './image-list.ts';
 import type { AnnotationSource, ListedImage } from './listed-image.ts';
 import { splitOfPath } from './pair-files.ts';

@@ -3,8 +3,7 @@
 // way.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { Annotations } from '@thaw/common/labels/annotations.ts';
 import { background, ignoreIndex, type LabeledBox } from '@thaw/common/labels/label.ts';

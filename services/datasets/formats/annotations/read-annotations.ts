@@ -1,10 +1,8 @@
 // Lists annotated images as samples: reads, converts and packs the annotations of each image. Only masks are decoded.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Annotations } from '@thaw/common/labels/annotations.ts';
-import { packAnnotations } from '@thaw/common/labels/annotations.ts';
-import type { LabeledBox } from '@thaw/common/labels/label.ts';
-import { background } from '@thaw/common/labels/label.ts';
+import { type Annotations, packAnnotations } from '@thaw/common/labels/annotations.ts';
+import { background, type LabeledBox } from '@thaw/common/labels/label.ts';
 import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';

@@ -8,8 +8,7 @@ import { structureIn } from '../shared/cell-values.ts';
 import { accountForColumns } from '../tables/account-columns.ts';
 import { type CsvRows, firstRows, type Row } from '../tables/table-rows.ts';
 import type { ListedText } from './listed-text.ts';
-import type { EntityOptions } from './read-entities.ts';
-import { parseEntityObject } from './read-entities.ts';
+import { type EntityOptions, parseEntityObject } from './read-entities.ts';
 import { isBioTag, type TaggedWords } from './read-tags.ts';
 
 const columns = {

@@ -3,8 +3,7 @@
 
 import path from 'node:path';
 import type { Column } from '@thaw/common/data/columns.ts';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { commonNamesOnly, splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';

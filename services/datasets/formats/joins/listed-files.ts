@@ -11,8 +11,7 @@ import { pathKey } from '../shared/find-file.ts';
 import { splitInName, splitNamed } from '../shared/split-names.ts';
 import { spread } from '../shared/typical.ts';
 import { timeColumns } from '../tables/column-names.ts';
-import type { CsvRows, Row } from '../tables/table-rows.ts';
-import { cellsOf } from '../tables/table-rows.ts';
+import { type CsvRows, cellsOf, type Row } from '../tables/table-rows.ts';
 import type { DatasetFiles } from './dataset-files.ts';
 import { matchRows } from './match-rows.ts';
 

@@ -4,22 +4,17 @@
 
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
-import type { LabeledBox } from '@thaw/common/labels/label.ts';
-import { answer, noAnswer } from '@thaw/common/labels/label.ts';
+import { answer, type LabeledBox, noAnswer } from '@thaw/common/labels/label.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import type { SampleListing } from '../../sample-list.ts';
-import { SampleList } from '../../sample-list.ts';
+import { SampleList, type SampleListing } from '../../sample-list.ts';
 import type { KnownFields } from '../accounting/input-ledger.ts';
 import type { DataPath } from '../data-path.ts';
 import { parquetFileNames } from '../records/parquet-file.ts';
-import type { RecordOptions } from '../records/read-records.ts';
-import { csvFileNames, readRecords } from '../records/read-records.ts';
+import { csvFileNames, type RecordOptions, readRecords } from '../records/read-records.ts';
 import { textOf } from '../records/read-text.ts';
-import type { RecordRoles } from '../records/record-roles.ts';
-import { recordSplits, roleFields, rolesOf } from '../records/record-roles.ts';
-import type { SplitFile } from '../records/split-files.ts';
-import { accountForOwnSplit, splitFileFormat } from '../records/split-files.ts';
+import { type RecordRoles, recordSplits, roleFields, rolesOf } from '../records/record-roles.ts';
+import { accountForOwnSplit, type SplitFile, splitFileFormat } from '../records/split-files.ts';
 import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { structureIn } from '../shared/cell-values.ts';
 import { type ListedQuestion, questionOf, squadIn, usedFields } from './read-answers.ts';

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { objectsOf } from '../records/json-objects.ts';
-import type { QuestionOptions } from './read-answers.ts';
-import { type ListedQuestion, questionOf, squadIn } from './read-answers.ts';
+import { type ListedQuestion, type QuestionOptions, questionOf, squadIn } from './read-answers.ts';
 
 const context = 'Ada 🙂 lived in London, and died in London.';
 const question = 'Where did  Ada live?';

@@ -5,8 +5,7 @@ import type { ReaderOptions } from '../sample-format.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import type { CsvRows } from '../tables/table-rows.ts';
 import { findDatasetCard, withClassNames } from './dataset-card.ts';
-import type { ListedObject } from './json-objects.ts';
-import { jsonFileNames, objectsOf } from './json-objects.ts';
+import { jsonFileNames, type ListedObject, objectsOf } from './json-objects.ts';
 import { parquetFileNames, readParquet } from './parquet-file.ts';
 import { textOf } from './read-text.ts';
 

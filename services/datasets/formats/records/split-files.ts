@@ -1,10 +1,8 @@
 // Selects the files of a dataset that is one file, or a folder with one or more files for each split.
 
 import path from 'node:path';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
-import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { splitNames } from '@thaw/common/data/manifest.ts';
+import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';

@@ -2,8 +2,7 @@
 // other folders or with a prefix on the file name. A path that exists as written always wins.
 
 import path from 'node:path';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { kindOf, resolveListed, storageOf } from '../../storage/mounts.ts';
 import { type Entry, isSystemEntry } from '../../storage/storage.ts';
 import { FileSpellings } from './file-spellings.ts';

@@ -1,9 +1,7 @@
 // The names of dataset splits, in columns, folders and file names alike.
 
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
-import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { splitNames } from '@thaw/common/data/manifest.ts';
+import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 
 /** Returns the split that a name such as "Train", "val" or "dev" refers to. */

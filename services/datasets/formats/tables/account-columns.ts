@@ -4,8 +4,7 @@ import type { InputLedger } from '../accounting/input-ledger.ts';
 import { isMetadataField } from '../accounting/metadata.ts';
 import { isEmptyValue } from '../shared/cell-values.ts';
 import { positionalName } from './missing-header.ts';
-import type { CsvRows, Row } from './table-rows.ts';
-import { withColumns } from './table-rows.ts';
+import { type CsvRows, type Row, withColumns } from './table-rows.ts';
 
 export interface UsedColumns {
   readonly file: string;

@@ -5,13 +5,11 @@ import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts'
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { isConversation } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
-import type { ListedObject } from '../records/json-objects.ts';
-import { objectsOf } from '../records/json-objects.ts';
+import { type ListedObject, objectsOf } from '../records/json-objects.ts';
 import type { ParquetFile } from '../records/parquet-file.ts';
 import { areExceptions } from '../shared/typical.ts';
 import { accountForChoices, taskColumns } from './label-studio-tasks.ts';
-import type { CsvRows, Row } from './table-rows.ts';
-import { firstRows } from './table-rows.ts';
+import { type CsvRows, firstRows, type Row } from './table-rows.ts';
 
 interface JsonList {
   readonly file: string;

@@ -7,8 +7,7 @@ import { isSampleFile } from '../data-path.ts';
 import { numberIn } from '../shared/cell-values.ts';
 import { isNamedLike } from './column-names.ts';
 import { separatedRows } from './separated-rows.ts';
-import type { CsvRows } from './table-rows.ts';
-import { firstRows } from './table-rows.ts';
+import { type CsvRows, firstRows } from './table-rows.ts';
 
 const [rowsMax, rowsMin] = [200, 4];
 const regularRowsMin = 0.9;

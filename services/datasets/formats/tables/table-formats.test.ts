@@ -5,8 +5,7 @@ import { splitNames } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
-import type { DatasetFiles } from '../../testing/index-files.ts';
-import { indexFiles } from '../../testing/index-files.ts';
+import { type DatasetFiles, indexFiles } from '../../testing/index-files.ts';
 import { recordFiles } from '../../testing/record-files.ts';
 
 const { csv, jsonl, parquet } = recordFiles;

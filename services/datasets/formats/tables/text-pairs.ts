@@ -1,8 +1,7 @@
 // Finds the columns of a text pair, such as premise and hypothesis, by their common names.
 
 import { columnKey } from './column-names.ts';
-import type { CsvRows } from './table-rows.ts';
-import { firstRows } from './table-rows.ts';
+import { type CsvRows, firstRows } from './table-rows.ts';
 
 /** Names of the first and second text in GLUE, SNLI and the transformers example scripts. */
 const pairs: readonly (readonly [first: string, second: string])[] = [

@@ -7,8 +7,7 @@ import { InputLedger } from '../accounting/input-ledger.ts';
 import { booleanIn, isEmptyValue } from '../shared/cell-values.ts';
 import { accountForColumns } from '../tables/account-columns.ts';
 import { columnKey, commonColumnNames, isNamedLike } from '../tables/column-names.ts';
-import type { CsvRows, Row } from '../tables/table-rows.ts';
-import { withColumns } from '../tables/table-rows.ts';
+import { type CsvRows, type Row, withColumns } from '../tables/table-rows.ts';
 
 export interface FlagOptions {
   readonly ledger?: InputLedger;

@@ -1,7 +1,6 @@
 // Parses a multi-label cell: "run|jump", "run; jump", "run, jump", or a list in JSON or Python notation.
 
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { booleanIn, structureIn } from '../shared/cell-values.ts';
 import { areExceptions } from '../shared/typical.ts';

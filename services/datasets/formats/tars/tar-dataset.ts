@@ -15,8 +15,7 @@ import { isMinusOne, isMinusOneUnlabeled, skipMinusOne } from '../shared/minus-o
 import { skipFiles } from '../shared/skip-files.ts';
 import { splitFilesText, splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
 import { isCoarserThanNames, namedGroup } from './tar-groups.ts';
-import type { TarSource } from './tar-index-cache.ts';
-import { tarReader } from './tar-index-cache.ts';
+import { type TarSource, tarReader } from './tar-index-cache.ts';
 import { areCaptions } from './tar-labels.ts';
 import type { TarOptions, TarSamples } from './tar-samples.ts';
 

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
-import type { TarFiles } from '../../../../test/support/fixtures/tar-file.ts';
-import { tarFile } from '../../../../test/support/fixtures/tar-file.ts';
+import { type TarFiles, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';

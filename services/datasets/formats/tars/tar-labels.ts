@@ -1,7 +1,6 @@
 // Reads the members of a tar that accompany its samples, and ranks the labels in them.
 
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';

@@ -8,8 +8,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { SkippedInput } from '../accounting/input-ledger.ts';
 import { groupField, groupOf, type TarGroupOptions } from './tar-groups.ts';
-import type { Sidecar, TarLabelOptions } from './tar-labels.ts';
-import { areCaptions, LabelSources } from './tar-labels.ts';
+import { areCaptions, LabelSources, type Sidecar, type TarLabelOptions } from './tar-labels.ts';
 import { type OpenTar, type TarMember, tarMembers } from './tar-members.ts';
 import { UnusedMembers } from './unused-members.ts';
 

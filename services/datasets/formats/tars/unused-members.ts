@@ -1,8 +1,7 @@
 // Accounts for the members and JSON fields of one tar. The result is cached with the tar's index, so it does not
 // depend on `data.ignore`.
 
-import type { SkippedInput } from '../accounting/input-ledger.ts';
-import { InputLedger } from '../accounting/input-ledger.ts';
+import { InputLedger, type SkippedInput } from '../accounting/input-ledger.ts';
 import { isMetadataFile } from '../accounting/metadata.ts';
 import type { LabelSources, Sidecar } from './tar-labels.ts';
 

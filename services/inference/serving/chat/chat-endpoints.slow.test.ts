@@ -8,8 +8,7 @@ import { writeTinyResult } from '../../../../test/support/fixtures/tiny-result.t
 import { chatChanges, writeTinyChat } from '../../../../test/support/fixtures/tiny-texts.ts';
 import { openTrainedModel } from '../../model/open-trained-model.ts';
 import { generateRoute } from '../generate-route.ts';
-import type { GenerationQueue } from '../generation-queue.ts';
-import { openGenerationQueue } from '../generation-queue.ts';
+import { type GenerationQueue, openGenerationQueue } from '../generation-queue.ts';
 import { type ModelServer, startModelServer } from '../model-server.ts';
 import { chatEndpoints } from './chat-endpoints.ts';
 

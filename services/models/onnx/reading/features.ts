@@ -1,7 +1,6 @@
 // Finds the features that feed an imported model's classifier. A new head is attached there.
 
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { addLayer } from '@thaw/graph/infer.ts';

@@ -14,8 +14,7 @@ import { maskChannels } from '../instance-segmentation/mask-targets.ts';
 import { keypoints } from '../keypoints/keypoints.ts';
 import { keypointChannels } from '../keypoints/targets.ts';
 import type { Objective, PredictionContext } from '../objective.ts';
-import type { ExtraChannels } from './extra-channels.ts';
-import { matchObjects } from './extra-channels.ts';
+import { type ExtraChannels, matchObjects } from './extra-channels.ts';
 import { baseDistance, priorBias } from './fcos.ts';
 
 const grid = { width: 12, height: 8 };

@@ -5,8 +5,7 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { inverse } from '@thaw/common/labels/affine.ts';
 import { type Annotations, packAnnotations } from '@thaw/common/labels/annotations.ts';
-import type { Mask } from '@thaw/common/labels/label.ts';
-import { ignoreIndex } from '@thaw/common/labels/label.ts';
+import { ignoreIndex, type Mask } from '@thaw/common/labels/label.ts';
 import { transformMask } from '@thaw/common/labels/transform-annotations.ts';
 import type { GridSize } from '@thaw/graph/output-spec.ts';
 import { classLosses } from '../classification/losses.ts';

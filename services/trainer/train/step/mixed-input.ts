@@ -3,8 +3,7 @@
 
 import type { Grid } from '@thaw/graph/grid.ts';
 import type { InputBlock, LoadBlock } from '../../cache/input-level.ts';
-import type { SampleRef } from '../../cache/level.ts';
-import { refKey } from '../../cache/level.ts';
+import { refKey, type SampleRef } from '../../cache/level.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { StageProgram } from '../../engine/engine.ts';
 import type { FeatureBatch } from '../stage/batch-source.ts';

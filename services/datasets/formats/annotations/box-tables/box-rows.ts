@@ -13,8 +13,7 @@ import { booleanIn, isEmptyValue, numberIn, structureIn } from '../../shared/cel
 import { splitNamed } from '../../shared/split-names.ts';
 import { normalizeClassName } from '../classes/reserved-classes.ts';
 import type { AnnotationSource, ListedImage } from '../listed-image.ts';
-import type { BoxColumns } from './box-columns.ts';
-import { boxColumns } from './box-columns.ts';
+import { type BoxColumns, boxColumns } from './box-columns.ts';
 
 export interface BoxRow extends Pick<ListedImage, 'location' | 'set' | 'group'> {
   /** The image's path as listed, or `embeddedFile`. */

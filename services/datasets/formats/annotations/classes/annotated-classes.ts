@@ -3,8 +3,7 @@
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { background } from '@thaw/common/labels/label.ts';
-import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
-import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { SampleList } from '../../../sample-list.ts';
 import { classesPerSplit } from '../../../splits/class-checks.ts';

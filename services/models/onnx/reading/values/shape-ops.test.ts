@@ -13,8 +13,7 @@ import { floats, integers } from './constants.ts';
 import { type ModelBuilder, modelBuilder } from './model-builder.ts';
 import { maxAlong, meanAlong } from './reduce.ts';
 import { concatenated, gathered, padded, reshaped, transposed } from './shape-ops.ts';
-import type { SymbolicTensor } from './value.ts';
-import { type Constant, range, sizeOf, type Value } from './value.ts';
+import { type Constant, range, type SymbolicTensor, sizeOf, type Value } from './value.ts';
 import { memoryOrder, viewOf } from './views.ts';
 
 const shape = [4, 6, 3];
