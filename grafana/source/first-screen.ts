@@ -85,10 +85,13 @@ const progress = `${inState('Complete')} or max(${latest('thaw_coordinator_progr
 const remaining = current('thaw_coordinator_remaining_seconds');
 const speed = current('thaw_coordinator_samples_per_second');
 
-const secondsPerStep = quotient(
-  `sum(${rate('thaw_trainer_step_seconds_sum')})`,
-  `sum(${rate('thaw_trainer_step_seconds_count', ', part="compute"')})`,
-);
+const secondsPerStepIn = (window: string): string =>
+  quotient(
+    `sum(rate(${jobMetric('thaw_trainer_step_seconds_sum')}[${window}]))`,
+    `sum(rate(${jobMetric('thaw_trainer_step_seconds_count', ', part="compute"')}[${window}]))`,
+  );
+/** Step times are observed once per round, and a round of local steps on videos takes minutes. */
+const secondsPerStep = `(${['$__rate_interval', '5m', '30m'].map(secondsPerStepIn).join(' or ')})`;
 const unsavedSteps = `max(${jobMetric('thaw_coordinator_step')} - ${jobMetric('thaw_coordinator_restore_point_step')})`;
 
 const unknown = textMapping({ [-1]: 'Unknown' });

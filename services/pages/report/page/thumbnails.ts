@@ -8,6 +8,7 @@ import { fileLocation, readSampleFile, type SampleFile, viewedBytesMax } from '@
 import type { AnswerSpan, ContextWindow } from '@thaw/common/labels/label.ts';
 import { type Quote, quoteAround } from '@thaw/common/text/quote-around.ts';
 import type { Modality, Overlay, Thumbnail as Shown } from '@thaw/tasks/modalities/modality.ts';
+import pMap from 'p-map';
 
 export type Thumbnail =
   /** A JPEG image. */
@@ -41,12 +42,12 @@ export interface ShownFile {
 }
 
 const quotedCharactersMax = 600;
+/** Each download holds up to `viewedBytesMax` of the coordinator's memory. */
+const concurrentDownloads = 4;
 
 /** Thumbnails in the order of the files. Never throws because of a sample. */
-export async function makeThumbnails(files: readonly ShownFile[], options: ThumbnailOptions): Promise<Thumbnail[]> {
-  const thumbnails: Thumbnail[] = [];
-  for (const file of files) thumbnails.push(await makeThumbnail(file, options));
-  return thumbnails;
+export function makeThumbnails(files: readonly ShownFile[], options: ThumbnailOptions): Promise<Thumbnail[]> {
+  return pMap(files, (file) => makeThumbnail(file, options), { concurrency: options.remote ? concurrentDownloads : 1 });
 }
 
 async function makeThumbnail(shown: ShownFile, options: ThumbnailOptions): Promise<Thumbnail> {
