@@ -11,6 +11,8 @@ import { packagesStamp, repositoryRoot } from './locations.mjs';
 const native = ['sharp'];
 /** Large, rarely needed packages, each bundled separately. */
 const large = ['h5wasm', 'undici', '@aws-sdk/credential-provider-node'];
+/** ES modules with a default export and named ones, which become properties of the default. */
+const withNamedExports = ['p-map'];
 /** Files that a package loads from its own folder, by the package's name. */
 const assetFiles = { '@tensorflow/tfjs-backend-wasm': 'dist/tfjs-backend-wasm-simd.wasm' };
 /** @param {string} name */
@@ -71,11 +73,13 @@ function licensesOf(files) {
 function listOf(names) {
   const lines = names.map((name) => {
     const specifier = large.includes(name) ? fileOf(name) : name;
-    return `  get ${JSON.stringify(name)}() { return exported(require(${JSON.stringify(specifier)})); },\n`;
+    return `  get ${JSON.stringify(name)}() { return ${withNamedExports.includes(name) ? 'merged' : 'exported'}(require(${JSON.stringify(specifier)})); },\n`;
   });
   const exported =
     "const exported = (all) => (all.__esModule && Object.keys(all).join() === 'default' ? all.default : all);";
-  return `${exported}\nmodule.exports = {\n${lines.join('')}};\n`;
+  const merged = `const merged = (all) =>
+  Object.keys(all).reduce((main, name) => Object.defineProperty(main, name, { value: all[name] }), all.default);`;
+  return `${exported}\n${merged}\nmodule.exports = {\n${lines.join('')}};\n`;
 }
 
 /** @param {string[]} files @param {string} outdir */
