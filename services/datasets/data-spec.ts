@@ -24,6 +24,7 @@ export function dataSpecOf({
     split: resolveSplit(split, repeat),
     ...(hasFirstDefaults({ defaults }) && { splitsDuplicates: true }),
     ...(!hasFifthDefaults({ defaults }) && { splitsBucketDuplicates: true, skipsAnimations: true }),
+    ...(hasFifthDefaults({ defaults }) && task === 'videoClassification' && { hasHeadSearch: true }),
     labels: objectiveOf(task).labels,
     of: modalityOf(task),
     missingMax: maxBadSamples,

@@ -34,6 +34,7 @@ import { requireClasses, requireSamples, requireTrainSamples } from './splits/cl
 import { collectTags } from './splits/collect-tags.ts';
 import { duplicateIndices, duplicateWarnings, type HashedSample } from './splits/duplicates.ts';
 import { labelWarnings } from './splits/label-checks.ts';
+import { groupFolds } from './splits/selection-folds.ts';
 import type { Duplicates } from './splits/split-duplicates.ts';
 import { textCopyWarnings } from './splits/text-copies.ts';
 import type { BucketFolder } from './storage/bucket-folder.ts';
@@ -156,7 +157,8 @@ export async function indexFound(
     ...duplicateWarnings(repeatedSamples(listed, sets, files), noun),
   ];
   const pathOf = bucket && ((file: string) => bucket.objectPath(file));
-  const manifest = makeManifest({ listed, sets, classes, labelOf: labelsRead.numberOf, files, root, pathOf });
+  const folds = spec.hasHeadSearch && groupFolds(listed, sets, { ...spec, dataRules });
+  const manifest = makeManifest({ listed, sets, folds, classes, labelOf: labelsRead.numberOf, files, root, pathOf });
   const listingWarnings = [
     ...warnings,
     ...assigned.warnings,

@@ -27,6 +27,8 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
   readonly splitsBucketDuplicates?: true;
   /** Set if animated images are not found as clips, as with `spec.defaults: 4` and earlier. */
   readonly skipsAnimations?: true;
+  /** Set if the job may search for its head, which needs folds that keep groups intact. */
+  readonly hasHeadSearch?: true;
   /** Maximum fraction of listed samples with a missing file or value. Default: 0. */
   readonly missingMax?: number | undefined;
   /** Number of such samples that a small dataset may have, whatever the fraction. Default: 0. */

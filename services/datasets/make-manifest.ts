@@ -22,6 +22,8 @@ export interface ManifestParts {
   readonly listed: SampleList;
   /** The split of each sample. */
   readonly sets: readonly SplitName[];
+  /** Each sample's fold in a head search, if its group determines that. */
+  readonly folds?: Uint8Array | undefined;
   readonly classes: readonly string[];
   /** Returns a label's class index or regression target. */
   readonly labelOf: (label: string) => number;
@@ -47,6 +49,7 @@ export function makeManifest(parts: ManifestParts): DataManifest {
     const { id, label, timeRange } = listed.at(index) as ListedSample;
     const known = [id, hashedLabel(label), sets[index], portableIdentity(files, index)];
     if (listed.hasAnnotations) known.push(digestOf(annotationsAt(parts, index)));
+    if (parts.folds) known.push(parts.folds[index]);
     text += JSON.stringify(timeRange ? [...known, timeRange.start, timeRange.end] : known);
     if (text.length < hashedCharacters) continue;
     hash.update(text);
@@ -80,7 +83,7 @@ function stampsDigest(digest: string, sets: Readonly<Record<SplitName, SampleCol
 }
 
 function columnsAt(indices: Uint32Array, parts: ManifestParts): SampleColumns {
-  const { listed, labelOf, files, root, pathOf = (file) => pathBelow(root, file) } = parts;
+  const { listed, labelOf, files, folds, root, pathOf = (file) => pathBelow(root, file) } = parts;
   const at = (index: number): ListedSample => listed.at(index) as ListedSample;
   const { timeRanges, offsets } = listed;
   const ids = textColumn(indices, (index) => at(index).id);
@@ -95,6 +98,7 @@ function columnsAt(indices: Uint32Array, parts: ManifestParts): SampleColumns {
     ...('stamps' in files
       ? { stamps: files.stamps.pick(indices, contentDigits) }
       : { contents: files.digests.pick(indices, contentDigits) }),
+    ...(folds && { folds: indices.map((index) => folds[index] as number).join('') }),
     ...(timeRanges && { timeRanges: pairsAt(timeRanges, indices) }),
     ...(offsets.length > 0 && { offsets: Float64Array.from(indices, (index) => offsets[index] as number) }),
     ...(listed.hasAnnotations && { regions: annotationColumn(indices, parts) }),

@@ -13,11 +13,12 @@ export interface SearchSample {
 const samplesMax = 2000;
 /** A search covers this many of the most frequent classes or tags, so that each has enough samples. */
 export const searchedClassesMax = 50;
-const folds = 4;
+export const searchFoldCount = 4;
 
 /**
- * A fold is a contiguous part of each class. Clips of one speaker or recording usually have adjacent names, and in
- * different folds they would favor the shallow features that recognize the scene. Tagged samples count as one class.
+ * Unless the manifest has folds, a fold is a contiguous part of each class. Clips of one speaker or recording usually
+ * have adjacent names, and in different folds they would favor the shallow features that recognize the scene. Tagged
+ * samples count as one class.
  */
 export function searchSamples({ sets }: Pick<DataManifest, 'sets'>): SearchSample[] {
   const all = (['train', 'validation'] as const).flatMap((set) => {
@@ -35,7 +36,7 @@ export function searchSamples({ sets }: Pick<DataManifest, 'sets'>): SearchSampl
     left -= count;
     return Array.from({ length: count }, (_, i) => {
       const { set, index } = members[Math.floor((i * members.length) / count)] as (typeof members)[number];
-      return { set, index, fold: Math.floor((i * folds) / count) };
+      return { set, index, fold: Number(sets[set].folds?.[index] ?? Math.floor((i * searchFoldCount) / count)) };
     });
   });
 }

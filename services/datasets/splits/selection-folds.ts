@@ -3,6 +3,8 @@
 
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import { hashOrder } from '@thaw/common/data/hash-order.ts';
+import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { searchFoldCount } from '@thaw/common/data/search-samples.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { SampleList } from '../sample-list.ts';
@@ -10,7 +12,7 @@ import { assignSplits, inferredGroups, type SplitOptions } from './assign-splits
 import { foldOfEach } from './folds.ts';
 import { regrouped } from './likely-groups.ts';
 import { groupedForFolds } from './split-duplicates.ts';
-import { type SplitSample, unitName } from './units.ts';
+import { mapColumn, type SplitSample, unitName } from './units.ts';
 
 export interface SelectionFolds {
   /** The 1-based fold of each selected sample, by sample id. */
@@ -62,6 +64,32 @@ export function selectionFolds(
     available: candidates.length,
     groups: groups < selected.length ? groups : null,
   };
+}
+
+/**
+ * Returns each sample's 0-based fold for a head search, if groups contain several classes. Folds that divide such a group
+ * test a scene with another label than they trained on, which scores the features that show the scene below chance.
+ */
+export function groupFolds(listed: SampleList, sets: readonly SplitName[], spec: SplitOptions): Uint8Array | undefined {
+  const likely = inferredGroups(listed, spec);
+  const samples = likely ? regrouped(listed, likely) : listed;
+  const indices = [...sets.keys()].filter((index) => sets[index] !== 'test');
+  const searched = mapColumn(indices, (index) => samples.at(index) as SplitSample);
+  const assigned = hasMixedGroup(searched) && foldOfEach(searched, searchFoldCount);
+  if (!Array.isArray(assigned)) return undefined;
+  const folds = new Uint8Array(sets.length);
+  for (const [i, index] of indices.entries()) folds[index] = (assigned[i] as number) - 1;
+  return folds;
+}
+
+function hasMixedGroup(samples: Iterable<SplitSample>): boolean {
+  const labels = new Map<string, string>();
+  for (const { group, label } of samples) {
+    if (group === undefined) continue;
+    if ((labels.get(group) ?? label) !== label) return true;
+    labels.set(group, label);
+  }
+  return false;
 }
 
 /**

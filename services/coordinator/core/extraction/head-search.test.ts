@@ -11,7 +11,13 @@ const scored = (scores: readonly number[], samples = 100) =>
 
 for (const [title, scores, samples, expected] of [
   ['keeps the default against a small lead on few samples', [0.6, 0.5, 0.5, 0.63], 100, 'deep mean'],
-  ['follows the same lead on many samples', [0.6, 0.5, 0.5, 0.63], 2000, 'shallow ordered'],
+  [
+    'keeps the default against a lead that one of many candidates has by chance',
+    [0.56, 0.5, 0.5, 0.624],
+    157,
+    'deep mean',
+  ],
+  ['follows a small lead on many samples', [0.6, 0.5, 0.5, 0.63], 2000, 'shallow ordered'],
   ['prefers the deeper of two similar candidates', [0.4, 0.6, 0.4, 0.63], 100, 'deep ordered'],
   ['keeps the default without readable samples', [0, 0, 0, 0], 0, 'deep mean'],
 ] as const) {

@@ -46,7 +46,7 @@ export function withHead(state: JobState, now: number, head: ChosenHead | undefi
 
 /**
  * The one-standard-error rule (Breiman et al., 1984): the first candidate that is within a standard error of the best.
- * The best of many noisy scores is optimistic, so a job leaves its default only for a clear lead.
+ * The best of many noisy scores is optimistic, so a job leaves its default only for a lead of two standard errors.
  */
 export function chooseHead(search: HeadSearch, scores: readonly HeadScore__Output[]): ChosenHead {
   const candidates = candidatesOf(search).map((candidate) => ({
@@ -58,6 +58,7 @@ export function chooseHead(search: HeadSearch, scores: readonly HeadScore__Outpu
   // One more success and one more failure keep the error of a perfect score above zero.
   const smoothed = (best * samples + 1) / (samples + 2);
   const standardError = Math.sqrt((smoothed * (1 - smoothed)) / samples);
-  const { cut, pooling } = candidates.find(({ score }) => score >= best - standardError) as HeadScore;
+  const isClose = ({ score }: HeadScore, index: number) => score >= best - (index === 0 ? 2 : 1) * standardError;
+  const { cut, pooling } = candidates.find(isClose) as HeadScore;
   return { cut, pooling, samples, candidates };
 }
