@@ -105,7 +105,7 @@ it('thaw certs reissues a trainer certificate whose private key is missing', asy
 it('thaw certs reports why a key cannot be written, and leaves no partial file', async (context) => {
   const cwd = await temporaryFolder(context);
   await mkdir(certificateFiles(cwd, roles[0]).key);
-  const message = new RegExp(`^${cwd}: .*certificates: EISDIR`);
+  const message = new RegExp(`${certificateFiles(cwd, roles[0]).key}: the path is a folder`);
   await assert.rejects(certs(cwd, '.'), { code: 'StorageFailed', message });
   assert.doesNotMatch((await readdir(cwd)).join(), /\.part/);
 });

@@ -229,7 +229,7 @@ export class DecodingShell {
       throw new ThawError('OutOfMemory', 'ffmpeg was killed by SIGKILL, most likely because it ran out of memory');
     }
     // Once a video's frames have used up the memory limit, ffmpeg cannot start threads either.
-    const isMachineBusy = lacksThreads.test(stderr) && !/get_buffer\(\) failed/.test(stderr);
+    const isMachineBusy = lacksThreads.test(stderr) && !/get_buffer\(\) failed|no frame!/.test(stderr);
     if (status === statuses.notFound || status === statuses.notRun || isMachineBusy) {
       throw new Error(`ffmpeg exited with status ${status}: ${firstErrorOf(stderr) || stderr.trim()}`);
     }

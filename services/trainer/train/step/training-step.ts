@@ -1,6 +1,6 @@
 // The arithmetic of a training step, around the all-reduce. The CPU step computes in this process's memory, and the
-// device step keeps weights, optimizer state and gradients on a GPU. test/parity/training-step.test.ts is the contract
-// of both.
+// device step keeps weights, optimizer state and gradients on a GPU. test/parity/training-step.slow.test.ts is the
+// contract of both.
 
 import type { StepContribution, StepResult } from '../../collective/collective.ts';
 import type { EngineModel, ShardWork, StageProgram } from '../../engine/engine.ts';
