@@ -1,6 +1,6 @@
 // Measures how soon a trainer that joins in the middle of an unfrozen stage trains. Its features are in a bucket.
 
-import { type Disturbance, runJob, type Setup, streamedFeatures } from './scenarios.ts';
+import { type Disturbance, isTraining, runJob, type Setup, streamedFeatures } from './scenarios.ts';
 import { fourBlocks, slowed } from './unfrozen.ts';
 
 const localSteps = 2;
@@ -15,7 +15,7 @@ export async function measureJoin(setup: Setup) {
       await running.until(({ progress }) => Number(progress?.step) >= step);
       return Date.now() / 1000;
     };
-    const { progress } = await running.until(() => eventsOf('stageStarted').length === 2);
+    const { progress } = await running.until((status) => isTraining(status) && eventsOf('stageStarted').length === 2);
     // The first round compiles the stage.
     const warm = Number(progress?.step) + localSteps;
     const start = await reach(warm);

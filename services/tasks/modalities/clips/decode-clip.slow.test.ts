@@ -307,7 +307,7 @@ test('an HLS playlist given as a video is rejected, so that it cannot make ffmpe
 for (const [what, limits, reason] of [
   ['a clock', { seconds: 0.05 }, /timed out.* 0.05 s$/],
   ['the CPU', { cpuSeconds: 1 }, /\b1 s of CPU/],
-  ['memory', { memoryBytes: 250e6 }, /buffer|frame|memory/],
+  ['memory', { memoryBytes: 350e6 }, /buffer|frame|memory/],
 ] as const) {
   test(`a video that exceeds a decoding limit (${what}) is rejected as a bad sample`, async (context) => {
     const folder = await temporaryFolder(context);
