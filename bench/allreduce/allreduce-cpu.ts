@@ -5,8 +5,8 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { writeCertificates } from '../../services/cli/certificates/write-certificates.ts';
-import { withLargePages } from '../../services/cli/processes/large-pages.ts';
+import { writeCertificates } from '@thaw/cli/certificates/write-certificates.ts';
+import { withLargePages } from '@thaw/cli/processes/large-pages.ts';
 import { cpuSeconds } from '../../test/support/cpu-seconds.ts';
 import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { compileProgram } from '../harness/compile-program.ts';

@@ -4,7 +4,7 @@
 // affects both.
 
 import { type ChildProcess, fork } from 'node:child_process';
-import { withLargePages } from '../../services/cli/processes/large-pages.ts';
+import { withLargePages } from '@thaw/cli/processes/large-pages.ts';
 import { cpuSeconds } from '../../test/support/cpu-seconds.ts';
 import { natsServerFile, startNatsServer } from '../../test/support/nats-server.ts';
 import { torchPython } from '../../test/support/torch.ts';

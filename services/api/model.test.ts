@@ -5,9 +5,9 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
+import { withoutPauses } from '@thaw/cli/testing/scripted-processes.ts';
 import { writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { serveHttp } from '../../test/support/loopback-server.ts';
-import { withoutPauses } from '../cli/testing/scripted-processes.ts';
 import { shellPrograms } from '../setup/testing/shell-programs.ts';
 import { load, predict } from './model.ts';
 

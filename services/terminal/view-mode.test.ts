@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { fakeTerminal } from '../cli/view/testing/fake-terminal.ts';
+import { fakeTerminal } from '@thaw/cli/view/testing/fake-terminal.ts';
 import { supportsColor, viewMode } from './view-mode.ts';
 
 for (const { json = false, isTerminal = true, env = {}, mode } of [

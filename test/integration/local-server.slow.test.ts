@@ -7,10 +7,10 @@ import { writeFile } from 'node:fs/promises';
 import net from 'node:net';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { writeCertificates } from '@thaw/cli/certificates/write-certificates.ts';
 import { readCertificates } from '@thaw/common/certificates/read-certificates.ts';
 import { type ConnectionEvents, connectOnce } from '@thaw/trainer/nats/connection.ts';
 import { startLocalServer } from '@thaw/trainer/nats/local-server.ts';
-import { writeCertificates } from '../../services/cli/certificates/write-certificates.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { natsServerFile } from '../support/nats-server.ts';
 

@@ -5,7 +5,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { withFewThreads } from '../../services/cli/processes/broker.ts';
+import { withFewThreads } from '@thaw/cli/processes/broker.ts';
 import { natsServerPath } from '../../services/setup/locations.mjs';
 
 export interface NatsServer {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import os from 'node:os';
 import { test } from 'node:test';
-import { withoutPauses } from '../../cli/testing/scripted-processes.ts';
+import { withoutPauses } from '@thaw/cli/testing/scripted-processes.ts';
 import { listenAddress, listenOn } from './http-listen.ts';
 import { listenWithRetries } from './listen-with-retries.ts';
 import { foreignHost } from './local-host.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { withoutPauses } from '../../cli/testing/scripted-processes.ts';
+import { withoutPauses } from '@thaw/cli/testing/scripted-processes.ts';
 import { readRetries } from './read-retries.ts';
 import { retry } from './retry.ts';
 import { storageFailed } from './storage-failed.ts';

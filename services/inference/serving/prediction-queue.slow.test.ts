@@ -4,6 +4,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import { scriptedModels } from '@thaw/cli/testing/scripted-processes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
@@ -11,7 +12,6 @@ import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.
 import type { PredictionContext } from '@thaw/tasks/objectives/objective.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
-import { scriptedModels } from '../../cli/testing/scripted-processes.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import { nextBatch, openPredictionQueue, type PredictionQueue } from './prediction-queue.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { capturedWorld } from '../../cli/testing/captured-world.ts';
+import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
 import { watchSignals } from './signals.ts';
 import { unlessStopped } from './unless-stopped.ts';
 

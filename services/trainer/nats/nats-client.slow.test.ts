@@ -4,9 +4,9 @@ import { writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { withoutPauses } from '@thaw/cli/testing/scripted-processes.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { natsServerFile, startNatsServer } from '../../../test/support/nats-server.ts';
-import { withoutPauses } from '../../cli/testing/scripted-processes.ts';
 import { connectNats } from './nats-client.ts';
 import { scriptedBroker } from './testing/scripted-broker.ts';
 

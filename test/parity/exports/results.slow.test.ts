@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
-import { predictCommand } from '../../../services/cli/commands/predict.ts';
-import { capturedWorld } from '../../../services/cli/testing/captured-world.ts';
+import { predictCommand } from '@thaw/cli/commands/predict.ts';
+import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
 import {
   exportedPredictions,
   exportPythons,

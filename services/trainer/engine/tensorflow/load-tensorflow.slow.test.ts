@@ -3,22 +3,22 @@ import { execFile, spawn } from 'node:child_process';
 import files from 'node:fs';
 import { it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
+import { replace } from '@thaw/cli/testing/scripted-processes.ts';
 import { compiledScript } from '../../../../test/support/compiled-script.ts';
 import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
-import { replace } from '../../../cli/testing/scripted-processes.ts';
 import { loadTensorflow } from './load-tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();
 
 const program = `
-import { createEngine } from '../create-engine.ts';
+import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 const { engineClass } = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
 console.log(engineClass.device);
 `;
 
 const products = `
 import * as tf from '@tensorflow/tfjs-core';
-import { createEngine } from '../create-engine.ts';
+import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 process.on('SIGWINCH', () => {});
 await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
 await tf.setBackend('tensorflow');
