@@ -67,6 +67,8 @@ export async function withInferenceContext(
       const saving = Promise.allSettled(saves.map(async (save) => save()));
       await Promise.race([saving, delay(savingMillisecondsMax, null, { ref: false })]);
     }
+    // Downloads that were read ahead must not wait out an outage after the command has ended.
+    deadline.retrySeconds = 0;
     await removeScratch(scratch);
     ownFolders.delete(scratch);
   }
