@@ -39,3 +39,14 @@ test('binary files, HTML pages and Git LFS pointers are recognized by their firs
   assert.deepEqual(knownFile(bytes('%PDF-1.7')), { what: 'a PDF' });
   assert.match(knownFile(bytes('\x1F\x8B\x08'))?.remedy ?? '', /extract/);
 });
+
+test('a text that starts with the letters of a file signature is still text', () => {
+  for (const text of [
+    'RIFF RAFF in Los Angeles',
+    'Rar! said the lion',
+    'PAR1,PAR2,label',
+    'GIF8 is old',
+    'the ftyp box',
+  ])
+    assert.equal(knownFile(Buffer.from(text)), null, text);
+});

@@ -12,17 +12,19 @@ type Known = readonly [start: string, what: string, remedy?: string];
 
 const unpack = 'extract it and pass the extracted file';
 
+/** Each signature is long enough that no ordinary text starts with it. */
 const binaries: readonly Known[] = [
   ['\xD0\xCF\x11\xE0', 'a workbook (.xls)'],
   ['\x1F\x8B', 'a gzip archive', unpack],
   ['7z\xBC\xAF', 'a 7-Zip archive', unpack],
-  ['Rar!', 'a RAR archive', unpack],
+  ['Rar!\x1A', 'a RAR archive', unpack],
   ['%PDF', 'a PDF'],
-  ['PAR1', 'a Parquet file'],
+  ['PAR1\x15', 'a Parquet file'],
   ['\x89HDF', 'an HDF5 file'],
   ['\x89PNG', 'an image'],
   ['\xFF\xD8\xFF', 'an image'],
-  ['GIF8', 'an image'],
+  ['GIF87a', 'an image'],
+  ['GIF89a', 'an image'],
   ['\x1A\x45\xDF\xA3', 'a video'],
 ];
 
@@ -46,8 +48,8 @@ export const sniffedBytes = 2000;
 export function knownFile(bytes: Uint8Array): KnownFile | null {
   const start = Buffer.from(bytes.subarray(0, sniffedBytes)).toString('latin1');
   if (start.startsWith('PK\x03\x04')) return archiveOf(start);
-  if (start.startsWith('RIFF')) return { what: start.slice(8, 12) === 'WEBP' ? 'an image' : 'a video' };
-  if (start.slice(4, 8) === 'ftyp')
+  if (/^RIFF.{4}(WEBP|AVI |.*\0)/s.test(start)) return { what: start.slice(8, 12) === 'WEBP' ? 'an image' : 'a video' };
+  if (start.startsWith('\0') && start.slice(4, 8) === 'ftyp')
     return { what: /^(heic|heif|mif1|avif)/.test(start.slice(8)) ? 'an image' : 'a video' };
   const binary = binaries.find(([magic]) => start.startsWith(magic));
   if (binary) return { what: binary[1], ...(binary[2] !== undefined && { remedy: binary[2] }) };
