@@ -1,6 +1,7 @@
 // The cases of the local-steps benchmark that compare the defaults for large datasets with 8 shards and no local steps
 // (`defaults: 3`). Each dataset is just above a threshold, where an epoch has the fewest steps.
 
+import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import type { Report } from '@thaw/results/report.ts';
 import type { Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { type DatasetSource, largerDatasets } from './datasets.ts';
@@ -44,6 +45,15 @@ const texts = {
   model: { source: 'hf:cross-encoder/ms-marco-TinyBERT-L2-v2', input: { tokens: 16 } },
 };
 const lastBlocks = { schedule: { preset: 'last-blocks' } };
+/** The micro-batch of a large video job, which leads to that job's batch size, local steps and learning rate. */
+const videoStage = {
+  name: 'lora',
+  trainable: ['head/**', 'adapters'],
+  microBatch: 2,
+  epochs: 3,
+  curve: 'cosine',
+  warmup: 100,
+};
 
 export const largeCases: Readonly<Record<string, LargeCase>> = {
   'eurosat-head': { ...eurosat, title: 'EuroSAT, linear probe', job: images },
@@ -54,6 +64,11 @@ export const largeCases: Readonly<Record<string, LargeCase>> = {
     ...emojis,
     title: 'TweetEval emoji, `lp-lora`',
     job: { ...texts, train: { schedule: { preset: 'lp-lora' } } },
+  },
+  'emojis-video-lora': {
+    ...emojis,
+    title: 'TweetEval emoji, LoRA as for 250,000 videos',
+    job: { ...texts, model: { ...texts.model, adapters: { rank: 16 } }, train: { schedule: { stages: [videoStage] } } },
   },
 };
 
@@ -71,5 +86,5 @@ export async function compareDefaults(
     }
     return all;
   };
-  return { title, base: await outcomes(3), scaled: await outcomes(4) };
+  return { title, base: await outcomes(3), scaled: await outcomes(latestDefaults) };
 }

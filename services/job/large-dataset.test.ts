@@ -75,8 +75,12 @@ test('a job with adapters gets more shards by default on a large dataset, but no
 });
 
 test('adapters that default to a learning rate of 0.001 get a lower rate on large datasets', () => {
-  const rateOf = (samples: number) => resolved(samples, [adapters], {}, 1e-3).stages[0]?.learningRate;
-  assert.deepEqual([19_999, 20_000, 320_000].map(rateOf), [1e-3, 6e-4, 3e-4]);
+  const ratesOf = (defaults: number) =>
+    [19_999, 20_000, 200_000, 320_000].map(
+      (samples) => resolved(samples, [adapters, `defaults=${defaults}`], {}, 1e-3).stages[0]?.learningRate,
+    );
+  assert.deepEqual(ratesOf(4), [1e-3, 6e-4, 4.2e-4, 3e-4]);
+  assert.deepEqual(ratesOf(5), [1e-3, 1e-3, 4.2e-4, 4.2e-4], 'shorter rounds allow a higher rate');
 });
 
 test('a large dataset gets the same default shard count whatever the number of local steps between syncs', () => {

@@ -2,7 +2,12 @@
 // steps that go with them. They depend on the job file and the number of samples, never on the trainers (ADR 28).
 
 import { allAdapters } from '@thaw/graph/stages/select.ts';
-import { advisedLocalStepsMax, commonLocalSteps, localLearningRateMax } from '@thaw/schedule/local-steps-advice.ts';
+import {
+  advisedLocalStepsMax,
+  commonLocalSteps,
+  localAdapterRateMax,
+  localLearningRateMax,
+} from '@thaw/schedule/local-steps-advice.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { stageStepsMax } from '@thaw/schedule/steps.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
@@ -57,7 +62,8 @@ export interface DatasetScale {
  * Adapts a stage to more shards. It keeps its epochs, and Adam's learning rate grows with the square root of the
  * batch size. Adapters keep theirs, which is high already. Values that the job file sets stay as they are.
  */
-export function scaledStage(stage: ResolvedStage, { task, train }: JobSpec, scale: DatasetScale): ResolvedStage {
+export function scaledStage(stage: ResolvedStage, spec: JobSpec, scale: DatasetScale): ResolvedStage {
+  const { task, train } = spec;
   const { trainSamples, shardFactor, written } = scale;
   if (shardFactor === 1) return stage;
   const isHead = stage.select.every((pattern) => pattern.startsWith('head/'));
@@ -78,6 +84,16 @@ export function scaledStage(stage: ResolvedStage, { task, train }: JobSpec, scal
   if (isHead || objectiveOf(task).predictions.isGenerative) return scaled;
   const longest = Math.min(advisedLocalStepsMax, 2 ** Math.floor(Math.log2(epochSteps / epochRoundsMin)));
   const localSteps = commonLocalSteps(task, [{ localSteps: longest, steps: stageStepsMax(stage, epochSteps) }]);
-  if (isRateSet) return { ...scaled, localSteps };
-  return { ...scaled, localSteps, learningRate: Math.min(scaled.learningRate, localLearningRateMax(shards)) };
+  const local = { ...scaled, localSteps };
+  return isRateSet
+    ? local
+    : { ...local, learningRate: Math.min(local.learningRate, stageRateMax(local, spec, shards)) };
+}
+
+/** The highest learning rate that suits a stage's local steps. */
+export function stageRateMax({ select, localSteps = 1 }: ResolvedStage, spec: JobSpec, shards: number): number {
+  const trainsOnlyNewLayers = select.every((pattern) => pattern === allAdapters || pattern.startsWith('head/'));
+  return trainsOnlyNewLayers && hasFifthDefaults(spec)
+    ? localAdapterRateMax(shards, localSteps)
+    : localLearningRateMax(shards);
 }

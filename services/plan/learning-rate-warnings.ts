@@ -5,9 +5,9 @@ import { adapterLayers } from '@thaw/graph/adapters/adapters.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { hasFirstDefaults } from '@thaw/job/defaults-version.ts';
 import { fineTuningRate } from '@thaw/job/fit-preset.ts';
+import { stageRateMax } from '@thaw/job/large-dataset.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
-import { localLearningRateMax } from '@thaw/schedule/local-steps-advice.ts';
 import type { PreparedStage } from './prepared-job.ts';
 
 export function isTransformer({ layers }: Graph): boolean {
@@ -37,9 +37,11 @@ export function learningRateWarnings(spec: JobSpec, graph: Graph, stages: readon
 }
 
 /** A default rate is lowered for default local steps, but one that the job file sets is not. */
-export function localRateWarnings({ train }: JobSpec, { data, stages }: ResolvedJob): string[] {
-  const rateMax = localLearningRateMax(data.shards);
-  return stages.flatMap(({ name, optimizer, learningRate, localSteps }, index) => {
+export function localRateWarnings(spec: JobSpec, { data, stages }: ResolvedJob): string[] {
+  const { train } = spec;
+  return stages.flatMap((stage, index) => {
+    const { name, optimizer, learningRate, localSteps } = stage;
+    const rateMax = stageRateMax(stage, spec, data.shards);
     const isDefault = localSteps && (train.localSteps ?? train.schedule?.stages?.[index]?.localSteps) === undefined;
     if (!isDefault || optimizer.kind === 'sgd' || optimizer.kind === 'momentum' || learningRate <= rateMax) return [];
     return [
