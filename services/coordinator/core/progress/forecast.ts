@@ -19,6 +19,8 @@ export interface Forecast {
   /** The rest of the current stage's feature extraction, and of the whole job. */
   readonly featureSecondsLeft: number;
   readonly secondsLeft: number;
+  /** The measured time of a step in the current stage; 0 until one has finished. */
+  readonly stepSeconds: number;
 }
 
 /** An export that overruns its estimate is still not over. */
@@ -49,7 +51,13 @@ export function forecast(state: JobState, beats: Beats, now: number, pace: Pace 
     (sumOf(parts.stages.map(({ seconds }) => seconds)) - stepDone) +
     testSecondsLeft(state, beats, { parts, position }) +
     exportLeft;
-  return { position, parts, featureSecondsLeft, secondsLeft: isTerminal(state) ? 0 : left };
+  return {
+    position,
+    parts,
+    featureSecondsLeft,
+    secondsLeft: isTerminal(state) ? 0 : left,
+    stepSeconds: stepSeconds || (firstStepSeconds ?? 0),
+  };
 }
 
 interface FeatureTime {

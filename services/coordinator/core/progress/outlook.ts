@@ -82,7 +82,11 @@ function samplesOf(state: JobState, { position }: Forecast) {
   return { action: 'trained', samplesDone, samplesPlanned };
 }
 
-function samplesPerSecond(state: JobState, { position, parts, secondsLeft }: Forecast, pace: Pace): number {
+function samplesPerSecond(
+  state: JobState,
+  { position, parts, secondsLeft, stepSeconds }: Forecast,
+  pace: Pace,
+): number {
   const { plan, cursor } = state;
   switch (position.operation) {
     case 'Extracting': {
@@ -90,7 +94,7 @@ function samplesPerSecond(state: JobState, { position, parts, secondsLeft }: For
       return isMeasured && parts.features > 0 ? position.extractedSamples / parts.features : 0;
     }
     case 'Training':
-      return pace.stepSeconds > 0 ? samplesPerStep(plan, cursor.stage) / pace.stepSeconds : 0;
+      return stepSeconds > 0 ? samplesPerStep(plan, cursor.stage) / stepSeconds : 0;
     case 'Testing':
       return position.tested > 0 ? ((1 - position.tested) * plan.samples.test) / secondsLeft : 0;
     default:

@@ -144,6 +144,12 @@ it("the job status shows the slowest trainer's activity, and estimates the time 
   assert.equal(jobProgress(training(2).state, [begun], 0).phaseRemainingSeconds, 0);
 });
 
+it("the job's throughput follows the latest step until its trainer group has a mean", () => {
+  const speedAfter = (step: number) =>
+    jobProgress(training(2).state, [aBeat({ step, stepSeconds: 5 })], 0).outlook?.samplesPerSecond;
+  assert.deepEqual([0, 1, 2].map(speedAfter), [0, 5, 5]);
+});
+
 it("the status shows the last epoch's loss and accuracy if trainers have reported no current values", () => {
   const validating = training(1).reportAll().state;
   const { state } = training(1).reportAll().reportAll();
