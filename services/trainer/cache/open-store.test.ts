@@ -68,11 +68,12 @@ for (const [what, opening, expected] of [
   });
 }
 
+// Unlike a pod's disk budget, a job's does not depend on this machine's free space.
 for (const [what, opening, rows] of [
   ['a CPU trainer uses its whole memory budget', { diskBytes: 1e9 }, 3],
-  ['a GPU trainer keeps few features in memory if they fit on its disk', { gpus: 1, diskBytes: 1e9 }, 1],
+  ['a GPU trainer keeps few features in memory if they fit on its disk', { gpus: 1, cache: { diskBytes: 1e9 } }, 1],
   ['a GPU trainer uses its memory if its disk is too small', { gpus: 1, diskBytes: 1 }, 3],
-  ["the job's memory budget overrides the default", { gpus: 1, diskBytes: 1e9, cache: { memoryBytes: 4e8 } }, 2],
+  ["the job's memory budget overrides the default", { gpus: 1, cache: { diskBytes: 1e9, memoryBytes: 4e8 } }, 2],
 ] as const) {
   test(what, async (context) => {
     const [{ store }, level] = [await opened(context, opening), aLevel('a', 2e8)];
