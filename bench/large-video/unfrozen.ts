@@ -45,7 +45,7 @@ export function unfrozenJob(name: UnfrozenJob, setup: Setup): { setup: Setup; op
     data: { source: 's3://data/clips', shards: 32 },
     train: {
       microBatch: isDefault ? 2 : 4,
-      localSteps: 64,
+      localSteps: isDefault ? 4 : 64,
       schedule: { preset: isDefault ? 'lp-lora' : 'last-blocks', epochs: 2 },
     },
   };

@@ -66,7 +66,7 @@ for (const setting of [
 
 test('a job with adapters gets more shards by default on a large dataset, but not a higher learning rate', () => {
   for (const [task, localSteps] of [
-    ['videoClassification', 64],
+    ['videoClassification', 4],
     ['languageModeling', undefined],
   ] as const) {
     const { data, stages } = resolved(200_000, [adapters, `task=${task}`]);
@@ -74,13 +74,13 @@ test('a job with adapters gets more shards by default on a large dataset, but no
   }
 });
 
-test('adapters that default to a learning rate of 0.001 get a lower rate on large datasets', () => {
-  const ratesOf = (defaults: number) =>
-    [19_999, 20_000, 200_000, 320_000].map(
-      (samples) => resolved(samples, [adapters, `defaults=${defaults}`], {}, 1e-3).stages[0]?.learningRate,
-    );
-  assert.deepEqual(ratesOf(4), [1e-3, 6e-4, 4.2e-4, 3e-4]);
-  assert.deepEqual(ratesOf(5), [1e-3, 1e-3, 4.2e-4, 4.2e-4], 'shorter rounds allow a higher rate');
+test('adapters keep a default learning rate of 0.001 on large datasets, except in long rounds', () => {
+  const ratesOf = (...set: string[]) =>
+    [19_999, 20_000, 320_000].map((samples) => resolved(samples, [adapters, ...set], {}, 1e-3).stages[0]?.learningRate);
+  assert.deepEqual(ratesOf(), [1e-3, 1e-3, 1e-3]);
+  assert.deepEqual(ratesOf('train.localSteps=64'), [1e-3, 6e-4, 3e-4]);
+  assert.deepEqual(ratesOf('defaults=4'), [1e-3, 6e-4, 3e-4]);
+  assert.equal(resolved(200_000, [adapters, 'defaults=4']).stages[0]?.localSteps, 64);
 });
 
 test('a large dataset gets the same default shard count whatever the number of local steps between syncs', () => {

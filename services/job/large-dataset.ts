@@ -2,13 +2,9 @@
 // steps that go with them. They depend on the job file and the number of samples, never on the trainers (ADR 28).
 
 import { allAdapters } from '@thaw/graph/stages/select.ts';
-import {
-  advisedLocalStepsMax,
-  commonLocalSteps,
-  localAdapterRateMax,
-  localLearningRateMax,
-} from '@thaw/schedule/local-steps-advice.ts';
+import { advisedLocalStepsMax, commonLocalSteps, localLearningRateMax } from '@thaw/schedule/local-steps-advice.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { stageStepsMax } from '@thaw/schedule/steps.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { hasFifthDefaults, hasFourthDefaults } from './defaults-version.ts';
@@ -22,6 +18,8 @@ const headMicroBatchMax = 32;
 /** Pretrained layers tolerate a higher learning rate only up to a point. */
 const backboneRateFactorMax = 2;
 const epochRoundsMin = 12;
+/** Adapters need their high learning rate, which needs short rounds. Their gradient is small enough for that. */
+const adapterLocalStepsMax = 4;
 
 /**
  * The factor on the default number of shards. Micro-batches never shrink in return, because each costs the host a fixed
@@ -54,7 +52,11 @@ export interface DatasetScale {
   readonly shardFactor: number;
   /** The stage as the job file lists it; absent for a preset's stage. */
   readonly written?:
-    | { readonly microBatch?: number | undefined; readonly learningRate?: number | undefined }
+    | {
+        readonly microBatch?: number | undefined;
+        readonly learningRate?: number | undefined;
+        readonly localSteps?: number | undefined;
+      }
     | undefined;
 }
 
@@ -82,18 +84,20 @@ export function scaledStage(stage: ResolvedStage, spec: JobSpec, scale: DatasetS
     warmupSteps: written ? stage.warmupSteps : Math.min(stage.warmupSteps, Math.ceil(epochSteps / 2)),
   };
   if (isHead || objectiveOf(task).predictions.isGenerative) return scaled;
-  const longest = Math.min(advisedLocalStepsMax, 2 ** Math.floor(Math.log2(epochSteps / epochRoundsMin)));
+  const localStepsMax = takesShortRounds(stage, spec) ? adapterLocalStepsMax : advisedLocalStepsMax;
+  const longest = Math.min(localStepsMax, 2 ** Math.floor(Math.log2(epochSteps / epochRoundsMin)));
   const localSteps = commonLocalSteps(task, [{ localSteps: longest, steps: stageStepsMax(stage, epochSteps) }]);
-  const local = { ...scaled, localSteps };
-  return isRateSet
-    ? local
-    : { ...local, learningRate: Math.min(local.learningRate, stageRateMax(local, spec, shards)) };
+  const local = { ...scaled, localSteps: written?.localSteps ?? train.localSteps ?? localSteps };
+  if (isRateSet) return local;
+  return { ...local, learningRate: Math.min(local.learningRate, stageRateMax(local, spec, shards)) };
+}
+
+function takesShortRounds({ select }: ResolvedStage, spec: JobSpec): boolean {
+  return hasFifthDefaults(spec) && select.every((pattern) => pattern === allAdapters || pattern.startsWith('head/'));
 }
 
 /** The highest learning rate that suits a stage's local steps. */
-export function stageRateMax({ select, localSteps = 1 }: ResolvedStage, spec: JobSpec, shards: number): number {
-  const trainsOnlyNewLayers = select.every((pattern) => pattern === allAdapters || pattern.startsWith('head/'));
-  return trainsOnlyNewLayers && hasFifthDefaults(spec)
-    ? localAdapterRateMax(shards, localSteps)
-    : localLearningRateMax(shards);
+export function stageRateMax(stage: ResolvedStage, spec: JobSpec, shards: number): number {
+  const isUnlimited = takesShortRounds(stage, spec) && localStepsOf(stage) <= adapterLocalStepsMax;
+  return isUnlimited ? Number.POSITIVE_INFINITY : localLearningRateMax(shards);
 }

@@ -27,14 +27,6 @@ export function localLearningRateMax(shards: number): number {
   return Number((2.4e-3 / Math.sqrt(shards)).toPrecision(2));
 }
 
-/**
- * Adapters have no pretrained weights to damage. Their limit is how far the shards drift apart in a round, which grows
- * with the square root of its steps.
- */
-export function localAdapterRateMax(shards: number, localSteps: number): number {
-  return localLearningRateMax((shards * localSteps) / advisedLocalStepsMax);
-}
-
 export interface RoundCosts {
   readonly task: TaskName;
   readonly shards: number;
