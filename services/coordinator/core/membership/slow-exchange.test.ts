@@ -45,6 +45,11 @@ it('advice for a slow gradient exchange never suggests lowering the localSteps o
   assert.equal(remedies(slow, { exchangesPerStep: 1 / 64 }), null);
 });
 
+it('longer rounds are not advised for a stage that already takes local steps on many shards', () => {
+  assert.deepEqual(remedies(slow, { shards: 32 }), [32, 0]);
+  assert.equal(remedies(slow, { shards: 32, exchangesPerStep: 1 / 4 }), null);
+});
+
 it("a slow gradient exchange is not reported if it is a small part of the stage's total time", () => {
   assert.equal(remedies(slow, { expectedLeft: 60, elapsedSeconds: 0 }), null);
   assert.equal(remedies(slow, { elapsedSeconds: 36_000 }), null);

@@ -1,6 +1,7 @@
 // Detects that the exchange takes most of a step, and finds the remedies: local steps or fewer trainers.
 
 import type { TaskName } from '@thaw/common/task-names.ts';
+import { defaultShards } from '@thaw/job/schema/data.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
 import { adviseLocalSteps, savedShareMin } from '@thaw/schedule/local-steps-advice.ts';
 import { exchangesPerStep } from '@thaw/schedule/step-time.ts';
@@ -48,7 +49,10 @@ export function findSlowExchange(
   const roundSeconds = exchangeSeconds / stage.exchangesPerStep;
   const costs = { ...stage, steps: stage.expectedSteps, computeSeconds, exchangeSeconds: roundSeconds };
   const advised = adviseLocalSteps(costs).localSteps;
-  const localSteps = pays(computeSeconds + roundSeconds * exchangesPerStep(stage.stepsPerEpoch, advised)) ? advised : 0;
+  const advisedSeconds = computeSeconds + roundSeconds * exchangesPerStep(stage.stepsPerEpoch, advised);
+  // On many shards, longer rounds than the default for large datasets cost accuracy, above all with adapters (ADR 28).
+  const keepsRounds = stage.shards > defaultShards && stage.exchangesPerStep < 1;
+  const localSteps = !keepsRounds && pays(advisedSeconds) ? advised : 0;
 
   const stepSecondsWith = stepModel(beats, stage, isOneMachine);
   const fewer = Array.from({ length: Math.max(0, beats.length - min) }, (_, i) => min + i);
