@@ -21,7 +21,7 @@ it('a CNN trains on a Blackwell GPU with TF32 by default and no CPU fallback', a
   const job = await aGpuJob(context, { ...images, stages, train }, { NULL_GPU_CAPABILITY: '12.0' });
   const { gpu, counters } = await trainOnGpu(job);
   assert.match(gpu, /compute capability 12\.0,.* TF32$/);
-  assert.ok(counters['flops gemm tf32'] && counters['flops conv f32']);
+  assert.ok(counters['flops gemm tf32'] && counters['flops conv tf32']);
 });
 
 it('a local SGD job trains on two GPUs without a CPU fallback', async (context) => {

@@ -64,6 +64,7 @@ export async function nullGpu(parent: string, settings: NodeJS.ProcessEnv = {}):
     NODE_OPTIONS: `--require ${JSON.stringify(path.join(repositoryRoot, 'test/gpu/record-runs.cjs'))}`,
     TF_CPP_MIN_LOG_LEVEL: '1',
     NULL_GPU_RECORDS: records,
+    NULL_GPU_PROGRAMS: path.join(folder, 'programs'),
     ...settings,
   };
   return { env, observed: async () => summarize((await readCalls(records)).flat()), calls: () => readCalls(records) };

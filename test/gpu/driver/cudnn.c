@@ -8,7 +8,7 @@ enum {
   HEURISTICS_GRAPH = 201, HEURISTICS_RESULTS = 202, CONFIG_ENGINE = 300, CONFIG_WORKSPACE = 303, PLAN_CONFIG = 401,
   PLAN_WORKSPACE = 402, FORWARD_W = 703, FORWARD_Y = 705, DATA_W = 709, DATA_DY = 711, FILTER_DW = 715, FILTER_DY = 717,
   GRAPH_OPERATIONS = 801, GRAPH_ENGINES = 802, TENSOR_TYPE = 901, TENSOR_DIMENSIONS = 902, ENGINE_GRAPH = 1300,
-  ENGINE_INDEX = 1301
+  ENGINE_INDEX = 1301, PLAN_JSON = 405, CONFIG_SHARED_MEMORY = 304, TENSOR_IS_VIRTUAL = 907, MATMUL_A = 1520, MATMUL_C = 1522
 };
 // cudnnBackendAttributeType_t and cudnnDataType_t values.
 enum { HANDLE = 0, BOOLEAN = 2, INT64 = 3, DOUBLE = 5, POINTER = 6, DESCRIPTOR = 15, CHARACTER = 24 };
@@ -17,8 +17,10 @@ enum { F32 = 0, F16 = 2, BF16 = 9 };
 enum { ATTRIBUTES_MAX = 16, VALUE_BYTES = 128 };
 typedef struct { int name; int64_t count; union { char bytes[VALUE_BYTES]; int64_t longs[VALUE_BYTES / 8]; int number; }; } Attribute;
 // A descriptor's compute cost, propagated from an operation to its graph, engine, configuration and plan.
-typedef struct { double flops; int type; } Work;
-typedef struct { int used; Attribute attributes[ATTRIBUTES_MAX]; Work work; } Descriptor;
+typedef struct { double flops, bytes; int type, is_attention; } Work;
+// XLA serializes the plans of attention when it compiles, and loads them when it runs.
+#define WORK_JSON "[%lf,%lf,%d,%d]"
+typedef struct { int used; Attribute attributes[ATTRIBUTES_MAX]; Work work; int is_counted; } Descriptor;
 
 static size_t width_of(int type) {
   if (type == BOOLEAN || type == CHARACTER) return 1;
@@ -39,18 +41,33 @@ static double elements(Descriptor *tensor, int from) {
   return product;
 }
 
-// Updates the compute cost when an attribute is set. A forward or backward convolution takes 2 FLOPs per output element
-// and element of one filter.
+// The bytes of a tensor in the GPU's memory, at its first use; 0 for any other descriptor.
+static double uncounted_bytes(Descriptor *tensor) {
+  if (!tensor || !find(tensor, TENSOR_DIMENSIONS) || tensor->is_counted++) return 0;
+  Attribute *is_virtual = find(tensor, TENSOR_IS_VIRTUAL);
+  int type = find(tensor, TENSOR_TYPE)->number;
+  return is_virtual && is_virtual->bytes[0] ? 0 : elements(tensor, 0) * (type == F16 || type == BF16 ? 2 : 4);
+}
+
+// Updates the cost when an attribute is set. A convolution takes 2 FLOPs per output element and element of one filter, and
+// a matmul per output element and column of A. Only attention has matmuls.
 static void note_work(Descriptor *descriptor, int name, int64_t count, Descriptor *const *others) {
   Work *work = &descriptor->work;
   int is_filter = name == FORWARD_W || name == DATA_W || name == FILTER_DW;
-  if (is_filter || name == FORWARD_Y || name == DATA_DY || name == FILTER_DY) {
-    work->flops = (work->flops ? work->flops : 2) * elements(others[0], is_filter);
-    if (is_filter) work->type = find(others[0], TENSOR_TYPE)->number;
-  } else if (name == GRAPH_OPERATIONS || name == HEURISTICS_GRAPH || name == ENGINE_GRAPH || name == CONFIG_ENGINE ||
-             name == PLAN_CONFIG) {
-    for (int at = 0; at < count; at++)
-      if (others[at]->work.flops) *work = others[at]->work;
+  if (count > 0) work->bytes += uncounted_bytes(others[0]);
+  if (is_filter || name == FORWARD_Y || name == DATA_DY || name == FILTER_DY || name == MATMUL_A || name == MATMUL_C) {
+    int from = name == MATMUL_A ? find(others[0], TENSOR_DIMENSIONS)->count - 1 : is_filter;
+    work->flops = (work->flops ? work->flops : 2) * elements(others[0], from);
+    if (is_filter || name == MATMUL_A) work->type = find(others[0], TENSOR_TYPE)->number;
+    work->is_attention |= name == MATMUL_A;
+  } else if (name == GRAPH_OPERATIONS) {
+    for (int at = 0; at < count; at++) {
+      Work part = others[at]->work;
+      if (!work->flops) work->type = part.type, work->is_attention = part.is_attention;
+      work->flops += part.flops, work->bytes += part.bytes;
+    }
+  } else if (name == HEURISTICS_GRAPH || name == ENGINE_GRAPH || name == CONFIG_ENGINE || name == PLAN_CONFIG) {
+    *work = others[0]->work;
   }
 }
 
@@ -59,6 +76,8 @@ int cudnnBackendDestroyDescriptor(Descriptor *descriptor) { return free(descript
 
 int cudnnBackendSetAttribute(Descriptor *descriptor, int name, int type, int64_t count, const void *values) {
   if (type == DESCRIPTOR) return note_work(descriptor, name, count, values), OK;
+  Work *work = &descriptor->work;
+  if (name == PLAN_JSON) return sscanf(values, WORK_JSON, &work->flops, &work->bytes, &work->type, &work->is_attention), OK;
   Attribute *attribute = find(descriptor, name);
   if (!attribute && descriptor->used < ATTRIBUTES_MAX) attribute = descriptor->attributes + descriptor->used++;
   if (!attribute || count * width_of(type) > VALUE_BYTES) return OK;
@@ -73,6 +92,14 @@ int cudnnBackendGetAttribute(Descriptor *descriptor, int name, int type, int64_t
   if (attribute) {
     found = attribute->count;
     if (is_filled) memcpy(values, attribute->bytes, (found < wanted ? found : wanted) * width_of(type));
+  } else if (descriptor->work.is_attention && has_defect("attention", "error")) {
+    found = 0; // no engine supports the graph
+  } else if (name == PLAN_JSON) {
+    Work work = descriptor->work;
+    found = 1 + snprintf(values, is_filled ? wanted : 0, WORK_JSON, work.flops, work.bytes, work.type, work.is_attention);
+  } else if (name == CONFIG_SHARED_MEMORY) {
+    found = 1;
+    if (is_filled) *(int32_t *)values = 0;
   } else if (name == HEURISTICS_RESULTS || name == CONFIG_ENGINE || name == PLAN_CONFIG || name == ENGINE_GRAPH) {
     found = 1;
     if (is_filled) (*(Descriptor **)values)->work = descriptor->work;
@@ -85,12 +112,10 @@ int cudnnBackendGetAttribute(Descriptor *descriptor, int name, int type, int64_t
 }
 
 int cudnnBackendExecute(Library *handle, Descriptor *plan, void *arguments) {
-  int type = plan->work.type;
-  const char *name = type == F32    ? "flops conv f32"
-                     : type == BF16 ? "flops conv bf16"
-                     : type == F16  ? "flops conv f16"
-                                    : "flops conv other";
-  return run_matmul(handle->stream, name, plan->work.flops), OK;
+  Work work = plan->work;
+  Precision precision = work.type == BF16 ? BFLOAT16 : work.type == F16 ? FLOAT16 : tf32_if_available();
+  if (work.is_attention) suffer_defect("attention");
+  return run_matmul(handle->stream, work.is_attention ? "attention" : "conv", precision, work.flops, work.bytes), OK;
 }
 
 int cudnnGetProperty(int part, int *value) { return *value = (int[]){9, 10, 2}[part], OK; }

@@ -49,7 +49,7 @@ static int attribute(int which) {
     case 10: return 32;                               // warp
     case 12: case 82: return 65536;                   // registers of a block, of a multiprocessor
     case 13: return 1410000;                          // kHz
-    case 16: return atoi(setting("NULL_GPU_MULTIPROCESSORS", "108"));
+    case 16: return 108;                              // multiprocessors
     case 36: return 1215000;                          // memory clock in kHz
     case 37: return 5120;                             // memory bus width in bits
     case 38: return 40 << 20;                         // L2 cache
@@ -90,14 +90,16 @@ const char *nvmlErrorString(int error) { return "not known to the null driver"; 
 
 // Fills CUDA 12's cudaDeviceProp. Machines are little-endian, so an int also sets a cleared size_t.
 int cudaGetDeviceProperties_v2(char *properties, int device) {
-  enum { BYTES = 1032, NAME_BYTES = 256, MEMORY_AT = 288 };
+  enum { BYTES = 1032, NAME_BYTES = 256, MEMORY_AT = 288, MULTIPROCESSORS_AT = 388 };
   static const struct { int at, attribute; } fields[] = {
       {296, 8},  {304, 12}, {308, 10}, {320, 1},  {324, 2},  {328, 3},  {332, 4},  {336, 5},  {340, 6},  {344, 7},
-      {348, 13}, {360, 75}, {364, 76}, {388, 16}, {608, 36}, {612, 37}, {616, 38}, {624, 39}, {640, 81}, {648, 82},
+      {348, 13}, {360, 75}, {364, 76}, {608, 36}, {612, 37}, {616, 38}, {624, 39}, {640, 81}, {648, 82},
       {696, 97}};
   memset(properties, 0, BYTES);
   snprintf(properties, NAME_BYTES, "%s", device_name());
   *(size_t *)(properties + MEMORY_AT) = device_bytes();
+  // TensorFlow's own kernels read this number. XLA asks the driver API, so it always compiles for a real GPU.
+  *(int *)(properties + MULTIPROCESSORS_AT) = atoi(setting("NULL_GPU_MULTIPROCESSORS", "108"));
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
     *(int *)(properties + fields[i].at) = attribute(fields[i].attribute);
   return OK;
@@ -123,7 +125,10 @@ int cuStreamGetCtx(void *stream, void **context) { return cuCtxGetCurrent(contex
 typedef struct { unsigned x, y, z; } Dim3;
 typedef struct { Dim3 grid, block; unsigned shared_bytes; Timeline *stream; } LaunchConfig;
 
-// A kernel's memory traffic is estimated from its threads. An element takes one or two float32 reads and a write.
+typedef struct { double bytes; } Function;
+
+// Unless XLA has compiled a kernel, its memory traffic is estimated from its threads. An element takes one or two float32
+// reads and a write.
 enum { ELEMENT_BYTES = 10 };
 
 // Some of TensorFlow's generated kernels handle four elements per thread. Their first argument is the element count.
@@ -134,14 +139,15 @@ static int elements_per_thread(double blocks, double threads, uint32_t **argumen
 }
 
 // Counts a launch. Returns whether a real GPU would accept its dimensions.
-static int launch(Dim3 grid, Dim3 block, Timeline *stream, int elements) {
+static int launch(const Function *function, Dim3 grid, Dim3 block, Timeline *stream, int elements) {
   static const char *fault_file;
   if (!fault_file) fault_file = setting("NULL_GPU_FAULT_FILE", "");
   if (*fault_file && access(fault_file, F_OK) == 0) return 0;
   uint64_t threads = (uint64_t)block.x * block.y * block.z;
   int is_valid = grid.x && grid.y && grid.z && grid.x <= INT32_MAX && grid.y <= GRID_SIDE_MAX &&
                  grid.z <= GRID_SIDE_MAX && threads && threads <= THREADS_PER_BLOCK;
-  if (is_valid) run_kernel(stream, "launch", threads * elements * ELEMENT_BYTES * grid.x * grid.y * grid.z);
+  double estimate = threads * elements * ELEMENT_BYTES * grid.x * grid.y * grid.z;
+  if (is_valid) run_kernel(stream, "launch", function->bytes ? function->bytes : estimate);
   else tally("refused launch", 0);
   return is_valid;
 }
@@ -149,20 +155,34 @@ static int launch(Dim3 grid, Dim3 block, Timeline *stream, int elements) {
 int cuModuleLoadData(void **module, const void *image) { return tally("module", 0), new_handle(module); }
 int cuModuleLoadFatBinary(void **module, const void *image) { return cuModuleLoadData(module, image); }
 int cuModuleLoadDataEx(void **module, const void *image) { return cuModuleLoadData(module, image); }
-int cuModuleGetFunction(void **function, void *module, const char *name) { return new_handle(function); }
 int cuFuncGetAttribute(int *value, int which, void *function) { return *value = which ? 0 : THREADS_PER_BLOCK, OK; }
-int cudaGetFuncBySymbol(void **function, void *symbol) { return *function = symbol, OK; }
 
-int cuLaunchKernel(void *function, unsigned gx, unsigned gy, unsigned gz, unsigned bx, unsigned by, unsigned bz,
-                   unsigned shared_bytes, Timeline *stream, uint32_t **arguments) {
-  int elements = elements_per_thread(gx, bx, arguments);
-  return launch((Dim3){gx, gy, gz}, (Dim3){bx, by, bz}, stream, elements) ? OK : INVALID_VALUE;
+static const Function precompiled;
+int cudaGetFuncBySymbol(const Function **function, void *symbol) { return *function = &precompiled, OK; }
+
+int cuModuleGetFunction(Function **function, void *module, const char *name) {
+  *function = malloc(sizeof **function);
+  return (*function)->bytes = xla_kernel_bytes(name), OK;
 }
-int cuLaunchKernelEx(const LaunchConfig *config) {
-  return launch(config->grid, config->block, config->stream, 1) ? OK : INVALID_VALUE;
+
+// XLA uploads a program's constants to its module's globals.
+int cuModuleGetGlobal_v2(void **pointer, size_t *bytes, void *module, const char *name) {
+  static char global[16 << 20] __attribute__((aligned(256)));
+  if (pointer) *pointer = global;
+  if (bytes) *bytes = sizeof global;
+  return OK;
+}
+
+int cuLaunchKernel(Function *function, unsigned gx, unsigned gy, unsigned gz, unsigned bx, unsigned by, unsigned bz,
+                   unsigned shared_bytes, Timeline *stream, uint32_t **arguments) {
+  int elements = function->bytes ? 1 : elements_per_thread(gx, bx, arguments);
+  return launch(function, (Dim3){gx, gy, gz}, (Dim3){bx, by, bz}, stream, elements) ? OK : INVALID_VALUE;
+}
+int cuLaunchKernelEx(const LaunchConfig *config, Function *function) {
+  return launch(function, config->grid, config->block, config->stream, 1) ? OK : INVALID_VALUE;
 }
 int cudaLaunchKernel(void *function, Dim3 grid, Dim3 block, void **arguments, size_t shared_bytes, Timeline *stream) {
-  return launch(grid, block, stream, 1) ? OK : INVALID_CONFIGURATION;
+  return launch(&precompiled, grid, block, stream, 1) ? OK : INVALID_CONFIGURATION;
 }
 
 // The compiler translates kernel<<<grid, block, bytes, stream>>>(...) into these calls.

@@ -21,7 +21,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 __attribute__((constructor)) static void read_settings(void) {
   is_timed = atoi(setting("NULL_GPU_TIMING", "0"));
   busy_log = open(setting("NULL_GPU_BUSY_LOG", ""), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  flops_rate = 1e12 * atof(setting("NULL_GPU_TFLOPS", "19.5"));
+  flops_rate = 1e12 * atof(setting("NULL_GPU_TFLOPS", "156"));
   memory_rate = 1e9 * atof(setting("NULL_GPU_MEMORY_GBPS", "1555"));
   pinned_rate = 1e9 * atof(setting("NULL_GPU_PINNED_GBPS", "25"));
   pageable_rate = 1e9 * atof(setting("NULL_GPU_PAGEABLE_GBPS", "10"));
@@ -78,9 +78,18 @@ static void enqueue(Timeline *stream, Engine engine, double seconds) {
   tally(engine == KERNELS ? "busy ns" : "copying ns", 1e9 * seconds);
 }
 
-void run_matmul(Timeline *stream, const char *name, double flops) {
+Precision tf32_if_available(void) {
+  return atoi(setting("NVIDIA_TF32_OVERRIDE", "1")) && atoi(setting("NULL_GPU_CAPABILITY", "8.0")) >= 8 ? TF32 : FLOAT32;
+}
+
+void run_matmul(Timeline *stream, const char *kind, Precision precision, double flops, double bytes) {
+  // An A100's peak rates, relative to that of TF32.
+  static const struct { const char *name; double rate; } precisions[] = {
+      [FLOAT64] = {"f64", 0.125}, [FLOAT32] = {"f32", 0.125}, [TF32] = {"tf32", 1}, [FLOAT16] = {"f16", 2}, [BFLOAT16] = {"bf16", 2}};
+  char name[32];
+  snprintf(name, sizeof name, "flops %s %s", kind, precisions[precision].name);
   tally(name, flops);
-  enqueue(stream, KERNELS, flops / flops_rate);
+  enqueue(stream, KERNELS, later(flops / (flops_rate * precisions[precision].rate), bytes / memory_rate));
 }
 
 void run_kernel(Timeline *stream, const char *name, double bytes) {
