@@ -139,6 +139,26 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       options: { networks: 'mobilenetV2,resnet50,distilbert,vjepa2', passes: '5' },
       load: async () => (await import('./engine/products.ts')).benchProducts,
     },
+    roofline: {
+      summary: 'Compiled and op-by-op steps vs. PyTorch, on a simulated A100',
+      options: {
+        networks: 'vjepa2,xclip,vit,resnet50,distilbert,smollm2',
+        methods: 'off,float32,bfloat16,fusedAttention,torch',
+      },
+      accumulates: true,
+      load: async () => (await import('./compile/roofline.ts')).benchRoofline,
+    },
+    'compiled-hosts': {
+      summary: 'The compiled LoRA stage on two simulated hosts vs. one',
+      note: 'Needs root.',
+      options: { epochs: '5', members: '1,2 (hosts)', folder: 'keeps the logs' },
+      load: async () => (await import('./compile/compiled-hosts.ts')).benchCompiledHosts,
+    },
+    precision: {
+      summary: "The compiled step's rounding error vs. PyTorch's autocast",
+      options: { datasets: 'a folder of videos (required)', passes: '4' },
+      load: async () => (await import('./compile/precision.ts')).benchPrecision,
+    },
     engines: {
       summary: 'The WebAssembly engine vs. TensorFlow',
       options: { passes: '3' },
@@ -295,7 +315,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     'large-video': {
       summary: 'A whole video job from a bucket, on simulated hosts and GPUs',
       options: {
-        cases: 'all, such as lora,blocks-bucket,blocks-store,lora-speedup,faults',
+        cases: 'all, such as compiled,lora,blocks-bucket,blocks-store,lora-speedup,faults',
         images: 'the clips of each case',
         members: '1,4,8 (hosts)',
         seconds: '300 (of each outage)',

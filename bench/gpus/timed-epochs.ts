@@ -11,6 +11,8 @@ export interface Placement {
   readonly gpus: number;
   /** The speed of the links, if every GPU has a host of its own. */
   readonly megabits?: number | undefined;
+  /** The index of the stage that is timed. Default: 0. */
+  readonly stage?: number;
 }
 
 export interface EpochTimes {
@@ -21,19 +23,25 @@ export interface EpochTimes {
   readonly epochSeconds: number;
 }
 
+type Wanted = Readonly<Record<'gpus' | 'epochs' | 'stage', number>>;
+
 interface Where {
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
 }
 
 /** Returns the medians over `epochs` epochs of `job.yaml`. A trainer group's first epoch fills caches and is left out. */
-export async function timedEpochs({ gpus, megabits }: Placement, epochs: number, where: Where): Promise<EpochTimes> {
+export async function timedEpochs(
+  { gpus, megabits, stage = 0 }: Placement,
+  epochs: number,
+  where: Where,
+): Promise<EpochTimes> {
   const { cwd } = where;
   await rm(path.join(cwd, 'out'), { recursive: true, force: true });
   const run = ['run', 'job.yaml', '--out', 'out', '--json'];
   const env = { ...where.env, NULL_GPU_COUNT: String(megabits === undefined ? gpus : 1) };
   if (megabits === undefined)
-    return measure(await startThaw([...run, '--trainers', `${gpus}`], { cwd, env }), [], { gpus, epochs });
+    return measure(await startThaw([...run, '--trainers', `${gpus}`], { cwd, env }), [], { gpus, epochs, stage });
   return withHosts(gpus, megabits, async ([first, ...others]) => {
     const on = (host: Host, args: readonly string[]) => startThaw(args, { cwd, env, through: asMachine(host) });
     const address = `${first?.address}:7000`;
@@ -43,7 +51,7 @@ export async function timedEpochs({ gpus, megabits }: Placement, epochs: number,
     const guests = await Promise.all(
       others.map((host) => on(host, ['join', address, '--certs', 'certs', '--token', token])),
     );
-    return measure(main, guests, { gpus, epochs });
+    return measure(main, guests, { gpus, epochs, stage });
   });
 }
 
@@ -53,13 +61,13 @@ function asMachine({ through, namespace }: Host): string[] {
   return [...through, ...own, 'sh', '-c', 'hostname "$0"; exec "$@"', namespace];
 }
 
-async function measure(main: ThawProcess, guests: readonly ThawProcess[], wanted: { gpus: number; epochs: number }) {
+async function measure(main: ThawProcess, guests: readonly ThawProcess[], wanted: Wanted) {
   try {
     let found: EpochTimes[] = [];
     while (found.length < wanted.epochs) {
       const { length } = main.stdout();
       await until(main, () => main.stdout().length > length);
-      found = wholeEpochs(main, wanted.gpus);
+      found = wholeEpochs(main, wanted);
     }
     const median = (field: keyof EpochTimes): number => spreadOf(found.map((epoch) => epoch[field])).median;
     return {
@@ -72,7 +80,7 @@ async function measure(main: ThawProcess, guests: readonly ThawProcess[], wanted
   }
 }
 
-function wholeEpochs(main: ThawProcess, gpus: number): EpochTimes[] {
+function wholeEpochs(main: ThawProcess, { gpus, stage }: Wanted): EpochTimes[] {
   const epochs: EpochTimes[] = [];
   let group = { trainers: 0, epochs: 0 };
   let last = { step: 0, at: 0 };
@@ -82,7 +90,7 @@ function wholeEpochs(main: ThawProcess, gpus: number): EpochTimes[] {
     const now = { step: Number(event.step), at: Date.parse(String(event.at)) };
     const parts = event.secondsByPart as Record<string, number>;
     const perStep = (seconds = 0): number => seconds / (now.step - last.step);
-    if (group.trainers === gpus && group.epochs++ > 0) {
+    if (event.stage === stage && group.trainers === gpus && group.epochs++ > 0) {
       const stepSeconds = perStep(Object.values(parts).reduce((sum, part) => sum + part, 0));
       epochs.push({ stepSeconds, exchangeSeconds: perStep(parts.exchange), epochSeconds: (now.at - last.at) / 1000 });
     }

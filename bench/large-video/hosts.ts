@@ -188,7 +188,7 @@ export class HostedJob {
     const ownGpu = this.#trainersStarted === 1 && this.#options.firstGpu;
     await mkdir(disk);
     const env = gpu
-      ? { ...(await nullGpu(disk, { ...gpu, ...ownGpu, NODE_OPTIONS: '' })).env, ...loaderEnvironment }
+      ? { ...(await nullGpu(disk, { NODE_OPTIONS: '', ...gpu, ...ownGpu })).env, ...loaderEnvironment }
       : { THAW_CACHE: await ownCache(path.join(disk, 'cache')) };
     await countDecodes(env, path.join(this.#folder, 'trainer.decodes'), this.#options.decodeSeconds);
     const isolated = [

@@ -3,6 +3,7 @@
 
 import { mkdtemp } from 'node:fs/promises';
 import path from 'node:path';
+import { replayedDecoding } from '../compile/compiled-hosts.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print, reportFailure } from '../harness/benchmark.ts';
 import { saveResult } from '../harness/result-file.ts';
 import { measureJoin } from './join.ts';
@@ -50,6 +51,16 @@ const busyCase =
   };
 
 const cases: Readonly<Record<string, Case>> = {
+  async compiled(measure, setup, { images: clips = 5120 }) {
+    const { setup: job, options } = unfrozenJob('default job', slowed({ ...setup, clips }, 1));
+    const busyLog = path.join(await mkdtemp(path.join(setup.folder, 'gpu-')), 'busy.log');
+    const gpu = { ...job.gpu, ...replayedDecoding, NULL_GPU_BUSY_LOG: busyLog };
+    await measure(
+      'compiled, decoding replayed',
+      { ...job, gpu },
+      { ...options, fields: { ...options.fields, defaults: 6 } },
+    );
+  },
   lora: busyCase('default job', 4),
   'blocks-bucket': busyCase('last-blocks, feature bucket', 24),
   'blocks-store': busyCase('last-blocks, default store', 24),

@@ -212,6 +212,17 @@ export const jobDashboard = withFirstScreen(
   .withPanel(
     timeSeries(
       {
+        title: 'GPU throughput',
+        unit: 'flops',
+        description:
+          "Achieved FLOP/s in matmuls and convolutions. Divide by the GPU's peak for the MFU: an A100 has 312 TFLOP/s in bfloat16. Zero for CPU jobs.",
+      },
+      { '{{trainer}}': rate('thaw_trainer_gpu_flops_total') },
+    ),
+  )
+  .withPanel(
+    timeSeries(
+      {
         title: 'GPU utilization',
         unit: 'percentunit',
         description: 'Fraction of time in which a kernel ran. Empty for CPU jobs and MIG instances.',

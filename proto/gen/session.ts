@@ -8,6 +8,7 @@ import type { BlockNorms as _thaw_v1_BlockNorms, BlockNorms__Output as _thaw_v1_
 import type { CacheProblem as _thaw_v1_CacheProblem, CacheProblem__Output as _thaw_v1_CacheProblem__Output } from './thaw/v1/CacheProblem.ts';
 import type { CheckpointTaken as _thaw_v1_CheckpointTaken, CheckpointTaken__Output as _thaw_v1_CheckpointTaken__Output } from './thaw/v1/CheckpointTaken.ts';
 import type { ChunkAssignment as _thaw_v1_ChunkAssignment, ChunkAssignment__Output as _thaw_v1_ChunkAssignment__Output } from './thaw/v1/ChunkAssignment.ts';
+import type { CompileChoice as _thaw_v1_CompileChoice, CompileChoice__Output as _thaw_v1_CompileChoice__Output } from './thaw/v1/CompileChoice.ts';
 import type { Completion as _thaw_v1_Completion, Completion__Output as _thaw_v1_Completion__Output } from './thaw/v1/Completion.ts';
 import type { CoordinatorMessage as _thaw_v1_CoordinatorMessage, CoordinatorMessage__Output as _thaw_v1_CoordinatorMessage__Output } from './thaw/v1/CoordinatorMessage.ts';
 import type { Directive as _thaw_v1_Directive, Directive__Output as _thaw_v1_Directive__Output } from './thaw/v1/Directive.ts';
@@ -77,6 +78,7 @@ export interface ProtoGrpcType {
       CacheProblem: MessageTypeDefinition<_thaw_v1_CacheProblem, _thaw_v1_CacheProblem__Output>
       CheckpointTaken: MessageTypeDefinition<_thaw_v1_CheckpointTaken, _thaw_v1_CheckpointTaken__Output>
       ChunkAssignment: MessageTypeDefinition<_thaw_v1_ChunkAssignment, _thaw_v1_ChunkAssignment__Output>
+      CompileChoice: MessageTypeDefinition<_thaw_v1_CompileChoice, _thaw_v1_CompileChoice__Output>
       Completion: MessageTypeDefinition<_thaw_v1_Completion, _thaw_v1_Completion__Output>
       CoordinatorMessage: MessageTypeDefinition<_thaw_v1_CoordinatorMessage, _thaw_v1_CoordinatorMessage__Output>
       Directive: MessageTypeDefinition<_thaw_v1_Directive, _thaw_v1_Directive__Output>

@@ -15,6 +15,7 @@ import { distinctViews } from '@thaw/job/duplicate-views.ts';
 import { epochsOf, type HeadSearchPlan, type WindowCounts } from '@thaw/job/job-plan.ts';
 import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { type ClipCost, clipCosts } from '@thaw/plan/clip-costs.ts';
+import { withoutCompilation } from '@thaw/plan/compile-default.ts';
 import { type GpuBatches, gpuBatches, type TargetGpu } from '@thaw/plan/gpu-batches.ts';
 import { type GpuFeeding, gpuFeeding } from '@thaw/plan/gpu-feeding.ts';
 import { gpuMemoryBytes } from '@thaw/plan/gpu-memory.ts';
@@ -83,6 +84,8 @@ export interface PlanSummary {
   readonly trainer: TrainerNeeds;
   /** Estimated peak GPU memory of a trainer over all stages; absent for a CPU job. */
   readonly gpuMemoryBytes?: number;
+  /** Set if the job compiles its backbone, with the GPU memory that it needs if the compilation check fails. */
+  readonly compilation?: { readonly fallbackGpuMemoryBytes: number };
   /** Estimated CPU cores that keep a GPU busy; absent for a CPU job. */
   readonly gpuFeeding?: GpuFeeding;
   /** The shards and micro-batch size that suit the job's GPUs; absent for a CPU job. */
@@ -183,6 +186,7 @@ export function planSummary(
     trainer: trainerNeeds(prepared),
     ...(job.trainers.gpus > 0 && {
       gpuMemoryBytes: Math.max(...stages.map((stage) => stage.gpuMemoryBytes ?? 0)),
+      ...(job.trainers.compile && { compilation: compilationSummary(withoutCompilation(prepared)) }),
       gpuFeeding: gpuFeeding(prepared),
       gpuBatches: gpuBatches(prepared, gpu),
     }),
@@ -244,6 +248,10 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: T
     trainerBytesAtMin: stageBytes(prepared, planned).memoryBytes,
     ...(job.trainers.gpus > 0 && { gpuMemoryBytes: gpuMemoryBytes(prepared, planned) }),
   };
+}
+
+function compilationSummary(opByOp: PreparedJob): NonNullable<PlanSummary['compilation']> {
+  return { fallbackGpuMemoryBytes: Math.max(...opByOp.stages.map((stage) => gpuMemoryBytes(opByOp, stage))) };
 }
 
 function rankedSummary({ graph, job }: PreparedJob, stage: ResolvedStage): StageSummary['ranked'] {

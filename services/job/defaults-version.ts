@@ -1,7 +1,7 @@
 // Versions of the default settings. A resumed run keeps the version that it started with, and `spec.defaults` pins one.
 // docs/upgrading.md lists the differences.
 
-export const latestDefaults = 5;
+export const latestDefaults = 6;
 
 /** Whether unset fields get the values of version 1. */
 export function hasFirstDefaults(job: { readonly defaults?: number | undefined }): boolean {
@@ -21,4 +21,9 @@ export function hasFourthDefaults({ defaults = latestDefaults }: { readonly defa
 /** Whether unset fields get the values of version 5 or later. */
 export function hasFifthDefaults({ defaults = latestDefaults }: { readonly defaults?: number | undefined }): boolean {
   return defaults >= 5;
+}
+
+/** Whether unset fields get the values of version 6 or later. */
+export function hasSixthDefaults({ defaults = latestDefaults }: { readonly defaults?: number | undefined }): boolean {
+  return defaults >= 6;
 }

@@ -27,7 +27,7 @@ export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknow
     stages,
     threads: trainers.threads,
     engine: trainers.engine,
-    // TF32, like the device, belongs to the engine class.
+    // TF32 and compilation, like the device, belong to the engine class.
     ...(trainers.products === 'bfloat16' && { products: trainers.products }),
     weights: output.weights,
     metric: output.metric,

@@ -145,6 +145,8 @@ export interface ResolvedTrainers {
   readonly engine: EngineKind;
   /** Absent for the default: TF32 on GPUs that support it, otherwise float32. */
   readonly products?: MatmulPrecision;
+  /** Set if a GPU compiles the backbone, as far as the compilation check allows. */
+  readonly compile?: true;
   /** GPUs that one trainer needs; 0 = CPU. */
   readonly gpus: number;
   /**

@@ -30,7 +30,7 @@ export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
   // These fields set the trainers' number, device and cache sizes. The engine class and the determinism check cover
   // their numerics.
   const { replicas: _replicas, min: _min, max: _max, autoscaleMax: _autoscaleMax, ...eachTrainer } = trainers;
-  const { gpus: _gpus, cache: _cache, ...trainerRules } = eachTrainer;
+  const { gpus: _gpus, compile: _compile, cache: _cache, ...trainerRules } = eachTrainer;
   return digestOfJson({
     ...rest,
     rules,

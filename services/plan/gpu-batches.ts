@@ -3,6 +3,7 @@
 
 import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import { localStepsOf, localStepsShardsMax } from '@thaw/schedule/rounds.ts';
+import { withoutCompilation } from './compile-default.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
 import { oversizedTensor } from './gpu-tensors.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
@@ -52,7 +53,9 @@ export function withAdvisedShards(prepared: PreparedJob, gpus: number, gpu?: Tar
   if (keepsDefaultBatch(prepared, gpu)) return prepared;
   for (const shards of shardCounts(prepared, gpus)) {
     const changed = withShards(prepared, shards);
-    if (changed.stages.every((stage) => fitsGpu(changed, stage, gpu))) return changed;
+    // Larger micro-batches must also fit if the compilation check fails.
+    const sized = shards < prepared.job.data.shards ? withoutCompilation(changed) : changed;
+    if (changed.stages.every((stage) => fitsGpu(sized, stage, gpu))) return changed;
   }
   return null;
 }

@@ -5,7 +5,7 @@ import { sumOf } from '@thaw/common/data/sum.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { parametersOf } from '@thaw/graph/weights/parameters.ts';
-import { jobCosts } from '@thaw/schedule/cost-constants.ts';
+import { compiledCosts, jobCosts } from '@thaw/schedule/cost-constants.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
 import type { StepTime } from '@thaw/schedule/step-time.ts';
@@ -163,7 +163,13 @@ function fixedStartSeconds(prepared: PreparedJob, { slowdowns }: Hardware): numb
   const frozenSeconds = stages.map(
     ({ partition }, index) => gpuInferenceSeconds(prepared, partition.prefix) * (slowdowns?.[index]?.frozen ?? 1),
   );
-  return jobCosts.startSeconds + listSeconds + probedBlocks * blockSizeOf(graph) * Math.max(...frozenSeconds);
+  const compileSeconds = prepared.job.trainers.compile ? compiledCosts.startSeconds : 0;
+  return (
+    jobCosts.startSeconds +
+    compileSeconds +
+    listSeconds +
+    probedBlocks * blockSizeOf(graph) * Math.max(...frozenSeconds)
+  );
 }
 
 /** Seconds to evaluate one sample from its cached features. */

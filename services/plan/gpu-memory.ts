@@ -7,7 +7,7 @@ import { isStoredAsHalf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
-import { attentionScores } from '@thaw/graph/layers/attention.ts';
+import { attentionScores, isFusableAttention } from '@thaw/graph/layers/attention.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import { rankedCount } from '@thaw/graph/stages/ranked.ts';
@@ -38,10 +38,15 @@ export function gpuMemoryBytes(prepared: SizedJob, planned: PreparedStage): numb
   const gradient = floatBytes * trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const shareOf = chunkShares(prepared.job.task, graph);
   const inference = (paths: readonly string[]) => floatBytes * blockSizeOf(graph) * largestLive(graph, paths, shareOf);
-  const saved = backwardParts(graph, planned).map((layers) => savedFloats(graph, layers, planned));
+  const { compile, products } = prepared.job.trainers;
+  const isMixed =
+    compile === true && products !== 'float32' && partition.suffix.some((path) => path.startsWith('backbone/'));
+  const parts = backwardParts(graph, planned);
+  const saved = parts.map((layers) => savedFloats(graph, layers, planned, isMixed));
+  const rounded = isMixed ? Math.max(...parts.map((layers) => roundedKernelBytes(prepared, layers))) : 0;
   // The backward pass holds the saved activations, and the gradients of the activations that are live at once.
   const sampleFloats = Math.max(...saved) + largestLive(graph, partition.suffix, shareOf);
-  const activations = floatBytes * stage.microBatch * sampleFloats;
+  const activations = floatBytes * stage.microBatch * sampleFloats + rounded;
   const { vectors, waiting, update } = stepVectorBytes(prepared, planned, gradient);
   // Gradients replace activations during the backward pass, and are then copied into one vector.
   const backward = waiting + Math.max(activations + (1 - 1 / saved.length) * gradient, 2 * gradient);
@@ -124,8 +129,22 @@ function foldedBytes({ layers }: Graph, { statistics }: PreparedStage): number {
   return floatBytes * parametersOf(layers.filter(({ path }) => normalized.has(path)));
 }
 
-/** Floats per sample that the forward pass saves for the backward pass. */
-function savedFloats(graph: Graph, layers: readonly Layer[], { trainable, statistics }: PreparedStage): number {
+/** A compiled forward pass saves the bfloat16 copies of its kernels. */
+function roundedKernelBytes({ weights }: SizedJob, layers: readonly Layer[]): number {
+  const kernels = layers.filter(({ kind }) => kind !== 'Embedding').flatMap((layer) => layer.weights);
+  return kernels.reduce(
+    (sum, { name, shape }) => sum + (isStoredAsHalf(weights.get(name)) ? 0 : 2 * elementsOf(shape)),
+    0,
+  );
+}
+
+/** Floats per sample that the forward pass saves for the backward pass. A bfloat16 value counts as half a float. */
+function savedFloats(
+  graph: Graph,
+  layers: readonly Layer[],
+  { trainable, statistics }: PreparedStage,
+  isMixed: boolean,
+): number {
   const trained = new Set(trainable.map(({ name }) => name));
   const batchStatisticsLayers = new Set(statistics.moved.entries.map(({ path }) => path));
   const savesInputs = ({ kind, path, weights }: Layer): boolean => {
@@ -133,20 +152,25 @@ function savedFloats(graph: Graph, layers: readonly Layer[], { trainable, statis
     return /Attention|Multiply|MaxPool/.test(kind) || weights.some(({ name }) => trained.has(name));
   };
   const inputs = new Set(layers.filter(savesInputs).flatMap((layer) => layer.inputs));
-  const inputFloats = graph.layers.filter(({ path }) => inputs.has(path)).map(floatsOf);
+  const inputFloats = graph.layers
+    .filter(({ path }) => inputs.has(path))
+    .map((layer) => floatsOf(layer) / (isMixed ? 2 : 1));
   const internal = layers.map((layer) =>
-    batchStatisticsLayers.has(layer.path) ? floatsOf(layer) : internalFloats(layer),
+    batchStatisticsLayers.has(layer.path) ? floatsOf(layer) : internalFloats(layer, isMixed),
   );
   return [...inputFloats, ...internal].reduce((sum, floats) => sum + floats, 0);
 }
 
 /** Floats per sample that a layer saves in addition to its inputs. */
-function internalFloats(layer: Layer): number {
+function internalFloats(layer: Layer, isMixed: boolean): number {
   const { kind, config, dropout } = layer;
+  if (isMixed && !dropout && isFusableAttention(layer)) return 0;
   // Attention saves its probabilities, and with dropout also the mask and their product.
   if (kind === 'Attention') return (dropout ? 3 : 1) * attentionScores(layer);
   const activation = /^(ReLU|Softmax)$/.test(kind) ? kind.toLowerCase() : String(config.activation ?? 'linear');
   const normalized = /^(Layer|RMS)Normalization$/.test(kind) ? 1 : 0;
   const masks = dropout || kind === 'Dropout' ? 1 : 0;
-  return floatsOf(layer) * ((activationTensors[activation] ?? 3) + normalized + masks);
+  // A compiled backward pass recomputes an activation from its input.
+  const tensors = Math.min(activationTensors[activation] ?? 3, isMixed ? 0.5 : 3);
+  return floatsOf(layer) * (tensors + normalized + masks);
 }

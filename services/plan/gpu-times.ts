@@ -2,13 +2,16 @@
 // host's overhead. Pure.
 
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import { withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { prefixComputes } from '@thaw/graph/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
+import type { ResolvedTrainers } from '@thaw/job/resolved-job.ts';
 import { forwardMacs, stepMacs } from '@thaw/models/mac-count.ts';
-import { hostCosts, memoryPasses, referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import { compiledCosts, hostCosts, memoryPasses, referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import type { StepCost } from '@thaw/schedule/step-time.ts';
 import { outputsOf, withLossPositions } from './activation-sizes.ts';
@@ -26,7 +29,7 @@ export function gpuInferenceSeconds(prepared: PreparedJob, paths: readonly strin
 /** Seconds for one micro-batch's forward and backward pass through the trainable layers. */
 export function gpuBackwardSeconds(prepared: PreparedJob, { stage, partition, trainable }: PreparedStage): number {
   const macs = stepMacs(withLossPositions(prepared), partition, new Set(trainable.map(({ name }) => name)));
-  const work = { paths: partition.suffix, samples: stage.microBatch, macs, share: 1 };
+  const work = { paths: partition.suffix, samples: stage.microBatch, macs, isForward: false };
   return kernelSeconds(prepared, work) + hostCosts.secondsPerShard;
 }
 
@@ -70,7 +73,7 @@ function forwardSeconds(prepared: PreparedJob, paths: readonly string[], samples
   const graph = withLossPositions(prepared);
   const wanted = new Set(paths);
   const macs = graph.layers.reduce((sum, layer) => sum + (wanted.has(layer.path) ? forwardMacs(graph, layer) : 0), 0);
-  return kernelSeconds(prepared, { paths, samples, macs, share: memoryPasses.forwardShare });
+  return kernelSeconds(prepared, { paths, samples, macs, isForward: true });
 }
 
 interface KernelWork {
@@ -78,21 +81,41 @@ interface KernelWork {
   readonly samples: number;
   /** Per sample. */
   readonly macs: number;
-  /** The memory traffic and launches, as a share of a forward and backward pass. */
-  readonly share: number;
+  /** False for a forward and backward pass. */
+  readonly isForward: boolean;
 }
 
 /** The GPU's time for a batch, or the time to launch its kernels if that is longer. */
-function kernelSeconds(prepared: PreparedJob, { paths, samples, macs, share }: KernelWork): number {
-  const graph = withLossPositions(prepared);
+function kernelSeconds(prepared: PreparedJob, { paths, samples, macs, isForward }: KernelWork): number {
+  const { trainers } = prepared.job;
+  const isCompiled = trainers.compile === true && paths.some((path) => path.startsWith('backbone/'));
+  const { forwardShare, launchSecondsPerLayer } = isCompiled ? compiledCosts : { ...memoryPasses, ...hostCosts };
+  const share = isForward ? forwardShare : 1;
+  const floats = (isCompiled ? compiledTraffic : opByOpTraffic)(withLossPositions(prepared), paths);
+  const matmulSeconds = (2 * macs) / peakFlops(trainers, isCompiled);
+  const memorySeconds = (share * floatBytes * floats) / referenceGpu.memoryBytesPerSecond;
+  return Math.max(samples * (matmulSeconds + memorySeconds), share * paths.length * launchSecondsPerLayer);
+}
+
+/** The reference GPU's rate in the precision of the job's matmuls. */
+export function peakFlops({ products, compile }: ResolvedTrainers, isCompiled = compile === true): number {
+  return referenceGpu.matmulFlops[products ?? (isCompiled ? 'bfloat16' : 'tf32')];
+}
+
+/** The floats that a sample's forward and backward pass read and write. */
+function opByOpTraffic(graph: Graph, paths: readonly string[]): number {
   const wanted = new Set(paths);
-  const floats = graph.layers.reduce(
+  return graph.layers.reduce(
     (sum, layer) => sum + (wanted.has(layer.path) ? additionalPasses(layer) * floatsOf(layer) : 0),
     memoryPasses.layer * outputsOf(graph, paths),
   );
-  const matmulSeconds = (2 * macs) / referenceGpu.matmulFlops[prepared.job.trainers.products ?? 'tf32'];
-  const memorySeconds = (share * floatBytes * floats) / referenceGpu.memoryBytesPerSecond;
-  return Math.max(samples * (matmulSeconds + memorySeconds), share * paths.length * hostCosts.launchSecondsPerLayer);
+}
+
+/** Adapters are merged into their layers, or fused with them. */
+function compiledTraffic(graph: Graph, paths: readonly string[]): number {
+  const wanted = new Set(paths);
+  const layers = withoutAdapters(graph).layers.filter(({ path }) => wanted.has(path));
+  return compiledCosts.layerPasses * layers.reduce((sum, layer) => sum + floatsOf(layer), 0);
 }
 
 function additionalPasses({ kind, config }: Layer): number {

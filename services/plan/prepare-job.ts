@@ -39,6 +39,7 @@ import { pretrainedOutputs } from '@thaw/models/sources/pretrained-head.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { buildTrainableModel, type TrainableModel } from './build-model.ts';
 import { measuredSeconds, type SamplingOptions, samplingWarnings, typicalSeconds } from './clip-sampling.ts';
+import { withCompilation } from './compile-default.ts';
 import { centerCropOf, cropWarnings } from './crop-warnings.ts';
 import { withDetectionDefaults } from './detection-defaults.ts';
 import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
@@ -220,7 +221,13 @@ async function assemble(
   const { graph, source, learned } = model;
   const data = previousTask && !options.stored ? withPreviousTask(cut.data, previousTask) : cut.data;
   const { manifest, root, remote, missing, reading, labelForm } = data;
-  const { job, stages } = await prepareStages(parsed, { job: resolved, graph, manifest, weights: model.weights });
+  const { job: staged, stages } = await prepareStages(parsed, {
+    job: resolved,
+    graph,
+    manifest,
+    weights: model.weights,
+  });
+  const job = withCompilation(parsed.job.spec, { job: staged, graph, stages, manifest });
   const digest = jobDigest(job, { model: source.digest, data: manifest.digest });
   const warnings = [
     ...(source.warnings ?? []),

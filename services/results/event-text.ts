@@ -11,6 +11,7 @@ import {
   shareText,
   shortText,
 } from '@thaw/common/text/number-text.ts';
+import { compileModeNames, fallbackWarning } from '@thaw/job/compilation.ts';
 import type { ClassifierMetrics, Metrics, Retention, RolledBack } from '@thaw/tasks/evaluation/measurements.ts';
 import { idleText, slowExchangeText } from './advice-text.ts';
 import { chosenHeadText } from './head-text.ts';
@@ -58,6 +59,10 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
     case 'trainerRefused':
     case 'generationStarted':
       return membershipText(event);
+    case 'compileChecked': {
+      const warning = fallbackWarning(event);
+      return warning ? prose(warning, 'warning') : oneLine(`the model runs ${compileModeNames[event.mode]}`);
+    }
     case 'engineChanged':
       return prose(`the run is not reproducible from step ${event.step}: ${event.reason}`, 'warning');
     case 'cacheProblem':

@@ -3,6 +3,7 @@
 import type { ClassSizes } from '@thaw/common/data/class-counts.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { CompileChoice } from '@thaw/job/compilation.ts';
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type {
   BadSamples,
@@ -93,6 +94,8 @@ export type LogEntry =
   | { readonly kind: 'coordinatorReplaced'; readonly term: number }
   /** A trainer has connected to the coordinator. */
   | { readonly kind: 'trainerJoined'; readonly trainer: string; readonly incarnation: string; readonly pid: number }
+  /** A trainer has compared the compiled model with the op-by-op one. All trainers use its `mode`. */
+  | ({ readonly kind: 'compileChecked'; readonly trainer: string } & CompileChoice)
   /** A trainer has loaded the model and run the determinism check. */
   | {
       readonly kind: 'trainerReady';

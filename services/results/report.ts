@@ -5,6 +5,7 @@ import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { Loss } from '@thaw/graph/output-spec.ts';
+import type { CompileChoice } from '@thaw/job/compilation.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type {
@@ -59,6 +60,8 @@ export interface Report {
   readonly probeDigest: string;
   /** Set if the run was resumed on an engine with different results, so that its weights are not reproducible. */
   readonly engineChange?: EngineChange;
+  /** The result of the compilation check; absent if the job does not compile. */
+  readonly compilation?: CompileChoice;
   /** Warnings shown before training, one sentence each; absent if there were none. */
   readonly warnings?: readonly string[];
   /** How the dataset was read; absent for a run that an earlier version started. */

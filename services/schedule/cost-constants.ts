@@ -40,6 +40,16 @@ export const memoryPasses = {
   quantization: 4,
 } as const;
 
+/** A compiled backbone, whose elementwise operations are fused and whose attention scores stay out of memory. */
+export const compiledCosts = {
+  /** Replace `layer` and `forwardShare` of memoryPasses. */
+  layerPasses: 4.4,
+  forwardShare: 1 / 3,
+  launchSecondsPerLayer: 20e-6,
+  /** The compilation check and the compilation. */
+  startSeconds: 60,
+} as const;
+
 /** A GPU trainer's host time. Launching overlaps with the GPU's work. */
 export const hostCosts = {
   /** Launching one layer's kernels for the forward and backward pass. */

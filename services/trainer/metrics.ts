@@ -329,6 +329,9 @@ function boardMetrics(registry: Registry, board: ProgressBoard): void {
     'samplesPerSecond',
   );
   const counter = callbackCounters(registry);
+  counter('thaw_trainer_gpu_flops_total', "FLOPs of the GPU's matmuls and convolutions; 0 on a CPU.", () =>
+    board.get('flops'),
+  );
   counter(
     'thaw_trainer_samples_prepared_total',
     'Samples whose features were prepared ahead of training: computed by the frozen layers or found in the cache.',

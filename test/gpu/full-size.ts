@@ -73,3 +73,17 @@ export const fullSizeWorkloads = {
   'SmolLM2-135M, adapters': training(smollm({ adapters: { rank: 8 } }), ['adapters'], 2),
   'SmolLM2-135M, last four blocks': training(smollm({}), ['last(4)'], 8),
 };
+
+/** The model input, head and stages of the default job for 250,000 clips of ten seconds. */
+export function largeVideoWorkload(model: Fields = {}): Workload {
+  const fields = { input: { size: 224, frames: 8, segments: 3 }, head: [{ attentivePooling: {} }], ...model };
+  return {
+    ...vjepa,
+    model: pretrained('facebook/vjepa2-vitl-fpc64-256', fields),
+    train: { microBatch: 2, localSteps: 4, schedule: { preset: 'lp-lora', epochs: 1 } },
+  };
+}
+
+export function withModel(workload: Workload, name: string): Workload {
+  return { ...workload, model: pretrained(name) };
+}

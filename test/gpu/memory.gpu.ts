@@ -8,13 +8,22 @@ import { it } from 'node:test';
 import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
 import { writeFlashClips } from '../support/fixtures/flash-clips.ts';
 import { runThaw } from '../support/thaw-process.ts';
-import { fullSizeWorkloads } from './full-size.ts';
+import { fullSizeWorkloads, largeVideoWorkload } from './full-size.ts';
 import { hostEstimateFor, withHostPeak } from './host-memory.ts';
 import { aGpuJob, logsPeaks, peakBytes, trainOnGpu } from './train-workload.ts';
 
-for (const [name, workload] of Object.entries(fullSizeWorkloads)) {
+const compiled = {
+  'V-JEPA 2, LoRA, compiled': largeVideoWorkload(),
+  'DistilBERT, all layers, compiled': fullSizeWorkloads['DistilBERT, all layers'],
+};
+/** The memory of a GPU with 16 GB, less the CUDA context. */
+const mebibytesOf16Gb = '14500';
+
+for (const [name, workload] of Object.entries({ ...fullSizeWorkloads, ...compiled })) {
   it(`${name}: estimated GPU and host memory are close to the measured peaks`, async (context) => {
-    const job = await aGpuJob(context, { ...workload, trainers: { max: 1 } }, logsPeaks);
+    const compile = name in compiled;
+    const settings = { ...logsPeaks, ...(compile && { NULL_GPU_MIB: mebibytesOf16Gb }) };
+    const job = await aGpuJob(context, { ...workload, trainers: { max: 1, compile } }, settings);
     const [, hostPeak] = await withHostPeak(job.out, trainOnGpu(job));
     const { gpuMemoryBytes, stages } = JSON.parse(
       (await runThaw(['plan', 'job.yaml', '--json'], job)).stdout,

@@ -3,6 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { checkEngines } from '@thaw/cli/doctor/engine-checks.ts';
+import { videoBlocks } from '@thaw/cli/doctor/self-test/check-compilation.ts';
 import type { WorkloadCheck } from '@thaw/cli/doctor/self-test/check-workload.ts';
 import { reportName, type SelfTestOptions, selfTest } from '@thaw/cli/doctor/self-test/self-test.ts';
 import { cnn, transformer } from '@thaw/cli/doctor/self-test/workloads.ts';
@@ -20,7 +21,14 @@ async function runSelfTest(context: TestContext, env: NodeJS.ProcessEnv, options
   const world = capturedWorld({ cwd, cacheDirectory });
   const status = await selfTest(
     { ...world, env: { ...process.env, ...env, THAW_CACHE: cacheDirectory } },
-    { gpuIds: [], json: false, checkParts: async () => [], program: [await compiledProgram('cli')], ...options },
+    {
+      gpuIds: [],
+      json: false,
+      blocks: null,
+      checkParts: async () => [],
+      program: [await compiledProgram('cli')],
+      ...options,
+    },
   );
   assert.deepEqual([await readdir(cwd), await readdir(cacheDirectory)], [[reportName], cached]);
   const text = await readFile(path.join(cwd, reportName), 'utf8');
@@ -54,4 +62,11 @@ it('the GPU self-test includes the logs of crashed runs, without secrets', async
   const { status, text } = await runSelfTest(context, { HF_TOKEN: 'hf_0123456789' }, { workloads: [cnn(16)], program });
   assert.equal(status, 1);
   assert.match(text, /code 3.*crashed with \[removed\]/s);
+});
+
+it('the GPU self-test checks and times the compiled blocks, simulated by the CPU', async (context) => {
+  const options = { workloads: [], blocks: videoBlocks({ heads: 1, side: 3 }) };
+  const { status, passed, stdout } = await runSelfTest(context, { THAW_TEST_DEVICE_PATH: '1' }, options);
+  assert.deepEqual([status, passed], [0, [true, true]], stdout);
+  assert.match(stdout, /compiled, bfloat16 +[1-9][\d.,]* ms per clip/);
 });

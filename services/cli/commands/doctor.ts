@@ -31,11 +31,12 @@ export function doctorCommand(world: World): Command {
     .option('--json', 'print JSON', false)
     .action(async ({ gpu, json }: { gpu: boolean; json: boolean }) => {
       const image = installedImage();
+      const checkParts = image ? (machine: World) => checkImage(image, machine) : checkAll;
       if (gpu) {
         const gpuIds = chooseGpus(world.env, image);
-        return world.exitWith(await selfTest(world, { gpuIds, json, checkParts: checkAll }));
+        return world.exitWith(await selfTest(world, { gpuIds, json, checkParts, isImage: image !== null }));
       }
-      const parts = await (image ? checkImage(image, world) : checkAll(world));
+      const parts = await checkParts(world);
       const missing = parts.filter(({ state }) => state === 'missing').length;
       const ok = missing === 0;
       const end =

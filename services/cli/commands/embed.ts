@@ -3,7 +3,7 @@
 
 import type { EmbedOptions } from '@thaw/inference/embeddings/embed-samples.ts';
 import { partOption } from '@thaw/inference/inputs/input-parts.ts';
-import { inferenceGpusOption } from '@thaw/inference/model/device-choice.ts';
+import { compileOption, inferenceGpusOption, noCompileOption } from '@thaw/inference/model/device-choice.ts';
 import { engineOption } from '@thaw/inference/model/engine-choice.ts';
 import { positiveInteger, setOption } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -30,6 +30,8 @@ export function embedCommand(world: World): Command {
     .addOption(set)
     .addOption(engineOption())
     .addOption(inferenceGpusOption())
+    .addOption(compileOption())
+    .addOption(noCompileOption())
     .action(async (model: string, names: string[], options: EmbedOptions) => {
       const { withInferenceContext } = await import('@thaw/inference/inference-context.ts');
       const { embedSamples } = await import('@thaw/inference/embeddings/embed-samples.ts');

@@ -211,12 +211,16 @@ function resourcesText({ processors, memoryBytes, scratchBytes }: PlanSummary['t
   return `${plural(processors, 'CPU core')}, ${bytesText(memoryBytes)} of memory and ${bytesText(scratchBytes)} of disk`;
 }
 
-function gpuRows({ gpuMemoryBytes: bytes }: PlanSummary, gpu: Gpu | null): string[] {
+function gpuRows({ gpuMemoryBytes: bytes, compilation }: PlanSummary, gpu: Gpu | null): string[] {
   if (bytes === undefined) return [];
   const row = `GPU     about ${bytesText(bytes)} of memory for tensors; allow ${bytesText(gpuReserveBytes)} more for CUDA`;
-  if (!gpu?.memoryBytes || bytes + gpuReserveBytes <= gpu.memoryBytes) return [row];
+  const fallback = compilation && bytesText(compilation.fallbackGpuMemoryBytes);
+  const rows = fallback
+    ? [row, `        a lower bound for the compiled model; ${fallback} if it has to run op by op`]
+    : [row];
+  if (!gpu?.memoryBytes || bytes + gpuReserveBytes <= gpu.memoryBytes) return rows;
   const remedy = 'lower train.microBatch and raise data.shards, unfreeze fewer layers, or use adapters';
-  return [row, `warning: the ${gpu.name} of this machine has only ${bytesText(gpu.memoryBytes)}; ${remedy}`];
+  return [...rows, `warning: the ${gpu.name} of this machine has only ${bytesText(gpu.memoryBytes)}; ${remedy}`];
 }
 
 const decodingCost = 'excludes decoding, which may dominate for large frames; --measure times it';

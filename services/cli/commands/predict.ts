@@ -2,7 +2,7 @@
 // training. Unreadable files are reported and set the exit status to 1; the other files still get predictions.
 
 import { partOption } from '@thaw/inference/inputs/input-parts.ts';
-import { inferenceGpusOption } from '@thaw/inference/model/device-choice.ts';
+import { compileOption, inferenceGpusOption, noCompileOption } from '@thaw/inference/model/device-choice.ts';
 import { engineOption } from '@thaw/inference/model/engine-choice.ts';
 import type { PredictOptions } from '@thaw/inference/prediction/predict-inputs.ts';
 import { positiveInteger, scoreNumber } from '@thaw/terminal/command/options.ts';
@@ -35,6 +35,8 @@ export function predictCommand(world: World): Command {
     .option('--json', 'print the full predictions as JSON lines', false)
     .addOption(engineOption())
     .addOption(inferenceGpusOption())
+    .addOption(compileOption())
+    .addOption(noCompileOption())
     .action(async (out: string, names: string[], options: PredictOptions) => {
       const { withInferenceContext } = await import('@thaw/inference/inference-context.ts');
       const { predictInputs } = await import('@thaw/inference/prediction/predict-inputs.ts');

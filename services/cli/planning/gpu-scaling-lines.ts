@@ -90,10 +90,13 @@ function isStreamed({ input }: GpuStageTime): boolean {
 
 function assumptionsText({ referenceGpu }: GpuScaling, topology: Topology): string {
   const { linkBitsPerSecond, trainersPerNode, coresPerTrainer, hasTls } = topology;
-  const speed = referenceGpu === null ? 'the measured speed' : `the peak rates of an ${referenceGpu}`;
+  const speed =
+    referenceGpu === null
+      ? 'estimated times at the measured speed'
+      : `times are lower bounds, at the peak rates of an ${referenceGpu}`;
   const cores = `${shortText(coresPerTrainer)} CPU ${coresPerTrainer === 1 ? 'core' : 'cores'} per GPU`;
   const network = `${plural(trainersPerNode, 'GPU')} and ${linkSpeedText(linkBitsPerSecond)}`;
-  return `estimated times at ${speed}, with ${cores}; each node has ${network}, ${hasTls ? 'with' : 'without'} TLS`;
+  return `${speed}, with ${cores}; each node has ${network}, ${hasTls ? 'with' : 'without'} TLS`;
 }
 
 function adviceLines({ estimates, advisedGpus }: GpuScaling, hasPreset: boolean): string[] {

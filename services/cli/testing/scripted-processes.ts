@@ -66,6 +66,8 @@ export function scriptedPrograms(
 
 const replyKinds = {
   describe: 'described',
+  tryBackbone: 'triedBackbone',
+  tryBlocks: 'triedBlocks',
   open: 'opened',
   openVectors: 'opened',
   prepare: 'prepared',

@@ -9,6 +9,7 @@ export const programSources = {
   trainer: '@thaw/trainer/main.ts',
   comms: '@thaw/trainer/comms/worker.ts',
   loading: '@thaw/trainer/data/loading-thread.ts',
+  trial: '@thaw/trainer/compile-check/main.ts',
   inference: '@thaw/inference/process/main.ts',
   decoding: '@thaw/inference/process/decoding-thread.ts',
   operator: '@thaw/operator/main.ts',

@@ -8,6 +8,7 @@ import { onCheckpointStored, onCheckpointTaken, requestCheckpoint } from './chec
 import { isAllStored, onStop } from './checkpoints/stopping.ts';
 import { onTookOver } from './checkpoints/take-over.ts';
 import { onExtracted } from './extraction/pass.ts';
+import { onCompileChecked } from './membership/compilation.ts';
 import { cancel, failWith } from './membership/failing.ts';
 import {
   memberOf,
@@ -62,6 +63,8 @@ function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
       return noEffects({ ...state, groupSize: event.size });
     case 'speedsMeasured':
       return noEffects(withSlowdowns(state, event.slowdowns));
+    case 'compileChecked':
+      return onCompileChecked(state, now, event.from, event.choice);
     case 'cacheProblem':
       return onCacheProblem(state, now, event.from, event.message);
     case 'badSamples':

@@ -211,6 +211,7 @@ function epochRecord(state: JobState, now: number, trained: readonly Trained__Ou
   const largest = (part: 'data' | 'features' | 'compute' | 'exchange' | 'apply'): number =>
     Math.max(...trained.map(({ seconds }) => seconds?.[part] ?? 0));
   const penalty = total('penalty') / Math.max(steps - stepsSkipped, 1);
+  const tflops = trained.reduce((sum, { flopsPerSecond = 0 }) => sum + flopsPerSecond / 1e12, 0);
   return {
     epoch: cursor.epoch,
     steps,
@@ -228,6 +229,7 @@ function epochRecord(state: JobState, now: number, trained: readonly Trained__Ou
       apply: largest('apply'),
     },
     reducedBytes: trained.reduce((sum, { seconds }) => sum + (seconds?.reducedBytes ?? 0), 0),
+    ...(tflops > 0 && { tflopsPerGpu: Number((tflops / trained.length).toPrecision(3)) }),
     stateDigest,
     validation: null,
   };

@@ -5,6 +5,7 @@ import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
 import { version } from '@thaw/common/system/version.ts';
+import { fallbackWarning } from '@thaw/job/compilation.ts';
 import type { CalibratedReport, PreviousTaskReport, Report, StageReport, TestReport } from '@thaw/results/report.ts';
 import { type TestedFold, testedFoldVersion } from '@thaw/results/tested-fold.ts';
 import { calibrationMetrics, calibrationOf } from '@thaw/tasks/objectives/classification/calibration-and-mistakes.ts';
@@ -45,6 +46,8 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
     ...digestsAndSeed
   } = facts;
   const [ranking, serving] = [rankingOf(state), servingOf(state)];
+  const fallback = state.compilation && fallbackWarning(state.compilation);
+  const warnings = fallback ? [...(plan.warnings ?? []), fallback] : plan.warnings;
   return {
     version: 1,
     thawVersion: version,
@@ -56,8 +59,9 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
     engineClass: engine.engineClass,
     probeDigest: engine.probeDigest,
     ...(state.engineChange && { engineChange: state.engineChange }),
+    ...(state.compilation && { compilation: state.compilation }),
     ...(plan.reading && { reading: plan.reading }),
-    ...(plan.warnings && { warnings: plan.warnings }),
+    ...(warnings && { warnings }),
     trainers: generation.members.map(({ name }) => name).sort(),
     shards: plan.shards,
     generations: generation.number,

@@ -1,6 +1,7 @@
 // Converts a trainer's message into a core event. Heartbeats and acknowledgments produce no event, because no decision
 // depends on them.
 
+import type { CompileChoice } from '@thaw/job/compilation.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { CoreEvent } from '../core/state/events.ts';
@@ -14,6 +15,7 @@ export function coreEvent(
   isReplaced = false,
 ): CoreEvent | null {
   if (message.hello) return { kind: 'hello', hello: message.hello };
+  if (message.compileChecked) return { kind: 'compileChecked', from, choice: message.compileChecked as CompileChoice };
   if (message.ready) return { kind: 'ready', from, ready: message.ready };
   if (message.extracted) return { kind: 'extracted', from, extracted: message.extracted };
   if (message.report) return { kind: 'report', from, report: message.report };

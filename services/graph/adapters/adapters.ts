@@ -13,6 +13,12 @@ export function adapterLayers({ layer }: Pick<Adapter, 'layer'>): readonly [down
   return [`${layer}_adapter_down`, `${layer}_adapter_up`];
 }
 
+/** Returns the paths of an adapter's parallel branch, and of the layer that adds it to the base layer's output. */
+export function adapterPaths(adapter: Pick<Adapter, 'layer'>) {
+  const [down, up] = adapterLayers(adapter);
+  return { branch: [down, `${adapter.layer}_adapter_scale`, up], sum: `${adapter.layer}_adapted` } as const;
+}
+
 /** Returns the weight names of LoRA's A and B matrices. */
 export function adapterKernels(adapter: Pick<Adapter, 'layer'>): readonly [down: string, up: string] {
   const [down, up] = adapterLayers(adapter);
@@ -95,7 +101,7 @@ export function withoutAdapters(graph: Graph): Graph {
     const activationLayer = byPath.get(`${layer}_adapted_activation`);
     if (activationLayer) activations.set(layer, activationLayer.config.activation);
     for (const path of [`${layer}_adapted`, `${layer}_adapted_activation`]) replacements.set(path, layer);
-    for (const path of [...adapterLayers(adapter), `${layer}_adapter_scale`]) added.add(path);
+    for (const path of adapterPaths(adapter).branch) added.add(path);
   }
   const layers = graph.layers
     .filter(({ path }) => !added.has(path) && !replacements.has(path))

@@ -39,7 +39,7 @@ export const attention: LayerKind = {
     return [queries[0] as number, (values[1] as number) * queryGroupSize(layer)];
   },
   dropsItself: true,
-  run(ops, { layer, inputs, mask, shared = (_key, make) => make() }) {
+  run(ops, { layer, inputs, mask, compiled, shared = (_key, make) => make() }) {
     const separated = (x: tf.Tensor): tf.Tensor => {
       const [batch = 0, length = 0, size = 0] = x.shape;
       return ops.reshape(x, [batch * sequences, length / sequences, size]);
@@ -65,13 +65,30 @@ export const attention: LayerKind = {
     const unfoldGroups = (x: tf.Tensor): tf.Tensor =>
       heads === keyHeads ? x : ops.reshape(x, [samples, heads, positions, x.shape[3] as number]);
     const grid = patchGridOf(layer, positions);
-    const rotate = grid ? rope3d(ops, grid, width / heads) : (x: tf.Tensor) => x;
-    const scaled = ops.mul(rotate(splitHeads(queries, heads)), numberOf(layer, 'scale', 1 / Math.sqrt(width / heads)));
+    const rotate = grid ? rope3d(ops, grid, width / heads, compiled !== undefined) : (x: tf.Tensor) => x;
+    const joinHeads = (x: tf.Tensor): tf.Tensor =>
+      ops.reshape(ops.transpose(x, [0, 2, 1, 3]), [...outputShape, values.shape[2] * queryGroupSize(layer)]);
+    const tokenMask = (ids: tf.Tensor): tf.Tensor => {
+      const build = () => (layer.config.apart === true ? packedSequenceMask(ops, ids, shared) : paddingMask(ops, ids));
+      return compiled?.inFloat32(build) ?? build();
+    };
+    const scale = numberOf(layer, 'scale', 1 / Math.sqrt(width / heads));
     const drops = mask !== null && layer.dropout;
-    if (grid && !drops) {
-      const attended = chunkedAttention(ops, { scaled, keys: rotate(splitHeads(keys)), values: splitHeads(values) });
-      return ops.reshape(ops.transpose(attended, [0, 2, 1, 3]), [...outputShape, values.shape[2]]);
+    const isSelfAttention = keys.shape[1] === positions && keys.shape[2] === values.shape[2];
+    if (compiled?.attention && isFusableAttention(layer) && isSelfAttention && !drops) {
+      const attended = compiled.attention({
+        queries: rotate(splitHeads(queries, heads)),
+        keys: rotate(splitHeads(keys)),
+        values: splitHeads(values),
+        bias: tokenIds ? ops.sub(ops.zeros([positions, 1]), tokenMask(tokenIds)) : null,
+        scale,
+        isCausal: layer.config.causal === true,
+      });
+      return joinHeads(attended);
     }
+    const scaled = ops.mul(rotate(splitHeads(queries, heads)), scale);
+    if (grid && !drops)
+      return joinHeads(chunkedAttention(ops, { scaled, keys: rotate(splitHeads(keys)), values: splitHeads(values) }));
     let scores = softCap(
       ops,
       layer,
@@ -86,18 +103,10 @@ export const attention: LayerKind = {
         shared(`causal mask ${sizes}`, () => causalMask(ops, ...sizes)),
       );
     }
-    if (tokenIds)
-      scores = ops.sub(
-        scores,
-        layer.config.apart === true ? packedSequenceMask(ops, tokenIds, shared) : paddingMask(ops, tokenIds),
-      );
+    if (tokenIds) scores = ops.sub(scores, tokenMask(tokenIds));
     const probabilities = ops.softmax(scores);
     const afterDropout = drops ? ops.mul(probabilities, mask(layer, probabilities.shape)) : probabilities;
-    const attended = unfoldGroups(ops.matMul(foldGroups(afterDropout), splitHeads(values)));
-    return ops.reshape(ops.transpose(attended, [0, 2, 1, 3]), [
-      ...outputShape,
-      values.shape[2] * queryGroupSize(layer),
-    ]);
+    return joinHeads(unfoldGroups(ops.matMul(foldGroups(afterDropout), splitHeads(values))));
   },
   keras: ({ config, ...layer }) => ({
     heads: countOf({ ...layer, config }, 'heads'),
@@ -114,6 +123,19 @@ export const attention: LayerKind = {
 /** Returns the number of attention scores of one sample: one per head and pair of positions in a sequence. */
 export function attentionScores(layer: Layer): number {
   return (countOf(layer, 'heads') * (layer.outputShape[0] as number) ** 2) / sequencesOf(layer);
+}
+
+/** The limits of cuDNN's attention on every GPU that has it. Shorter sequences would not fill half of one of its tiles. */
+const fusedLimits = { headSizeStep: 8, headSizeMax: 128, positionsMin: 32 };
+
+/** Whether cuDNN's attention supports a layer's options and shapes. With a mask, it needs an even number of positions. */
+export function isFusableAttention(layer: Layer): boolean {
+  if (layer.kind !== 'Attention') return false;
+  const [length = 0, width = 0] = layer.outputShape;
+  const [positions, headSize] = [length / sequencesOf(layer), width / countOf(layer, 'heads')];
+  const fitsHeads = headSize % fusedLimits.headSizeStep === 0 && headSize <= fusedLimits.headSizeMax;
+  const fitsLength = positions >= fusedLimits.positionsMin && (layer.inputs.length === 3 || positions % 2 === 0);
+  return fitsHeads && fitsLength && numberOf(layer, 'cap', 0) === 0 && windowOf(layer) >= positions;
 }
 
 /** Returns the sliding-window size, including the query's own position, or infinity if there is no window. */

@@ -86,6 +86,26 @@ export interface Call {
   /** Batch statistics for normalization layers. If null, every layer uses its moving statistics. */
   readonly moments: MomentsOf | null;
   readonly shared?: SharedConstant;
+  /** Set if XLA compiles the layer. Its matmuls may then round to bfloat16. */
+  readonly compiled?: CompiledKernels | undefined;
+}
+
+export interface CompiledKernels {
+  /** Fused attention; null if it is unavailable. */
+  readonly attention: ((operands: AttentionOperands) => tf.Tensor) | null;
+  /** Computes a tensor that needs no gradient, with matmuls that count exactly. */
+  inFloat32(compute: () => tf.Tensor): tf.Tensor;
+}
+
+/** The tensors are [samples, heads, positions, head dimension]. Keys and values may have fewer heads. */
+export interface AttentionOperands {
+  readonly queries: tf.Tensor;
+  readonly keys: tf.Tensor;
+  readonly values: tf.Tensor;
+  /** Added to the scaled scores, [samples, 1, queries, keys]. It gets no gradient. */
+  readonly bias: tf.Tensor | null;
+  readonly scale: number;
+  readonly isCausal: boolean;
 }
 
 /** Makes a constant once for all layers of a forward pass. An attention mask takes 64 MB at 4,096 tokens. */

@@ -20,16 +20,15 @@ export function patchGridOf(layer: ConfiguredLayer, positions: number): PatchGri
 }
 
 /** Returns a function that applies 3D RoPE to queries or keys of shape [samples, heads, positions, width]. */
-export function rope3d(ops: Ops, grid: PatchGrid, width: number): (x: tf.Tensor) => tf.Tensor {
+export function rope3d(ops: Ops, grid: PatchGrid, width: number, isCompiled = false): (x: tf.Tensor) => tf.Tensor {
   const positions = grid[0] * grid[1] * grid[2];
   const angles = anglesOf(grid, width);
   const table = (values: Float64Array): tf.Tensor =>
     ops.tensor(Float32Array.from(values), [1, 1, positions, width], 'float32');
   const [cosines, sines] = [table(angles.map(Math.cos)), table(angles.map(Math.sin))];
-  const quarter = ops.tensor(quarterTurn(width), [width, width], 'float32');
+  const turn = isCompiled && width % 2 === 0 ? turnByReversal(ops, width) : turnByMatmul(ops, width);
   return (x) => {
-    // A matmul with a signed permutation matrix is exact. TF32 rounds x, no more than the attention's own matmul does.
-    const rotated = ops.reshape(ops.matMul(ops.reshape(x, [-1, width]), quarter), x.shape);
+    const rotated = ops.reshape(turn(x), x.shape);
     // Subtract, as in attention.ts: TensorFlow would fuse a multiplication and an addition into one slow operation.
     return ops.sub(ops.mul(x, cosines), ops.mul(rotated, sines));
   };
@@ -56,12 +55,21 @@ function anglesOf([frames, rows, columns]: PatchGrid, width: number): Float64Arr
   return angles;
 }
 
-/** Returns the matrix that maps each pair (a, b) to (b, -a). */
-function quarterTurn(width: number): Float32Array {
+/** Maps each pair (a, b) to (b, -a). */
+type QuarterTurn = (x: tf.Tensor) => tf.Tensor;
+
+/** XLA fuses the reversal with its neighbors, whereas a matmul would be a kernel of its own. */
+function turnByReversal(ops: Ops, width: number): QuarterTurn {
+  return (x) => ops.mul(ops.reverse(ops.reshape(x, [...x.shape.slice(0, -1), width / 2, 2]), -1), [1, -1]);
+}
+
+/** A matmul with a signed permutation matrix is exact. TF32 rounds x, no more than the attention's own matmul does. */
+function turnByMatmul(ops: Ops, width: number): QuarterTurn {
   const matrix = new Float32Array(width * width);
   for (let i = 0; i + 1 < width; i += 2) {
     matrix[(i + 1) * width + i] = 1;
     matrix[i * width + i + 1] = -1;
   }
-  return matrix;
+  const permutation = ops.tensor(matrix, [width, width], 'float32');
+  return (x) => ops.matMul(ops.reshape(x, [-1, width]), permutation);
 }

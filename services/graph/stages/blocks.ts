@@ -38,6 +38,24 @@ export function cutPointsOf({ layers }: Pick<Graph, 'layers'>): string[] {
   return segmentsOf(layers).map((segment) => (segment.at(-1) as Layer).path);
 }
 
+/**
+ * Divides the backbone into the blocks that XLA compiles separately, and maps each layer's path to that of its block's
+ * last layer. Unlike in blocksOf(), a block's extent depends only on its neighbors, so it is the same at any depth.
+ */
+export function compiledBlocksOf({ layers }: Pick<Graph, 'layers'>): Map<string, string> {
+  const blocks: { stem: string | null; layers: Layer[] }[] = [];
+  for (const segment of segmentsOf(layers.filter(({ path }) => path.startsWith(backbonePrefix)))) {
+    if (segment.every(isRawInput)) continue;
+    const [stem, last] = [commonStem(segment), blocks.at(-1)];
+    const isEpilogue = segment.every(({ kind }) => /^(BatchNormalization|Activation|(Leaky)?ReLU|Dropout)$/.test(kind));
+    if (last && (isEpilogue || (stem !== null && stem === last.stem))) last.layers.push(...segment);
+    else blocks.push({ stem, layers: segment });
+  }
+  return new Map(
+    blocks.flatMap((block) => block.layers.map(({ path }) => [path, (block.layers.at(-1) as Layer).path])),
+  );
+}
+
 /** Splits the layers at each cut point. */
 function segmentsOf(layers: readonly Layer[]): Layer[][] {
   const lastReader = new Map<string, number>();

@@ -10,6 +10,7 @@ import { prefetchCapacity } from '@thaw/tasks/modalities/loader-layout.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { type NamedFile, sampleInputOf } from '../inputs/named-file.ts';
+import { inferenceCompileMode } from '../model/compile-choice.ts';
 import { type DeviceChoice, prepareDevice } from '../model/device-choice.ts';
 import { modelProcesses } from '../model/model-processes.ts';
 import type { Lending } from '../process/borrowed-files.ts';
@@ -23,6 +24,8 @@ export interface EmbeddingRunOptions extends DeviceChoice, Lending {
   readonly processesMax?: number | undefined;
   /** Whether to compute samples one at a time. This is faster for a few samples but changes the last digits. */
   readonly isUnbatched?: boolean;
+  /** The number of samples in all attempts and parts. Absent for search queries, which are never compiled. */
+  readonly total?: number;
   /** Kills the processes. */
   readonly ending: AbortSignal;
 }
@@ -44,7 +47,7 @@ const liveActivations = 3;
 export async function computeEmbeddings(
   world: World,
   samples: readonly NamedFile[],
-  { network, processesMax: given, isUnbatched = false, ending, lend, ...choice }: EmbeddingRunOptions,
+  { network, processesMax: given, isUnbatched = false, total = 0, ending, lend, ...choice }: EmbeddingRunOptions,
   onChunk: ChunkHandler,
 ): Promise<void> {
   const { engine, gpus, env } = await prepareDevice(choice, world);
@@ -52,19 +55,10 @@ export async function computeEmbeddings(
   ending.throwIfAborted();
   const { task, graph, weights, preprocessing, loss, embedding } = network;
   const cacheDirectory = isUnbatched ? null : world.cacheDirectory;
-  const model = {
-    task,
-    graph,
-    weights,
-    preprocessing,
-    loss,
-    embedding,
-    engine,
-    gpus,
-    cacheDirectory,
-    lend,
-    origin: uniqueOrigin(),
-  };
+  const bare = { task, graph, weights, preprocessing, loss, engine, gpus };
+  const run = { env, stderr: world.stderr, lend, compile: choice.compile, total, signal: ending };
+  const compileMode = await inferenceCompileMode(bare, { ...run, samples: samples.map(sampleInputOf) });
+  const model = { ...bare, compileMode, embedding, cacheDirectory, lend, origin: uniqueOrigin() };
   const blockSize = blockSizeOf(graph);
   const chunkSize = Math.max(
     modalityOf(task).canBeInline ? textsPerChunk : blockSize,

@@ -70,7 +70,16 @@ export async function embedSamples(
   const journal: EmbeddingJournal = await ResultJournal.open(work, output.partial, samples, {
     embedder: embedder.digest,
   });
-  const computing = { network: embedder, engine, gpus, processesMax: processes, ending, lend: downloads.lend };
+  const computing = {
+    network: embedder,
+    engine,
+    gpus,
+    compile: options.compile,
+    total: files.length,
+    processesMax: processes,
+    ending,
+    lend: downloads.lend,
+  };
   const kept = await embedRemaining(work, journal, computing, notes);
   const embedded = journal.finished();
   const written = embedded.length;

@@ -20,6 +20,8 @@ export interface DeviceChoice {
   readonly engine: EngineChoice;
   /** 0 or 1; absent to use a GPU if there is one. */
   readonly gpus?: number | undefined;
+  /** Absent to compile the model if the run is long enough. */
+  readonly compile?: boolean | undefined;
 }
 
 export interface Device {
@@ -41,6 +43,10 @@ export function inferenceGpusOption(): Option {
     throw new InvalidArgumentError(`found "${text}"; expected 0 or 1; CUDA_VISIBLE_DEVICES selects the GPU`);
   });
 }
+
+export const compileOption = (): Option =>
+  new Option('--compile', 'on a GPU, compile the model in bfloat16 (default: in long runs)');
+export const noCompileOption = (): Option => new Option('--no-compile', 'never compile the model');
 
 /** Chooses the device and downloads its engine if necessary. Throws EngineUnavailable or SetupMissing. */
 export async function prepareDevice(choice: DeviceChoice, world: Machine): Promise<Device> {

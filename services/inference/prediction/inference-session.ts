@@ -9,6 +9,7 @@ import type { InferenceContext } from '../inference-context.ts';
 import { watchVideoLengths } from '../inputs/long-videos.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import type { UnreadableSamples } from '../inputs/unreadable-samples.ts';
+import { inferenceCompileMode } from '../model/compile-choice.ts';
 import { type DeviceChoice, prepareDevice } from '../model/device-choice.ts';
 import { threadsOf } from '../model/model-processes.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
@@ -58,10 +59,13 @@ export async function runInferenceSession(
   const { engine, gpus, env } = await prepareDevice(session.device, world);
   downloads.expect(samples);
   await watchVideoLengths(context, samples, result);
+  const { compile } = session.device;
   const inputs = samples.reduce((sum, { rows }) => sum + rows.length, total - files.length);
-  const isUnbatched = !modalityOf(task).windows && inputs <= fewRowsMax;
+  const isUnbatched = !modalityOf(task).windows && inputs <= fewRowsMax && !compile;
   const threads = isUnbatched && gpus === 0 ? threadsOf(0, engine, result) : 1;
   const model = { task, graph, weights, preprocessing, temperature, testViews, loss, engine, gpus, threads };
+  const run = { env, stderr: world.stderr, lend: downloads.lend, compile, total, signal: ending };
+  const compileMode = await inferenceCompileMode(model, { ...run, samples: samples.flatMap(({ rows }) => rows) });
   const progress = loggedProgress(world.stderr, systemClock, resumed);
   ending.addEventListener('abort', progress.clear);
   // A single long video shows the progress of its windows.
@@ -87,6 +91,6 @@ export async function runInferenceSession(
     }
   };
   ending.throwIfAborted();
-  const lending = { ...model, isBrief: isUnbatched, isExact: !isUnbatched, lend: downloads.lend };
+  const lending = { ...model, compileMode, isBrief: isUnbatched, isExact: !isUnbatched, lend: downloads.lend };
   await withInference(lending, env, work, ending).finally(progress.clear);
 }

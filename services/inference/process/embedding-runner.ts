@@ -64,7 +64,12 @@ interface Found {
 export async function openEmbedder(model: EmbeddingModel, openEngine = createEngine): Promise<EmbeddingRunner> {
   const { graph, weights, embedding, cacheDirectory } = model;
   const modality = modalityOf(model.task);
-  const engine = await openEngine({ kind: model.engine, threads: 1, gpus: model.gpus ?? 0 });
+  const engine = await openEngine({
+    kind: model.engine,
+    threads: 1,
+    gpus: model.gpus ?? 0,
+    compileMode: model.compileMode,
+  });
   const { engineClass } = engine;
   const models = await openSizedModels(engine.loadModel(graph, weights, modality.toInput(model.preprocessing)), model);
   const { blockSize } = models.usual;

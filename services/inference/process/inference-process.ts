@@ -10,8 +10,10 @@ import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
 import { watchOomKills } from '@thaw/common/system/oom-kills.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
+import { candidateModes } from '@thaw/trainer/compile-check/choose-mode.ts';
 import type { EngineClass } from '@thaw/trainer/engine/engine.ts';
 import type { GeneratedAnswer, TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
 import { fileLender, type Lending } from './borrowed-files.ts';
@@ -153,10 +155,19 @@ export function computeFeatures(
 }
 
 /** Measures how long a trainer on this machine takes for a job's samples and steps. */
-export function measureJob({ weights, ...job }: TimedJob, env: NodeJS.ProcessEnv): Promise<MeasuredTimes> {
-  return withProcess({ env, weights }, async ({ call }) => {
-    return (await call({ kind: 'measure', job }, 'measured')).times;
-  });
+export async function measureJob({ weights, ...job }: TimedJob, env: NodeJS.ProcessEnv): Promise<MeasuredTimes> {
+  const measure = (compileMode: CompileMode): Promise<MeasuredTimes> =>
+    withProcess({ env, weights }, async ({ call }) => {
+      return (await call({ kind: 'measure', job: { ...job, compileMode } }, 'measured')).times;
+    });
+  const { compile, gpus, engine, products } = job.job.trainers;
+  const gpu = compile && gpus > 0 ? (await describeEngine(engine, env)).engineClass.gpu : '';
+  // The job would also fall back from a mode that fails.
+  for (const mode of gpu ? candidateModes({ graph: job.graph, products }, gpu) : []) {
+    const times = await measure(mode).catch(() => null);
+    if (times) return times;
+  }
+  return measure('off');
 }
 
 interface ProcessClient {
@@ -179,7 +190,7 @@ interface ProcessOptions extends Lending {
   readonly abortSignal?: AbortSignal | undefined;
 }
 
-async function withProcess<T>(
+export async function withProcess<T>(
   { env, weights, abortSignal, lend }: ProcessOptions,
   work: (processClient: ProcessClient) => Promise<T>,
 ): Promise<T> {

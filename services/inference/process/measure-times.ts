@@ -11,6 +11,7 @@ import { stageStatistics } from '@thaw/graph/stages/batch-statistics.ts';
 import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
+import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { MeasuredStage, MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
@@ -24,6 +25,7 @@ import { stageModel } from '@thaw/trainer/train/stage/stage-model.ts';
 
 /** A prepared job, with the manifest in the form that trainers fetch. */
 export interface TimedJob {
+  readonly compileMode?: CompileMode;
   readonly job: ResolvedJob;
   readonly graph: Graph;
   readonly weights: Weights;
@@ -40,7 +42,7 @@ const rounds = 3;
 export async function measureTimes(job: TimedJob): Promise<MeasuredTimes> {
   const context = contextOfJob(job);
   const { manifest } = context;
-  const loaded = await loadJobModel(context, { onBad: () => undefined });
+  const loaded = await loadJobModel(context, { onBad: () => undefined }, job.compileMode);
   const blockSize = blockSizeOf(context.graph);
   const refs = Array.from({ length: Math.min(blockSize, manifest.sets.train.ids.length) }, (_, index): SampleRef => {
     return { set: 'train', index, view: 0 };

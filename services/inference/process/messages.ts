@@ -12,6 +12,7 @@ import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { EmbeddingSpec } from '@thaw/graph/embedding-output.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import type { Loss } from '@thaw/graph/output-spec.ts';
+import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { RangePoint, RateRange } from '@thaw/schedule/range-test.ts';
@@ -20,10 +21,12 @@ import type { CutText } from '@thaw/tasks/modalities/modality.ts';
 import type { TestViews } from '@thaw/tasks/modalities/test-views.ts';
 import type { Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
 import type { SampleRef } from '@thaw/trainer/cache/level.ts';
+import type { Trial } from '@thaw/trainer/compile-check/choose-mode.ts';
 import type { EngineClass } from '@thaw/trainer/engine/engine.ts';
 import type { SamplingParams } from '@thaw/trainer/text-generation/sample-token.ts';
 import type { GeneratedAnswer, TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
 import type { TimedJob } from './measure-times.ts';
+import type { BlocksRequest, BlocksTrial } from './try-blocks.ts';
 
 export interface DescribedEngine {
   readonly engineClass: EngineClass;
@@ -49,6 +52,8 @@ export interface InferenceModel {
   readonly engine: EngineKind;
   /** 1 to run on the first visible GPU; default 0. */
   readonly gpus?: number;
+  /** The default is `off`. */
+  readonly compileMode?: CompileMode;
   /** Number of engine threads; default 1. It affects the last digits of the outputs. */
   readonly threads?: number;
   /** Whether outputs must be bitwise identical to those of evaluation during training, even at a cost in memory. */
@@ -103,8 +108,7 @@ export type Prediction =
   | { readonly kind: 'unreadable'; readonly reason: string };
 
 /** A model that computes embeddings. */
-export interface EmbeddingModel
-  extends Pick<InferenceModel, 'graph' | 'weights' | 'task' | 'preprocessing' | 'loss' | 'engine' | 'gpus'> {
+export interface EmbeddingModel extends BareModel {
   /** The layer that produces the embedding, with its pooling and normalization. */
   readonly embedding: EmbeddingSpec;
   /**
@@ -171,7 +175,20 @@ export interface GeneratedText {
   readonly seconds: number;
 }
 
+/** A model without the settings of predictions or embeddings. */
+export type BareModel = Pick<
+  InferenceModel,
+  'graph' | 'weights' | 'task' | 'preprocessing' | 'loss' | 'engine' | 'gpus' | 'compileMode'
+>;
+
 export type Request =
+  /** Trials of the compilation check: a model's backbone on these samples, and the blocks of the GPU self-test. */
+  | {
+      readonly kind: 'tryBackbone';
+      readonly model: Omit<BareModel, 'weights'>;
+      readonly samples: readonly SampleInput[];
+    }
+  | { readonly kind: 'tryBlocks'; readonly blocks: BlocksRequest }
   | { readonly kind: 'describe'; readonly engine: EngineKind }
   | { readonly kind: 'open'; readonly model: Omit<InferenceModel, 'weights'> }
   /** `isSoon` prefers low latency over bitwise identical outputs. */
@@ -202,6 +219,8 @@ export type ToInference =
   | { readonly kind: 'stop' };
 
 export type Reply =
+  | { readonly kind: 'triedBackbone'; readonly trial: Trial }
+  | { readonly kind: 'triedBlocks'; readonly trial: BlocksTrial }
   | { readonly kind: 'described'; readonly description: DescribedEngine }
   | { readonly kind: 'opened'; readonly engineClass: EngineClass }
   | { readonly kind: 'predicted'; readonly predictions: readonly Prediction[] }

@@ -74,7 +74,7 @@ type Batch = BatchShape & { readonly block: readonly FullLengthRow[] };
 /** Opens a model, once in a process. Throws SetupMissing or EngineUnavailable. */
 export async function openModel({ weights, ...model }: InferenceModel): Promise<ModelRunner> {
   const { graph, preprocessing: settings, temperature, testViews, task, threads = 1, gpus = 0, isBrief } = model;
-  const engine = await createEngine({ kind: model.engine, threads, gpus, isBrief });
+  const engine = await createEngine({ kind: model.engine, threads, gpus, isBrief, compileMode: model.compileMode });
   const loaded = engine.loadModel(graph, weights, modalityOf(task).toInput(settings));
   const kvCachedModel = withKvCache(loaded, { isChat: false });
   const models = await openSizedModels(loaded, model);

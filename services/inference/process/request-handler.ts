@@ -26,6 +26,8 @@ import type {
 import { type ModelRunner, openModel } from './model-runner.ts';
 import { runRangeTest } from './range-test.ts';
 import { asReceived } from './sent-weights.ts';
+import { tryBackbone } from './try-backbone.ts';
+import { tryBlocks } from './try-blocks.ts';
 
 export interface Parent {
   send(message: FromInference): void;
@@ -75,6 +77,10 @@ export function requestHandler({ send, lost }: Parent, loaded = loadedWeights())
     switch (request.kind) {
       case 'describe':
         return { kind: 'described', description: await describeEngine(request.engine) };
+      case 'tryBackbone':
+        return { kind: 'triedBackbone', trial: await tryBackbone(withMapped(request.model), request.samples) };
+      case 'tryBlocks':
+        return { kind: 'triedBlocks', trial: await tryBlocks(request.blocks) };
       case 'open':
         runner = await openModel(withMapped(request.model));
         return { kind: 'opened', engineClass: runner.engineClass };

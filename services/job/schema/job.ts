@@ -65,11 +65,18 @@ export const trainersSchema = z
         .enum(['float32', 'bfloat16'])
         .optional()
         .describe(
-          'Precision of matmuls and convolutions; everything else stays float32. Default: TF32 on GPUs from Ampere ' +
-            'on, otherwise float32. float32 turns TF32 off. bfloat16 (mixed precision) is faster for large models and ' +
-            'needs AVX-512 BF16, AMX or a GPU from Ampere on. Affects the trained weights.',
+          'Precision of matmuls and convolutions; everything else stays float32. The default on GPUs from Ampere ' +
+            'on is bfloat16 in a compiled backbone and otherwise TF32; float32 turns both off. bfloat16 (mixed ' +
+            'precision) needs AVX-512 BF16, AMX or a GPU from Ampere on. Affects the trained weights.',
         ),
     }),
+    compile: z
+      .boolean()
+      .optional()
+      .describe(
+        'Whether XLA compiles the backbone on a GPU, in bfloat16 mixed precision where the GPU has it. Default: true ' +
+          'for a transformer whose job is long enough to repay the compilation. CPU jobs ignore it. Affects the trained weights.',
+      ),
     cache: z
       .strictObject({
         memory: byteQuantity(

@@ -45,6 +45,8 @@ export interface EpochRecord {
   readonly seconds: StepParts;
   /** All-reduce bytes sent and received in the epoch, summed over the trainers. */
   readonly reducedBytes: number;
+  /** The mean TFLOP/s of the GPUs that finished the epoch, including their waits; absent on CPUs. */
+  readonly tflopsPerGpu?: number;
   readonly stateDigest: string;
   readonly validation: Metrics | null;
   /** Metrics on the previous task; absent without retention. */

@@ -7,6 +7,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PackStore } from '@thaw/common/features/pack-store.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import { startThread } from '@thaw/common/system/start-thread.ts';
+import type { CompileChoice } from '@thaw/job/compilation.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
@@ -30,6 +31,8 @@ export interface CommsLink
   readonly metrics: MetricsEndpoint;
   /** Resolves when the coordinator has accepted this trainer. */
   welcome(): Promise<Welcome__Output>;
+  /** Resolves once the coordinator has recorded a trainer's compilation check. */
+  compilation(): Promise<CompileChoice>;
   /**
    * Returns the newest unconsumed directive. Older ones are skipped, because each describes the whole desired state.
    */
@@ -120,6 +123,7 @@ function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
     board: shared.board,
     metrics: shared.metrics,
     welcome: () => inbox.welcome(),
+    compilation: inbox.compilation,
     nextDirective: () => inbox.nextDirective(),
     syncPoint: () => inbox.syncPoint(),
     chunks: inbox.chunks,

@@ -3,6 +3,7 @@
 
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { CompileChoice } from '@thaw/job/compilation.ts';
 import type { ChunkAssignment__Output } from '@thaw/proto/gen/thaw/v1/ChunkAssignment.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
@@ -23,6 +24,7 @@ export interface Inbox {
   /** Throws the fatal error, if there was one. */
   check(): void;
   welcome(): Promise<Welcome__Output>;
+  compilation(): Promise<CompileChoice>;
   nextDirective(): Promise<Directive__Output>;
   /** The newest sync point so far; null before the first one. */
   syncPoint(): SyncPoint__Output | null;
@@ -47,6 +49,7 @@ interface Waiter<T> {
 export function createInbox(): Inbox {
   let failure: ThawError | null = null;
   let welcome: Welcome__Output | null = null;
+  let compilation: CompileChoice | null = null;
   let directive: Directive__Output | null = null;
   let syncPoint: SyncPoint__Output | null = null;
   let chunks: ChunkAssignment__Output | null = null;
@@ -54,6 +57,7 @@ export function createInbox(): Inbox {
   const interrupts = new Set<(error: Error) => void>();
   let nextId = 1;
   const welcomeWaiters: Waiter<Welcome__Output>[] = [];
+  const compilationWaiters: Waiter<CompileChoice>[] = [];
   const directiveWaiters: Waiter<Directive__Output>[] = [];
   const closeWaiters: (() => void)[] = [];
   let hasEnded = false;
@@ -62,9 +66,8 @@ export function createInbox(): Inbox {
 
   const fail = (error: ThawError): void => {
     failure ??= error;
-    for (const waiter of [...welcomeWaiters.splice(0), ...directiveWaiters.splice(0), ...requests.values()]) {
-      waiter.reject(failure);
-    }
+    const waiters = [...welcomeWaiters.splice(0), ...compilationWaiters.splice(0), ...directiveWaiters.splice(0)];
+    for (const waiter of [...waiters, ...requests.values()]) waiter.reject(failure);
     requests.clear();
     for (const interrupt of interrupts) interrupt(failure);
   };
@@ -92,6 +95,7 @@ export function createInbox(): Inbox {
       if (failure) throw failure;
     },
     welcome: () => (welcome ? Promise.resolve(welcome) : wait(welcomeWaiters)),
+    compilation: () => (compilation ? Promise.resolve(compilation) : wait(compilationWaiters)),
     nextDirective() {
       const pending = directive;
       directive = null;
@@ -137,6 +141,10 @@ export function createInbox(): Inbox {
       case 'welcome':
         welcome = message.welcome;
         for (const waiter of welcomeWaiters.splice(0)) waiter.resolve(message.welcome);
+        return;
+      case 'compilation':
+        compilation = message.choice;
+        for (const waiter of compilationWaiters.splice(0)) waiter.resolve(message.choice);
         return;
       case 'directive':
         receivedDirective(message.directive);

@@ -7,6 +7,7 @@ import type { PackLevel } from '@thaw/common/features/pack.ts';
 import type { PackStore } from '@thaw/common/features/pack-store.ts';
 import type { NetworkEnvironment } from '@thaw/common/network/network-environment.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
+import type { CompileChoice } from '@thaw/job/compilation.ts';
 import type { ChunkAssignment__Output } from '@thaw/proto/gen/thaw/v1/ChunkAssignment.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
@@ -95,6 +96,7 @@ export type ToComms =
 export type FromComms =
   | { readonly kind: 'started'; readonly metricsPort: number; readonly metricsAddress: string }
   | { readonly kind: 'welcome'; readonly welcome: Welcome__Output }
+  | { readonly kind: 'compilation'; readonly choice: CompileChoice }
   | { readonly kind: 'directive'; readonly directive: Directive__Output }
   | { readonly kind: 'syncPoint'; readonly syncPoint: SyncPoint__Output }
   | { readonly kind: 'chunks'; readonly chunks: ChunkAssignment__Output }

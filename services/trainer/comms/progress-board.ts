@@ -60,6 +60,8 @@ const metricFields = [
   'chunkRows',
   // Cumulative wait for data loading during feature extraction.
   'featureWaitSeconds',
+  // Cumulative FLOPs of the GPU's matmuls and convolutions.
+  'flops',
 ] as const;
 export type BoardField = (typeof metricFields)[number];
 
@@ -85,6 +87,7 @@ export interface ProgressBoard {
   useSeconds(): Readonly<Record<Use, number>>;
   /** While set, phase() is `loading`, in which the coordinator expects no ticks. Compilation can take minutes. */
   setCompiling(isCompiling: boolean): void;
+  addFlops(flops: number): void;
   set(values: Partial<Record<BoardField, number>>): void;
   get(field: BoardField): number;
   phase(): Phase;
@@ -163,6 +166,9 @@ export function progressBoard(buffer: SharedArrayBuffer): ProgressBoard {
       if (isCompiling) interrupted = clock.current();
       clock.enter(isCompiling ? 'startup' : interrupted);
       updateUse();
+    },
+    addFlops(flops) {
+      values[at('flops')] = value(at('flops')) + flops;
     },
     set(changes) {
       for (const [field, changed] of Object.entries(changes)) values[at(field as BoardField)] = changed;

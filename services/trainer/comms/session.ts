@@ -1,9 +1,11 @@
-// A trainer's side of the control stream. The protocol is level-triggered: hello, ready, the leave request, the latest
-// checkpoint, the finished chunks and the bad samples are resent after every reconnect, because the coordinator may not
-// have stored them. A repeated directive gets the existing report. This module makes no decisions and owns no thread.
+// A trainer's side of the control stream. The protocol is level-triggered: hello, the checks' results, the leave request,
+// the latest checkpoint, the finished chunks and the bad samples are resent after every reconnect, because the
+// coordinator may not have stored them. A repeated directive gets the existing report. This module makes no decisions
+// and owns no thread.
 
 import { type ErrorCode, errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { CompileChoice } from '@thaw/job/compilation.ts';
 import type { ChunkAssignment__Output } from '@thaw/proto/gen/thaw/v1/ChunkAssignment.ts';
 import type { CoordinatorMessage__Output } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
@@ -21,6 +23,8 @@ export interface SessionStream {
 
 export interface SessionHandlers {
   welcome(welcome: Welcome__Output): void;
+  /** Called whenever a welcome has the result of the job's compilation check. */
+  compilation?(choice: CompileChoice): void;
   /** Called with a directive newer than any before. */
   directive(directive: Directive__Output): void;
   /** Called with a sync point newer than any before. */
@@ -64,6 +68,7 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
   let highestTerm = 0;
   let newest: Directive__Output | null = null;
   let runToken: string | null = null;
+  let compileChecked: TrainerMessage | null = null;
   let ready: TrainerMessage | null = null;
   let report: TrainerMessage | null = null;
   let leaving: TrainerMessage | null = null;
@@ -88,6 +93,7 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
 
   const receivedWelcome = (welcome: Welcome__Output): void => {
     if (runToken === null) handlers.welcome(welcome);
+    if (welcome.compilation) handlers.compilation?.(welcome.compilation as CompileChoice);
     runToken ??= welcome.runToken;
     if (runToken === welcome.runToken) return;
     const found = `the coordinator has run token ${welcome.runToken}, but this trainer has ${runToken}`;
@@ -104,6 +110,7 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
     opened(opened) {
       stream = opened;
       stream.send({ hello: { protocolVersion, ...identity, highestTerm, jobDigest: '' } });
+      if (compileChecked) stream.send(compileChecked);
       if (ready) stream.send(ready);
       if (checkpoint) stream.send(checkpoint);
       if (leaving) stream.send(leaving);
@@ -130,6 +137,7 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
       }
     },
     send(message) {
+      if (message.compileChecked) compileChecked = message;
       if (message.ready) ready = message;
       if (message.report) report = message;
       if (message.leaving) leaving = message;

@@ -101,6 +101,7 @@ const session = createSession(
       if (welcome.sharedFolder.startsWith('s3:')) packs = featureBucket(served, transfers);
       post({ kind: 'welcome', welcome });
     },
+    compilation: (choice) => post({ kind: 'compilation', choice }),
     directive(directive) {
       log.info({ term: directive.term, revision: directive.revision, work: directive.work }, 'directive');
       Atomics.store(fence, 0, directive.revision);

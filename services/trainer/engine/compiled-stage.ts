@@ -36,6 +36,7 @@ export interface ProgramParts {
 export interface ProgramOptions extends StageProgramOptions, ProgramParts {
   /** Set if the model's tensors stay on a device. */
   readonly residency?: Residency | null;
+  readonly isCompiled?: boolean;
 }
 
 export interface Program {

@@ -26,7 +26,7 @@ import { createGenerator } from './generator.ts';
 import { loadWasm } from './load-wasm.ts';
 import { measureMoments } from './measured-moments.ts';
 import { feedSamples } from './model-input.ts';
-import { createPrefixProgram, haveSameOperations } from './prefix-program.ts';
+import { createPrefixProgram, haveSameOperations, haveSameRegions } from './prefix-program.ts';
 import { programCache } from './program-cache.ts';
 import { runtimeVersions } from './runtime-versions.ts';
 import { createStageProgram } from './stage-program.ts';
@@ -52,10 +52,11 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
   const upload = isTensorflow ? uploadToTensorflow : uploadCopy;
   const load = isTensorflow ? loadIntoTensorflow : uploadCopy;
   const residency = isTensorflow ? residencyOf(tensorflowBackend()) : null;
+  const isCompiled = engineClass.compileMode !== undefined;
   return {
     engineClass,
     loadModel(graph, weights, toInput) {
-      return loadModel(graph, weights, { toInput, compile, upload, load, residency });
+      return loadModel(graph, weights, { toInput, compile, upload, load, residency, isCompiled });
     },
     memory() {
       const { numTensors, numBytes } = tf.memory();
@@ -83,6 +84,7 @@ interface ModelOptions {
   /** Uploads the weights that a model is loaded with. */
   readonly load: Upload;
   readonly residency: Residency | null;
+  readonly isCompiled: boolean;
 }
 
 /** Uploads a copy: a backend may keep the array that it is given, and read it later. */
@@ -137,6 +139,7 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
   const modelOf = (graph: Graph, modelOptions: ModelOptions): EngineModel => ({
     graph,
     device: options.residency?.device ?? null,
+    isCompiled: options.isCompiled,
     onGraph(other, toInput = modelOptions.toInput) {
       return modelOf(other, { ...modelOptions, toInput });
     },
@@ -148,7 +151,8 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
         make: () => createStageProgram({ ...options, ...modelOptions, graph, value }),
       });
     },
-    canPass: ({ from, targets }) => haveSameOperations(graph, from, targets),
+    canPass: ({ from, targets }) =>
+      haveSameOperations(graph, from, targets) && (!options.isCompiled || haveSameRegions(graph, from, targets)),
     prefixProgram: (options) =>
       programs.open({
         key: keyOf(graph, options),

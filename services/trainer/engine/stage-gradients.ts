@@ -43,7 +43,7 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
   const {
     layout,
     statistics,
-    options: { microBatch, residency },
+    options: { microBatch, residency, isCompiled },
   } = program;
   const byLength = new Map<number | undefined, TensorFunction<PredictedBatch>>();
   const unfused = (batch: MicroBatch): TensorFunction<PredictedBatch> => {
@@ -52,7 +52,9 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
     byLength.set(length, pass);
     return pass;
   };
-  const fused = statistics.entries.some(isFusable) ? compileGradients(program, prefix, { isFused: true }) : null;
+  // XLA fuses batch normalization by itself.
+  const fused =
+    !isCompiled && statistics.entries.some(isFusable) ? compileGradients(program, prefix, { isFused: true }) : null;
   const forward = program.matcher && compileForward(program, prefix);
   const predicted = (batch: MicroBatch): PredictedBatch => ({
     ...batch,
@@ -143,6 +145,7 @@ function compileGradients(
         moments: measured.of,
         constants,
         logitsOf,
+        compiler: trace?.compiler,
         around: trace && isFused ? withFusedBatchNorm(head, program, { trace, measured, values }) : head,
       };
     };
@@ -173,6 +176,7 @@ function compileGradients(
             lossOf: (outputs) => lossOf(outputs.get(graph.output) as tf.Tensor),
           })
         : tf.valueAndGrads(wholePass)(names.map(value)).grads;
+    trace?.compiler?.begin(false);
     const flat = grads.map((gradient) => tf.reshape(gradient, [-1]));
     return [trace ? paddedRows(flat) : tf.concat(flat), ...extraOutputs, ...measured.take()];
   });
@@ -188,7 +192,7 @@ function compileForward(program: Program, prefix: StagePrefix): TensorFunction<M
     const layers = suffix.map(({ layer }) => layer);
     const mask = trace ? deviceDropout(trace, { ...options, layers }) : dropoutMasksFrom(options, feed);
     const run = { value: valuesFrom(program, feed), mask, moments: measured.of, constants };
-    const outputs = execute(suffix, splitBoundary(graph, partition, rows), run);
+    const outputs = execute(suffix, splitBoundary(graph, partition, rows), { ...run, compiler: trace?.compiler });
     tf.dispose(measured.take());
     return [outputs.get(graph.output) as tf.Tensor];
   });

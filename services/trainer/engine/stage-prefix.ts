@@ -36,7 +36,8 @@ export function compilePrefix(program: Program): StagePrefix {
         const input = feedSamples(toInput, (rows) => rows, feed, trace);
         const around = withChunkedAttention(trace && rowByRow);
         const run = { value: valuesFrom(program, feed), mask: null, constants, inference: true, around };
-        return [joinBoundary(partition, execute(prefix, new Map([[graph.input, input]]), run))];
+        const outputs = execute(prefix, new Map([[graph.input, input]]), { ...run, compiler: trace?.compiler });
+        return [joinBoundary(partition, outputs)];
       });
     passes.set(length, pass);
     return pass;

@@ -4,6 +4,7 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import type { Compiler } from '../model/execute.ts';
 import type { GraphOps } from './device/graph-ops.ts';
 import type { Node } from './tensorflow/graph.ts';
 import type { Constant } from './tensorflow/tensor-memory.ts';
@@ -30,6 +31,8 @@ const allRowsAtOnce: RowByRow = (inputs, _columns, compute) => compute(inputs);
 /** Direct access to the graph of a computation that is traced for a device. */
 export interface DeviceTrace<Argument> {
   readonly ops: GraphOps;
+  /** Set if XLA compiles the backbone. Layers that are executed without it run op by op. */
+  readonly compiler?: Compiler;
   /** Like Feed, for any dtype. */
   feed(make: (argument: Argument) => Constant): Node;
   nodeOf(tensor: tf.Tensor): Node;

@@ -162,6 +162,7 @@ function linkTo({ welcome, blobs }: ServedJob, inbox: Inbox, ports: readonly Mes
     board: progressBoard(newBoardBuffer()),
     metrics: { metricsPort: 9400, metricsAddress: '' },
     welcome: async () => welcome,
+    compilation: inbox.compilation,
     retryBucketFor: unasked,
     startCollectives: () => ports,
     requestLeave: unasked,

@@ -101,6 +101,9 @@ async function evaluate(
   // The temperature and thresholds are fitted with the same test-time views that inference uses.
   const usesTestViews = set === 'test' || work.temperatures.length > 0 || work.isForThresholds;
   const views = usesTestViews ? context.job.data.testViews : undefined;
+  // The compilation check covers no other batch size.
+  const isCompiled = model.isCompiled && program.partition.suffix.some((path) => path.startsWith('backbone/'));
+  const canJoinBlocks = model.device && !isCompiled;
   const parts = {
     set,
     parts: partsOwnedBy(rank, work.partOwners, all),
@@ -110,7 +113,7 @@ async function evaluate(
     ...requestedBy(work, context.job.task),
     views,
     blockSize:
-      model.device && !views && !videos && set !== 'retention' ? deviceBatchSize(all, blockSize, runtime) : blockSize,
+      canJoinBlocks && !views && !videos && set !== 'retention' ? deviceBatchSize(all, blockSize, runtime) : blockSize,
     program,
     features,
     later: set === 'validation' && !usesTestViews ? nextEpoch : undefined,

@@ -13,16 +13,18 @@ import { openFeatureStore, originOf, type StoreOptions } from '../cache/open-sto
 import { collectiveClient } from '../collective/client.ts';
 import type { Collective } from '../collective/collective.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
+import { agreeOnCompileMode } from '../compile-check/agree-on-mode.ts';
 import { openSamples } from '../data/open-samples.ts';
 import type { UnreadableSample } from '../data/row-source.ts';
 import { type IsSkipped, SkippedSamples, withoutSkipped } from '../data/skipped-samples.ts';
 import type { EngineClass } from '../engine/engine.ts';
+import { hasDevice } from '../engine/tensorflow/load-tensorflow.ts';
 import { jobWorkload } from './job-workload.ts';
 import { checkGpuMemory } from './probe/memory-check.ts';
 import { runProbe } from './probe/probe.ts';
 import { checkRuntime } from './probe/runtime-check.ts';
 import { fetchJob, type JobContext } from './stage/job-context.ts';
-import { type LoadedModel, loadJobModel } from './stage/load-job-model.ts';
+import { type LoadedModel, openJobEngine, openJobLoader } from './stage/load-job-model.ts';
 import { stageFeatures } from './stage/stage-features.ts';
 import { createStages } from './stage/stage-runtime.ts';
 import { baselineCache } from './step/baseline-cache.ts';
@@ -52,15 +54,24 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const servedRoot = welcome.dataRoot;
   const { requestDownloads, cacheBytes } = await openSamples({ ...options, context, servedRoot, link });
   const skipped = new SkippedSamples();
-  const loaded = await loadJobModel(context, {
+  const loader = await openJobLoader(context, {
     requestDownloads,
     lengths: new DurationCache(options.cacheDirectory),
     onBad: (bad) => reportBadSamples(bad, link, skipped, options.log),
   });
+  const { compile, engine: kind, gpus } = context.job.trainers;
+  const compiles = compile && hasDevice({ kind, gpus });
+  const choice = compiles ? await agreeOnCompileMode({ ...options, ...loader, link, welcome, context }) : null;
+  const loaded = { ...loader, ...(await openJobEngine(context, choice?.mode)) };
   const { engine, model, loadBlock } = loaded;
   const { engineClass } = engine;
+  // The mode may not even run on another GPU than the checked one, so the coordinator refuses this trainer first.
+  if (choice && choice.gpu !== engineClass.gpu) {
+    link.send({ ready: { engineClass } });
+    await link.nextDirective();
+  }
   if (engineClass.device === 'GPU') link.observe({ kind: 'gpuOpened' });
-  if (model.device) model.device.onCompiling = link.board.setCompiling;
+  if (model.device) model.device.observer = link.board;
   checkGpuMemory({ context, model }, loaded.reader.rowBytes);
   const cache = probeCache(options.cacheDirectory, engineClass, loaded.reader.key);
   const probeOptions = { model, context, loadBlock, hasFixedPositions: hasFixedPositions(engineClass), cache };

@@ -8,6 +8,8 @@ export interface EngineClass {
   'cpuFeatures'?: (string);
   'threads'?: (number);
   'gpu'?: (string);
+  'compileMode'?: (string);
+  '_compileMode'?: "compileMode";
 }
 
 export interface EngineClass__Output {
@@ -17,4 +19,6 @@ export interface EngineClass__Output {
   'cpuFeatures': (string);
   'threads': (number);
   'gpu': (string);
+  'compileMode'?: (string);
+  '_compileMode'?: "compileMode";
 }

@@ -10,6 +10,8 @@ export interface Trained {
   'sums'?: (_thaw_v1_EpochSums | null);
   'seconds'?: (_thaw_v1_StepSeconds | null);
   'frozenIntact'?: (boolean);
+  'flopsPerSecond'?: (number | string);
+  '_flopsPerSecond'?: "flopsPerSecond";
 }
 
 export interface Trained__Output {
@@ -18,4 +20,6 @@ export interface Trained__Output {
   'sums': (_thaw_v1_EpochSums__Output | null);
   'seconds': (_thaw_v1_StepSeconds__Output | null);
   'frozenIntact': (boolean);
+  'flopsPerSecond'?: (number);
+  '_flopsPerSecond'?: "flopsPerSecond";
 }

@@ -13,6 +13,7 @@ import type { Leaving as _thaw_v1_Leaving, Leaving__Output as _thaw_v1_Leaving__
 import type { BestStored as _thaw_v1_BestStored, BestStored__Output as _thaw_v1_BestStored__Output } from '../../thaw/v1/BestStored.ts';
 import type { Extracted as _thaw_v1_Extracted, Extracted__Output as _thaw_v1_Extracted__Output } from '../../thaw/v1/Extracted.ts';
 import type { CacheProblem as _thaw_v1_CacheProblem, CacheProblem__Output as _thaw_v1_CacheProblem__Output } from '../../thaw/v1/CacheProblem.ts';
+import type { CompileChoice as _thaw_v1_CompileChoice, CompileChoice__Output as _thaw_v1_CompileChoice__Output } from '../../thaw/v1/CompileChoice.ts';
 
 export interface TrainerMessage {
   'hello'?: (_thaw_v1_Hello | null);
@@ -28,7 +29,8 @@ export interface TrainerMessage {
   'bestStored'?: (_thaw_v1_BestStored | null);
   'extracted'?: (_thaw_v1_Extracted | null);
   'cacheProblem'?: (_thaw_v1_CacheProblem | null);
-  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored"|"extracted"|"cacheProblem";
+  'compileChecked'?: (_thaw_v1_CompileChoice | null);
+  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored"|"extracted"|"cacheProblem"|"compileChecked";
 }
 
 export interface TrainerMessage__Output {
@@ -45,5 +47,6 @@ export interface TrainerMessage__Output {
   'bestStored'?: (_thaw_v1_BestStored__Output | null);
   'extracted'?: (_thaw_v1_Extracted__Output | null);
   'cacheProblem'?: (_thaw_v1_CacheProblem__Output | null);
-  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored"|"extracted"|"cacheProblem";
+  'compileChecked'?: (_thaw_v1_CompileChoice__Output | null);
+  'body'?: "hello"|"ready"|"heartbeat"|"ack"|"report"|"badSamples"|"failure"|"goodbye"|"checkpointTaken"|"leaving"|"bestStored"|"extracted"|"cacheProblem"|"compileChecked";
 }

@@ -1,5 +1,6 @@
 // Original file: thaw/v1/session.proto
 
+import type { CompileChoice as _thaw_v1_CompileChoice, CompileChoice__Output as _thaw_v1_CompileChoice__Output } from '../../thaw/v1/CompileChoice.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Welcome {
@@ -16,6 +17,8 @@ export interface Welcome {
   'name'?: (string);
   'sharedFolder'?: (string);
   'stageGpuBytes'?: (number | string | Long)[];
+  'compilation'?: (_thaw_v1_CompileChoice | null);
+  '_compilation'?: "compilation";
 }
 
 export interface Welcome__Output {
@@ -32,4 +35,6 @@ export interface Welcome__Output {
   'name': (string);
   'sharedFolder': (string);
   'stageGpuBytes': (number)[];
+  'compilation'?: (_thaw_v1_CompileChoice__Output | null);
+  '_compilation'?: "compilation";
 }

@@ -25,5 +25,8 @@ it('the GPU self-test explains why no GPU is usable, such as an outdated driver'
   ] as const) {
     assert.throws(() => chooseGpus(env, null), { code: 'EngineUnavailable', message });
   }
-  assert.throws(() => chooseGpus({}, { name: 'thaw-trainer' }), { code: 'NotSupported', message: /on the host/ });
+  assert.throws(() => chooseGpus({}, { name: 'thaw', programs: ['cli'] }), {
+    code: 'NotSupported',
+    message: /thaw-trainer/,
+  });
 });

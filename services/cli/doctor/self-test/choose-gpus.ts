@@ -8,14 +8,14 @@ import { visibleDevices } from '../../../setup/gpus.mjs';
 
 /**
  * The first usable GPU and a second one of the same model, as a job requires, or else the first one twice. Throws
- * EngineUnavailable, or NotSupported in an image.
+ * EngineUnavailable, or NotSupported in the image without TensorFlow.
  */
-export function chooseGpus(env: NodeJS.ProcessEnv, image: Pick<InstalledImage, 'name'> | null): readonly string[] {
-  if (image) {
-    const reason = `the GPU self-test runs whole jobs, which the image ${image.name} cannot do alone`;
-    const remedy = 'run it on the host, or run `thaw doctor` in a trainer container for a quick check of its GPU';
-    throw new ThawError('NotSupported', `${reason}; ${remedy}`);
-  }
+export function chooseGpus(
+  env: NodeJS.ProcessEnv,
+  image: Pick<InstalledImage, 'name' | 'programs'> | null,
+): readonly string[] {
+  if (image && !image.programs.includes('inference'))
+    throw new ThawError('NotSupported', `the image ${image.name} has no TensorFlow; use the image thaw-trainer`);
   const [first = '', ...others] = usableIds(env);
   const models = new Map(visibleDevices(env).map(({ id, gpu }) => [id, gpu?.name]));
   return [first, others.find((id) => models.get(id) === models.get(first)) ?? first];

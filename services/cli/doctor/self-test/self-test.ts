@@ -9,6 +9,7 @@ import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import { versions } from '@thaw/common/system/version.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { engineComponents, ensureComponents } from '@thaw/terminal/command/ensure-components.ts';
 import { watchSignals } from '@thaw/terminal/command/signals.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -18,6 +19,7 @@ import { listGpus } from '../../../setup/gpus.mjs';
 import { exitStatus } from '../../commands/run-options.ts';
 import { secretValues, withoutSecrets } from '../../debug/without-secrets.ts';
 import type { Check } from '../check.ts';
+import { checkCompilation, videoBlocks } from './check-compilation.ts';
 import { checkWorkload, type WorkloadCheck } from './check-workload.ts';
 import { runJob } from './run-job.ts';
 import { cnn, transformer, type Workload } from './workloads.ts';
@@ -28,7 +30,11 @@ export interface SelfTestOptions {
   readonly json: boolean;
   /** Returns the findings of plain `thaw doctor`. */
   readonly checkParts: (world: World) => Promise<readonly Check[]>;
+  /** Set in the trainer image, which can run no whole job, and whose files are lost with its container. */
+  readonly isImage?: boolean;
   readonly workloads?: readonly Workload[];
+  /** The model that is compiled; null for none. */
+  readonly blocks?: Graph | null;
   /** Node's arguments that start the command line. */
   readonly program?: readonly string[];
 }
@@ -39,7 +45,8 @@ export const reportName = 'thaw-gpu-report.json';
 export async function selfTest(world: World, options: SelfTestOptions): Promise<number> {
   const { env, cwd, stdout, stderr } = world;
   const file = path.join(cwd, reportName);
-  await access(cwd, constants.W_OK).catch(failStorage(file, 'writing the report'));
+  const { isImage = false } = options;
+  if (!isImage) await access(cwd, constants.W_OK).catch(failStorage(file, 'writing the report'));
   await ensureComponents([...engineComponents('tensorflow', options.gpuIds.length), 'natsServer'], env);
   const redact = withoutSecrets(secretValues(env));
   const print = (line: string): void => writeText(options.json ? stderr : stdout, `${line}\n`);
@@ -53,18 +60,18 @@ export async function selfTest(world: World, options: SelfTestOptions): Promise<
   const report = { ok: failed === 0, versions: versions(), gpus, parts, checks };
   const text = `${JSON.stringify(report, (_, value) => (typeof value === 'string' ? redact(value) : value), 2)}\n`;
   if (options.json) writeText(stdout, text);
-  await writeFileAtomic(file, text, 'writing the report');
+  if (!isImage) await writeFileAtomic(file, text, 'writing the report');
   print(
     report.ok
-      ? `\nAll ${checks.length} checks passed. Details are in ${reportName}.`
-      : `\n${failed} of ${checks.length} checks failed. Attach ${reportName} to a bug report.`,
+      ? `\nAll ${checks.length} checks passed.${isImage ? '' : ` Details are in ${reportName}.`}`
+      : `\n${failed} of ${checks.length} checks failed. Attach ${isImage ? 'this output' : reportName} to a bug report.`,
   );
   return report.ok ? exitStatus.succeeded : exitStatus.failed;
 }
 
 /** Returns null after Ctrl-C. */
 async function runChecks({ env, cacheDirectory }: World, options: SelfTestOptions, print: (line: string) => void) {
-  const { gpuIds, workloads = [cnn(), transformer()] } = options;
+  const { gpuIds, workloads = options.isImage ? [] : [cnn(), transformer()], blocks = videoBlocks() } = options;
   const program = options.program ?? [...process.execArgv, fileURLToPath(programFile('cli'))];
   const scratch = await mkdtemp(path.join(tmpdir(), 'thaw-gpu-')).catch(
     failStorage(tmpdir(), 'creating a temporary folder'),
@@ -84,6 +91,13 @@ async function runChecks({ env, cacheDirectory }: World, options: SelfTestOption
         checks.push({ workload: name, ...check });
       }
     }
+    if (!blocks) return checks;
+    print("\nV-JEPA 2's blocks with LoRA vs CPU");
+    const machine = { gpuId: gpuIds[0], env: { ...env, THAW_CACHE: cacheDirectory }, signal: aborter.signal };
+    for await (const check of checkCompilation(blocks, machine)) {
+      print(checkText(check));
+      checks.push({ workload: 'V-JEPA 2', ...check });
+    }
     return checks;
   } catch (thrown) {
     if (stopping.isRequested) return null;
@@ -98,7 +112,7 @@ const columns = 80;
 const labelColumns = 32;
 const linesMax = 6;
 
-function checkText({ ok, name, found }: WorkloadCheck): string {
+function checkText({ ok, name, found }: Omit<WorkloadCheck, 'runs'>): string {
   const label = `${ok ? 'ok    ' : 'FAILED'}  ${name}`.padEnd(labelColumns);
   const lines = wrapText(found.replace(/\s+/g, ' '), columns - labelColumns);
   if (lines.length > linesMax) lines.splice(linesMax - 1, lines.length, '…');

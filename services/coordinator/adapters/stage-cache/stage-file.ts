@@ -67,6 +67,7 @@ const epoch = z.strictObject({
     apply: z.number(),
   }),
   reducedBytes: z.number(),
+  tflopsPerGpu: z.exactOptional(z.number()),
   stateDigest: z.string(),
   validation: metrics.nullable(),
   retention: z.exactOptional(retention),

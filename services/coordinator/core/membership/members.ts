@@ -67,7 +67,9 @@ function refusalOf(state: JobState, hello: Hello__Output): Refusal | null {
 export function onReady(state: JobState, now: number, from: string, ready: Ready__Output): Decision {
   const member = memberOf(state, from);
   if (!member || member.ready || isDone(state) || !ready.engineClass) return noEffects(state);
-  const { probeDigest, stageProbeDigests, runtimeDigest, uncheckedSamples, engineClass, metricsPort } = ready;
+  const { probeDigest, stageProbeDigests, runtimeDigest, uncheckedSamples, metricsPort } = ready;
+  // The decoder marks an optional field that is present, and the mark must not reach the report.
+  const { _compileMode, ...engineClass } = ready.engineClass;
   const trainerEngine: JobEngine = {
     engineClass,
     probeDigest,
@@ -75,6 +77,8 @@ export function onReady(state: JobState, now: number, from: string, ready: Ready
     runtimeDigest,
     ...(uncheckedSamples && { uncheckedSamples }),
   };
+  if (state.compilation && engineClass.gpu !== state.compilation.gpu && probeDigest === '')
+    return refuseUncheckedGpu(state, now, member, engineClass.gpu);
   const difference = state.engine && engineDifference(state.engine, trainerEngine);
   if (difference && !(state.plan.allowsEngineChange && canChangeEngine(state, member))) {
     const message = `${member.name} would not compute bitwise identical results: ${difference}`;
@@ -91,6 +95,16 @@ export function onReady(state: JobState, now: number, from: string, ready: Ready
   // Stage cache keys depend on the engine, so the lookup starts as soon as the engine is known.
   const search: Effect[] = state.engine ? [] : [{ kind: 'findStages' }];
   return { state: joined, effects: search };
+}
+
+/** If the job may still change its engine, it forgets its compile mode, and the trainer's successor checks the new GPU. */
+function refuseUncheckedGpu(state: JobState, now: number, member: Member, gpu: string): Decision {
+  const { compilation, ...unchecked } = state;
+  const isOpen = state.engine === null ? state.members.length === 1 : state.plan.allowsEngineChange;
+  const next = isOpen && canChangeEngine(state, member) ? unchecked : state;
+  const { incarnation, name } = member;
+  const message = `${name} would not compute bitwise identical results: different engine class. Trainer: ${gpu}. Job: ${compilation?.gpu}`;
+  return refuse(withoutMember(next, member), now, { incarnation, name, code: 'EngineClassMismatch', message });
 }
 
 function refuse(
@@ -227,8 +241,9 @@ function causeOfDifference(job: JobEngine, trainer: JobEngine): string | null {
 }
 
 function describeEngine({ engineClass, probeDigest }: JobEngine): string {
-  const { engine, version, device, cpuFeatures, threads, gpu } = engineClass;
-  return `${engine} ${version} on ${gpu || device} [${cpuFeatures}], ${plural(threads, 'thread')}, check digest ${probeDigest}`;
+  const { engine, version, device, cpuFeatures, threads, gpu, compileMode } = engineClass;
+  const mode = compileMode ? `, compile mode ${compileMode}` : '';
+  return `${engine} ${version} on ${gpu || device} [${cpuFeatures}], ${plural(threads, 'thread')}${mode}, check digest ${probeDigest}`;
 }
 
 /** Whether the job could adopt this member's engine without mixing two engines in one step. */

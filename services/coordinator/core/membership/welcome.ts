@@ -3,7 +3,7 @@
 import type { Welcome } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { JobState } from '../state/state.ts';
 
-export function welcomeMessage({ uid, term, runToken, plan }: JobState, natsUrl: string): Welcome {
+export function welcomeMessage({ uid, term, runToken, plan, compilation }: JobState, natsUrl: string): Welcome {
   const { artifacts } = plan;
   return {
     uid,
@@ -19,5 +19,6 @@ export function welcomeMessage({ uid, term, runToken, plan }: JobState, natsUrl:
     dataRoot: artifacts.dataRoot,
     sharedFolder: artifacts.sharedFolder ?? '',
     stageGpuBytes: [...(plan.stageGpuBytes ?? [])],
+    ...(compilation && { compilation: { ...compilation, rejected: [...compilation.rejected] } }),
   };
 }

@@ -24,7 +24,9 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
   const fresh = initialState(plan, { uid: state.uid, runToken, coordinatorId: state.coordinatorId, term: state.term });
   const { term, write, engine, generation, directivesIssued, syncPointsIssued, eventSequence, outbox, featureGain } =
     state;
-  const { engineChange, progress, head } = state;
+  const { engineChange, progress, head, compilation } = state;
+  // A run that may get another engine checks it again.
+  const keepsMode = runToken === state.runToken || (engine !== null && !plan.allowsEngineChange);
   // The new engine repeats every step after the checkpoint.
   const firstStep = (checkpoint?.step ?? 0) + 1;
   // A new run token means that the user has resumed the run.
@@ -41,6 +43,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
     ...(featureGain && { featureGain }),
     ...(progress && { progress }),
     ...(head && { head }),
+    ...(compilation && keepsMode && { compilation }),
     ...(engineChange && { engineChange: { ...engineChange, step: Math.min(engineChange.step, firstStep) } }),
     ...(isSameProcess && passProgress(state)),
     ...(isSameProcess && state.hasSlowExchangeLogged && { hasSlowExchangeLogged: true }),

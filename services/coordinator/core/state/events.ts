@@ -3,6 +3,7 @@
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
+import type { CompileChoice } from '@thaw/job/compilation.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { BestStored__Output } from '@thaw/proto/gen/thaw/v1/BestStored.ts';
@@ -75,6 +76,7 @@ export type CoreEvent =
       readonly failure: Failure__Output;
       readonly isReplaced?: boolean;
     }
+  | { readonly kind: 'compileChecked'; readonly from: string; readonly choice: CompileChoice }
   | { readonly kind: 'cacheProblem'; readonly from: string; readonly message: string }
   /** A trainer asks to leave; it follows directives until it is released. */
   | { readonly kind: 'leaving'; readonly from: string; readonly reason: string }

@@ -3,6 +3,7 @@
 // stored, because trainers repeat them.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
+import type { CompileChoice } from '@thaw/job/compilation.ts';
 import type { JobPlan, PausePoint } from '@thaw/job/job-plan.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
@@ -61,6 +62,8 @@ export interface JobState {
   readonly faults?: readonly NodeFault[];
   /** The engine that the first ready trainer reported. All other trainers must match it. */
   readonly engine: JobEngine | null;
+  /** Absent until a trainer has run the compilation check, and in jobs that do not compile. */
+  readonly compilation?: CompileChoice;
   /** The first change to an engine with different results. Absent while the run is reproducible. */
   readonly engineChange?: EngineChange;
   /** True once the stage cache lookup is done. Training waits for it. */

@@ -27,9 +27,13 @@ test('a trainer reports the "loading" phase while it compiles a GPU kernel, but 
   skip,
 }, async (context) => {
   const [device, board, phases] = [await aDevice(), progressBoard(newBoardBuffer()), [] as string[]];
-  context.mock.method(device, 'onCompiling', (isCompiling: boolean) => {
+  const setCompiling = (isCompiling: boolean): void => {
     board.setCompiling(isCompiling);
     phases.push(board.phase());
+  };
+  device.observer = { ...board, setCompiling };
+  context.after(() => {
+    device.observer = null;
   });
   board.enter('compute', 9);
   board.tick(4);

@@ -5,7 +5,7 @@
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { gpuElementsMax } from '@thaw/common/tensors/gpu-limits.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
-import type { GraphBuilder, Node } from '../tensorflow/graph.ts';
+import type { GraphBuilder, Node, SharedFunction, Signature } from '../tensorflow/graph.ts';
 import { type Copy, type Library, type Pointer, requireSuccess } from '../tensorflow/library.ts';
 import {
   allocateTensor,
@@ -49,15 +49,24 @@ export type Compilation = 'exact' | 'optimized' | 'fused';
  * graph nearly fills the memory that was free at startup, so two GPUs of one engine class could round differently.
  */
 const grapplerConfig = '\x52\x04\x52\x02\x20\x01';
+/** An AttrValue. */
+const trueValue = Uint8Array.of(0x28, 1);
+
+export interface DeviceObserver {
+  /** Called before and after a function's first run, in which TensorFlow, XLA and the driver compile its kernels. */
+  setCompiling(isCompiling: boolean): void;
+  /** Called for every run of a function. */
+  addFlops(flops: number): void;
+}
 
 export class Device {
   readonly library: Library;
   readonly memory: () => DeviceMemory;
   readonly caches: DeviceCaches;
-  /** Called before and after a function's first run, in which TensorFlow and the driver compile its kernels. */
-  onCompiling: (isCompiling: boolean) => void = () => undefined;
+  observer: DeviceObserver | null = null;
   readonly #context: Pointer;
   readonly #name: string;
+  readonly #shared = new Map<string, string>();
   #functions = 0;
 
   constructor(library: Library, type: 'CPU' | 'GPU', memory: Device['memory']) {
@@ -139,26 +148,55 @@ export class Device {
   /** Turns a graph into a function. The graph may be disposed afterward. Throws NotSupported for too large a tensor. */
   define(graph: GraphBuilder, definition: FunctionDefinition): DeviceFunction {
     const { library } = this;
-    requireIndexable(graph.largestShape());
-    const name = `${definition.label}_${this.#functions++}`;
-    const compiled = graph.toFunction(name, definition.inputs, definition.outputs);
-    this.#checked((status) => library.TFE_ContextAddFunction(this.#context, compiled, status));
-    library.TF_DeleteFunction(compiled);
+    const name = this.#addFunction(graph, definition);
+    const flops = graph.flops();
     let isFirstRun = true;
     return {
       run: (inputs) => {
         const tensors = inputs.map((input) => ('handle' in input ? input : this.upload(input)));
         try {
-          if (isFirstRun) this.onCompiling(true);
+          if (isFirstRun) this.observer?.setCompiling(true);
+          this.observer?.addFlops(flops);
           return this.#evictingIfFull(() => this.#execute(name, tensors, definition));
         } finally {
-          if (isFirstRun) this.onCompiling(false);
+          if (isFirstRun) this.observer?.setCompiling(false);
           isFirstRun = false;
           disposeAll(tensors.filter((tensor, index) => tensor !== inputs[index]));
         }
       },
       dispose: () => this.#checked((status) => library.TFE_ContextRemoveFunction(this.#context, name, status)),
     };
+  }
+
+  /**
+   * Returns a function for GraphBuilder.call(). Graphs with the same `key` share one function, which XLA
+   * compiles once and keeps for the life of the process.
+   */
+  sharedFunction(key: string, graph: GraphBuilder, signature: Signature): SharedFunction {
+    const name =
+      this.#shared.get(key) ??
+      this.#addFunction(graph, { ...signature, label: 'region' }, ['_XlaMustCompile', '_noinline']);
+    this.#shared.set(key, name);
+    return { name, flops: graph.flops() };
+  }
+
+  /** `flags` names the function's attributes that are true. */
+  #addFunction(
+    graph: GraphBuilder,
+    { label, inputs, outputs }: Omit<FunctionDefinition, 'compilation'>,
+    flags: readonly string[] = [],
+  ): string {
+    const { library } = this;
+    requireIndexable(graph.largestShape());
+    const name = `${label}_${this.#functions++}`;
+    const compiled = graph.toFunction(name, inputs, outputs);
+    for (const flag of flags)
+      this.#checked((status) =>
+        library.TF_FunctionSetAttrValueProto(compiled, flag, trueValue, trueValue.length, status),
+      );
+    this.#checked((status) => library.TFE_ContextAddFunction(this.#context, compiled, status));
+    library.TF_DeleteFunction(compiled);
+    return name;
   }
 
   #execute(

@@ -1,6 +1,7 @@
 // Shorthands for writing TensorFlow graphs directly, with the dtypes and operations that tfjs lacks.
 
-import type { Attributes, GraphBuilder, Node, NodeInput } from '../tensorflow/graph.ts';
+import type { Attributes } from '../tensorflow/attributes.ts';
+import type { Node, NodeBuilder, NodeInput } from '../tensorflow/graph.ts';
 import { constantOf, type ElementType } from '../tensorflow/tensor-memory.ts';
 
 /** A number becomes a constant with the dtype of the other operand. */
@@ -8,7 +9,7 @@ type Operand = Node | number;
 
 export type GraphOps = ReturnType<typeof graphOps>;
 
-export function graphOps(graph: GraphBuilder) {
+export function graphOps(graph: NodeBuilder) {
   const op = (type: string, inputs: readonly NodeInput[], attributes?: Attributes): Node =>
     graph.operation(type, inputs, attributes)[0] as Node;
   const scalar = (value: number, dtype: ElementType = 'int32'): Node => graph.constant(constantOf([value], dtype, []));

@@ -6,9 +6,10 @@ import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { StoredBytes } from '@thaw/common/tensors/large-tensor.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
-import type { Device, DeviceTensor } from '../device/device.ts';
+import type { Device, DeviceFunction, DeviceTensor } from '../device/device.ts';
+import type { Attributes } from './attributes.ts';
 import { chunkedMatmul } from './chunked-matmul.ts';
-import { type Attributes, buildGraph, type FedForm, type GraphBuilder, type Node } from './graph.ts';
+import { buildGraph, type FedForm, type GraphBuilder, type Node, type NodeBuilder } from './graph.ts';
 import type { Library, Pointer } from './library.ts';
 import {
   type Constant,
@@ -44,7 +45,7 @@ const openOperationsMax = 512;
 
 /** A graph that is being built. */
 export interface Trace {
-  readonly graph: GraphBuilder;
+  readonly graph: NodeBuilder;
   /** Turns a would-be constant into a graph input, or returns undefined to leave it a constant. */
   readonly inputFor?: ((tensor: tf.TensorInfo) => Node | undefined) | undefined;
 }
@@ -60,7 +61,7 @@ type Storage =
   | { readonly kind: 'values'; readonly values: TensorValues }
   | { readonly kind: 'memory'; readonly memory: MemoryTensor }
   | { readonly kind: 'borrowed'; readonly fed: Fed; readonly tensor: Tensor }
-  | { readonly kind: 'node'; readonly node: Node; readonly graph: GraphBuilder }
+  | { readonly kind: 'node'; readonly node: Node; readonly graph: NodeBuilder }
   | { readonly kind: 'device'; readonly device: Device; readonly resident: DeviceTensor };
 
 /** A tensor in the form in which a graph is fed with it. */
@@ -124,13 +125,7 @@ export class TensorflowBackend extends tf.KernelBackend {
     if (device) {
       const compiled = device.define(graph, { label: 'graph', inputs, outputs, compilation: 'optimized' });
       graph.dispose();
-      return {
-        run: (tensors) =>
-          compiled
-            .run(tensors.map((input) => ('dataId' in input ? this.residentOf(input.dataId, device) : input)))
-            .map((output) => this.adopt(output, device)),
-        dispose: compiled.dispose,
-      };
+      return this.executableOf(compiled, device);
     }
     const session = graph.open(inputs, outputs);
     return {
@@ -142,6 +137,16 @@ export class TensorflowBackend extends tf.KernelBackend {
         session.dispose();
         graph.dispose();
       },
+    };
+  }
+
+  executableOf(compiled: DeviceFunction, device: Device): Executable {
+    return {
+      run: (tensors) =>
+        compiled
+          .run(tensors.map((input) => ('dataId' in input ? this.residentOf(input.dataId, device) : input)))
+          .map((output) => this.adopt(output, device)),
+      dispose: compiled.dispose,
     };
   }
 
@@ -209,6 +214,12 @@ export class TensorflowBackend extends tf.KernelBackend {
     const pointer = tensorOver(this.library, isTransposed ? shape.toReversed() : shape, form);
     const fed = { pointer, half: type === 'F32' ? undefined : type, isTransposed };
     return this.#tensor({ shape, dtype: 'float32' }, { kind: 'borrowed', fed, tensor });
+  }
+
+  /** Whether a tensor came from tf.ones(), as in tfjs' gradients of sums and means. */
+  isOnes(dataId: object): boolean {
+    const data = this.#data.get(dataId);
+    return data.kind === 'values' && data.dtype === 'float32' && data.values.every((value) => value === 1);
   }
 
   /** The storage dtype and layout in which a graph receives this tensor. */
@@ -320,7 +331,7 @@ export class TensorflowBackend extends tf.KernelBackend {
 
 /** Adds an operation to a graph and returns its outputs. `nodeOf` maps a tensor to its node. */
 function addTo(
-  graph: GraphBuilder,
+  graph: NodeBuilder,
   { type, inputs, attributes, outputs }: Operation,
   nodeOf: (tensor: tf.TensorInfo) => Node,
 ): Node[] {

@@ -1,7 +1,8 @@
 // Multiplies by a very large 16-bit matrix, such as an embedding table, in chunks, so it is never converted to float32
 // all at once. Each chunk yields complete output columns, so no sum is split.
 
-import type { Attributes, GraphBuilder, Node } from './graph.ts';
+import type { Attributes } from './attributes.ts';
+import type { Node, NodeBuilder } from './graph.ts';
 
 const defaultSizes = {
   /** Maximum elements of a matrix that is converted at once: 268 MB in float32. */
@@ -14,7 +15,7 @@ const columnsStep = 64;
 
 /** Adds the chunked matmul to the graph. Returns null, and adds nothing, if the right matrix needs no chunking. */
 export function chunkedMatmul(
-  graph: GraphBuilder,
+  graph: NodeBuilder,
   [left, right]: readonly [Node, Node],
   attributes: Attributes = {},
   sizes = defaultSizes,

@@ -5,7 +5,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import type { RowByRow } from '../tensor-function.ts';
 import type { TensorflowBackend } from './backend.ts';
 import { columnChunks } from './chunked-matmul.ts';
-import type { GraphBuilder } from './graph.ts';
+import type { NodeBuilder } from './graph.ts';
 
 /**
  * oneDNN has a separate kernel for narrow matmuls, which sums in a different order. It is selected when 1 / rows + 1 /
@@ -21,7 +21,7 @@ const columnsMin = 2 ** 14;
 
 export type ChunkHeight = (shape: MatmulShape) => number;
 
-export function chunkedRows(backend: TensorflowBackend, graph: GraphBuilder, heightOf: ChunkHeight): RowByRow {
+export function chunkedRows(backend: TensorflowBackend, graph: NodeBuilder, heightOf: ChunkHeight): RowByRow {
   /** Rows of `input` that are not read before `after` is computed. */
   const sliceAfter = (input: tf.Tensor, [first, height]: readonly [number, number], after: tf.Tensor): tf.Tensor => {
     const part = { begin: input.shape.map(() => 0).with(0, first), size: input.shape.with(0, height) };

@@ -3,13 +3,17 @@
 import * as tf from '@tensorflow/tfjs-core';
 import { gpuRowsPerChunk } from '@thaw/common/tensors/gpu-limits.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
+import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { Device } from '../device/device.ts';
 import { graphOps } from '../device/graph-ops.ts';
 import type { EngineOptions } from '../engine.ts';
 import type { Build, Compile, DeviceTrace, TensorFunction } from '../tensor-function.ts';
-import type { TensorflowBackend } from './backend.ts';
+import { compilerOf } from '../xla/compiler.ts';
+import { link } from '../xla/link.ts';
+import { Tape } from '../xla/tape.ts';
+import type { Executable, TensorflowBackend } from './backend.ts';
 import { type ChunkHeight, chunkedRows, rowsPerChunk } from './chunked-rows.ts';
-import { buildGraph, type GraphBuilder, type Node } from './graph.ts';
+import { buildGraph, type GraphBuilder, type Node, type Signature } from './graph.ts';
 import { type Constant, specOf } from './tensor-memory.ts';
 
 interface Program<Argument> {
@@ -25,14 +29,14 @@ const tensorOf = (info: tf.TensorInfo): tf.Tensor => tf.engine().makeTensorFromT
 /** Tests pass `chunkHeight`, to get chunks of small tensors. */
 export function compileGraphs(
   backend: TensorflowBackend,
-  { products, isBrief = false, gpus = 0 }: Partial<EngineOptions> = {},
+  { products, isBrief = false, gpus = 0, compileMode = 'off' }: Partial<EngineOptions> = {},
   chunkHeight: ChunkHeight = backend.device ? gpuRowsPerChunk : cpuChunkHeight(products),
 ): Compile {
   const { device, library } = backend;
   // With known shapes TensorFlow reorders additions. A session does not trust the shapes of its inputs, and a function
   // on the CPU must not either, because it is compared bit by bit with a session.
   const hidesShapes = device !== null && gpus === 0;
-  const building = { backend, device, chunkHeight, feedsConstants: isBrief || device !== null };
+  const building = { backend, device, compileMode, chunkHeight, feedsConstants: isBrief || device !== null };
   return <Argument>(build: Build<Argument>): TensorFunction<Argument> => {
     let program: Program<Argument> | null = null;
     const call = (argument: Argument): tf.Tensor[] => {
@@ -78,13 +82,15 @@ interface Building {
   /** Whether large constants are fed as inputs. The graph then compiles faster, and graphs on a device share them. */
   readonly feedsConstants: boolean;
   readonly chunkHeight: ChunkHeight;
+  readonly compileMode: CompileMode;
 }
 
-function compile<Argument>(
-  { backend, graph, device, feedsConstants, chunkHeight }: Building,
-  build: Build<Argument>,
-  argument: Argument,
-): Program<Argument> {
+function compile<Argument>(building: Building, build: Build<Argument>, argument: Argument): Program<Argument> {
+  const { backend, device, compileMode, feedsConstants, chunkHeight } = building;
+  const tape =
+    device && compileMode !== 'off' ? new Tape(buildGraph(backend.library), compileMode !== 'float32') : null;
+  const graph = tape ?? building.graph;
+  const ops = graphOps(graph);
   const feeds: ((argument: Argument) => tf.TensorInfo | Constant)[] = [];
   const inputs: Node[] = [];
   const addInput = ({ dtype, shape, dataId }: tf.TensorInfo, make: (argument: Argument) => tf.TensorInfo): Node => {
@@ -101,12 +107,14 @@ function compile<Argument>(
   const retained: object[] = [];
   const inputFor = (tensor: tf.TensorInfo): Node | undefined => {
     if (!feedsConstants || elementsOf(tensor.shape) <= smallConstantMax) return undefined;
+    if (tape?.isCompiling && tensor.shape.length > 1 && backend.isOnes(tensor.dataId))
+      return ops.op('Fill', [ops.vector(tensor.shape), ops.scalar(1, 'float32')]);
     backend.incRef(tensor.dataId);
     retained.push(tensor.dataId);
     return addInput(tensor, () => tensor);
   };
-  const trace: DeviceTrace<Argument> = {
-    ops: graphOps(graph),
+  const access: DeviceTrace<Argument> = {
+    ops,
     feed(make) {
       const { dtype, shape } = specOf(make(argument));
       const node = graph.placeholder(dtype, shape);
@@ -117,6 +125,7 @@ function compile<Argument>(
     nodeOf: ({ dataId }) => backend.nodeOf(dataId),
     tensorOf: (node) => tensorOf(backend.tensorOf(node)),
   };
+  const trace = tape ? { ...access, compiler: compilerOf(tape, access, compileMode) } : access;
   const outputs: Node[] = [];
   const tensors = tf.tidy(() =>
     backend.whileBuilding({ graph, inputFor }, () => {
@@ -127,7 +136,7 @@ function compile<Argument>(
     }),
   );
   tf.dispose(tensors);
-  const executable = backend.open(graph, inputs, outputs, device);
+  const executable = open(building, tape, { inputs, outputs });
   return {
     run: (given) => executable.run(feeds.map((make) => make(given))),
     dispose() {
@@ -135,4 +144,14 @@ function compile<Argument>(
       for (const dataId of retained) backend.disposeData(dataId);
     },
   };
+}
+
+function open({ backend, graph, device }: Building, tape: Tape | null, signature: Signature): Executable {
+  if (!tape || !device) return backend.open(graph, signature.inputs, signature.outputs, device);
+  try {
+    return backend.executableOf(link(tape, signature, graph, device), device);
+  } finally {
+    tape.dispose();
+    graph.dispose();
+  }
 }

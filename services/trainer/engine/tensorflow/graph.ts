@@ -2,8 +2,10 @@
 
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { MatmulPrecision } from '@thaw/job/resolved-job.ts';
+import { type Attributes, setAttribute } from './attributes.ts';
 import { type Library, type NodeOutput, type Pointer, requireSuccess } from './library.ts';
 import { isLargeMatmul } from './mixed-precision.ts';
+import { flopsOf } from './op-flops.ts';
 import {
   type Constant,
   copyToMemory,
@@ -15,6 +17,7 @@ import {
   type MemoryTensor,
   openTensor,
   specOf,
+  type TensorSpec,
   typeNumber,
 } from './tensor-memory.ts';
 
@@ -34,23 +37,23 @@ export interface FedForm {
   readonly isTransposed?: boolean | undefined;
 }
 
-/** Attributes of an operation. Types and counts that follow from the inputs are left out. */
-export type Attributes = Readonly<
-  Record<string, boolean | string | readonly number[] | { readonly int: number } | { readonly float: number } | DType>
->;
-interface DType {
-  readonly dtype: ElementType;
-}
-
 /** An input of an operation: a node, or a list where the operation takes one. */
 export type NodeInput = Node | readonly Node[];
 
-export interface GraphBuilder {
+/** Adds nodes to a graph. */
+export interface NodeBuilder {
   placeholder(dtype: ElementType, shape: readonly number[], form?: FedForm): Node;
   constant(constant: Constant): Node;
   operation(type: string, inputs: readonly NodeInput[], attributes?: Attributes, outputs?: number): Node[];
   /** Slices a node without changing its dtype, with a control dependency on `after`. */
   slice(node: Node, part: { readonly begin: readonly number[]; readonly size: readonly number[] }, after: Node): Node;
+}
+
+export interface GraphBuilder extends NodeBuilder {
+  /** Calls a function of the device that XLA compiles. */
+  call(callee: SharedFunction, inputs: readonly Node[], outputs: readonly TensorSpec[]): Node[];
+  /** The FLOPs of all nodes so far. */
+  flops(): number;
   /** The shape with the most elements among all nodes so far. */
   largestShape(): readonly number[];
   /** Opens a session for these inputs and outputs. No node can be added afterwards. */
@@ -58,6 +61,11 @@ export interface GraphBuilder {
   /** Returns the graph as a TF_Function, which the caller has to delete. */
   toFunction(name: string, inputs: readonly Node[], outputs: readonly Node[]): Pointer;
   dispose(): void;
+}
+
+export interface SharedFunction {
+  readonly name: string;
+  readonly flops: number;
 }
 
 export interface GraphSession {
@@ -77,7 +85,7 @@ export function buildGraph(
 ): GraphBuilder {
   const graph = library.TF_NewGraph();
   const { status } = library;
-  let count = 0;
+  let [count, flops] = [0, 0];
   let largest: readonly number[] = [];
   const nodeOf = (output: NodeOutput, half?: HalfType): Node => {
     const dimensions = library.TF_GraphGetTensorNumDims(graph, output, status);
@@ -90,6 +98,10 @@ export function buildGraph(
   const measured = (node: Node): Node => {
     if (elementsOf(node.shape) > elementsOf(largest)) largest = node.shape;
     return node;
+  };
+  const withShape = (node: Node, shape: readonly number[]): Node => {
+    library.TF_GraphSetTensorShape(graph, node, longs(shape), shape.length, status);
+    return measured({ ...node, shape });
   };
   const finish = (description: Pointer, outputs = 1, half?: HalfType): Node[] => {
     const oper = library.TF_FinishOperation(description, status);
@@ -116,9 +128,7 @@ export function buildGraph(
       const description = begin('Placeholder');
       library.TF_SetAttrType(description, 'dtype', half ? floatTypeNumbers[half] : typeNumber(dtype));
       if (!hidesShapes) library.TF_SetAttrShape(description, 'shape', longs(shape), shape.length);
-      const node = finish(description, 1, half)[0] as Node;
-      library.TF_GraphSetTensorShape(graph, node, longs(shape), shape.length, status);
-      return measured({ ...node, shape });
+      return withShape(finish(description, 1, half)[0] as Node, shape);
     },
     constant(constant) {
       const { pointer } = copyToMemory(library, constant);
@@ -141,7 +151,14 @@ export function buildGraph(
         else library.TF_AddInputList(description, listOf(input), input.length);
       }
       for (const [name, value] of Object.entries(attributes)) setAttribute(library, description, name, value);
-      return finish(description, outputs, half).map((node) => converted(node, preserved));
+      const results = finish(description, outputs, half);
+      flops += flopsOf(
+        type,
+        attributes,
+        all.map(({ shape }) => shape),
+        results[0]?.shape ?? [],
+      );
+      return results.map((node) => converted(node, preserved));
     },
     slice(node, part, after) {
       const bounds = [part.begin, part.size].map((numbers) =>
@@ -152,6 +169,16 @@ export function buildGraph(
       library.TF_AddControlInput(description, after.oper);
       return finish(description, 1, node.half)[0] as Node;
     },
+    call(callee, inputs, outputs) {
+      flops += callee.flops;
+      const description = begin('PartitionedCall');
+      library.TF_AddInputList(description, listOf(inputs), inputs.length);
+      setAttribute(library, description, 'f', { function: callee.name });
+      setAttribute(library, description, 'Tout', { dtypes: outputs.map(({ dtype }) => dtype) });
+      setAttribute(library, description, '_XlaMustCompile', true);
+      return finish(description, outputs.length).map((node, i) => withShape(node, (outputs[i] as TensorSpec).shape));
+    },
+    flops: () => flops,
     largestShape: () => largest,
     open: (inputs, outputs) => openSession(library, graph, { inputs: inputs.map(placeholderOf), outputs }),
     toFunction: (name, inputs, outputs) =>
@@ -162,18 +189,9 @@ export function buildGraph(
 }
 
 /** The transpose of a matrix that is fed. */
-function transposeOf(graph: GraphBuilder, fed: Node): Node {
+export function transposeOf(graph: NodeBuilder, fed: Node): Node {
   const order = graph.constant({ shape: [2], values: Int32Array.of(1, 0) });
   return { ...(graph.operation('Transpose', [fed, order])[0] as Node), transpose: fed };
-}
-
-function setAttribute(library: Library, description: Pointer, name: string, value: Attributes[string]): void {
-  if (typeof value === 'boolean') library.TF_SetAttrBool(description, name, Number(value));
-  else if (typeof value === 'string') library.TF_SetAttrString(description, name, value, Buffer.byteLength(value));
-  else if ('int' in value) library.TF_SetAttrInt(description, name, value.int);
-  else if ('float' in value) library.TF_SetAttrFloat(description, name, value.float);
-  else if ('dtype' in value) library.TF_SetAttrType(description, name, typeNumber(value.dtype));
-  else library.TF_SetAttrIntList(description, name, longs(value), value.length);
 }
 
 /** Makes a TF_Output[]: a pointer and a number for each output. */
@@ -181,9 +199,9 @@ function listOf(outputs: readonly NodeOutput[]): BigUint64Array {
   return BigUint64Array.from(outputs.flatMap(({ oper, index }) => [oper, BigInt(index)]));
 }
 
-const placeholderOf = (input: Node): Node => input.transpose ?? input;
+export const placeholderOf = (input: Node): Node => input.transpose ?? input;
 
-interface Signature {
+export interface Signature {
   readonly inputs: readonly Node[];
   readonly outputs: readonly Node[];
 }

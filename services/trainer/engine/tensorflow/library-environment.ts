@@ -12,6 +12,13 @@ const affectsNumerics = /^(TF_|XLA_|ONEDNN_|DNNL_|CUBLAS_|CUDNN_|NVIDIA_TF32_OVE
 /** Variables that only affect logging and GPU memory allocation. */
 const harmless = /^(TF_CPP_|TF_GPU_ALLOCATOR$|ONEDNN_VERBOSE|CUBLAS_LOG|CUDNN_LOG)/;
 
+const compileFlags = [
+  // Determinism turns autotuning off, without which Triton's matmuls get tiny tiles. cuBLAS has its own heuristics.
+  '--xla_gpu_enable_triton_gemm=false',
+  // XLA would skip roundings to bfloat16 depending on its fusions, and on a CPU nearly all of them.
+  '--xla_allow_excess_precision=false',
+];
+
 export interface LibrarySettings extends Omit<EngineOptions, 'kind'> {
   /** The folder with the pinned ptxas and libdevice. */
   readonly compilerFolder?: string | null;
@@ -22,7 +29,7 @@ export interface LibrarySettings extends Omit<EngineOptions, 'kind'> {
  * any log level; the trainer's parent process filters out that line.
  */
 export function setEnvironment(env: NodeJS.ProcessEnv, settings: LibrarySettings): void {
-  const { threads, gpus } = settings;
+  const { threads, gpus, compileMode = 'off' } = settings;
   for (const name of Object.keys(env)) if (affectsNumerics.test(name) && !harmless.test(name)) delete env[name];
   Object.assign(env, {
     TF_NUM_INTRAOP_THREADS: String(threads),
@@ -30,6 +37,7 @@ export function setEnvironment(env: NodeJS.ProcessEnv, settings: LibrarySettings
     TF_ENABLE_ONEDNN_OPTS: '1',
     ...(gpus > 0 ? gpuVariables(env, settings) : { CUDA_VISIBLE_DEVICES: '-1' }),
   });
+  if (compileMode !== 'off') env.XLA_FLAGS = [env.XLA_FLAGS ?? [], compileFlags].flat().join(' ');
   env.TF_CPP_MIN_LOG_LEVEL ??= '2';
 }
 

@@ -50,6 +50,16 @@ export interface Library {
   TF_SetAttrFloat(description: Pointer, name: string, value: number): void;
   TF_SetAttrString(description: Pointer, name: string, value: string, bytes: number): void;
   TF_SetAttrType(description: Pointer, name: string, type: number): void;
+  TF_SetAttrTypeList(description: Pointer, name: string, types: Int32Array, count: number): void;
+  TF_SetAttrFuncName(description: Pointer, name: string, value: string, bytes: number): void;
+  /** `shapes` has the address of each shape's int64 dimensions. */
+  TF_SetAttrShapeList(
+    description: Pointer,
+    name: string,
+    shapes: BigUint64Array,
+    ranks: Int32Array,
+    count: number,
+  ): void;
   TF_SetAttrShape(description: Pointer, name: string, shape: BigInt64Array, dimensions: number): void;
   TF_SetAttrTensor(description: Pointer, name: string, tensor: Pointer, status: Pointer): void;
   TF_FinishOperation(description: Pointer, status: Pointer): Pointer;
@@ -110,6 +120,14 @@ export interface Library {
     description: null,
     status: Pointer,
   ): Pointer;
+  /** `value`: an AttrValue. */
+  TF_FunctionSetAttrValueProto(
+    compiled: Pointer,
+    name: string,
+    value: Uint8Array,
+    bytes: number,
+    status: Pointer,
+  ): void;
   TF_DeleteFunction(compiled: Pointer): void;
   TFE_NewContextOptions(): Pointer;
   TFE_NewContext(options: Pointer, status: Pointer): Pointer;
@@ -173,6 +191,9 @@ const signatures: Readonly<Record<keyof Functions, readonly [string, ...string[]
   TF_SetAttrFloat: ['void', pointer, text, 'float'],
   TF_SetAttrString: ['void', pointer, text, text, 'size_t'],
   TF_SetAttrType: ['void', pointer, text, 'int'],
+  TF_SetAttrTypeList: ['void', pointer, text, pointer, 'int'],
+  TF_SetAttrFuncName: ['void', pointer, text, text, 'size_t'],
+  TF_SetAttrShapeList: ['void', pointer, text, pointer, pointer, 'int'],
   TF_SetAttrShape: ['void', pointer, text, pointer, 'int'],
   TF_SetAttrTensor: ['void', pointer, text, pointer, pointer],
   TF_FinishOperation: [pointer, pointer, pointer],
@@ -214,6 +235,7 @@ const signatures: Readonly<Record<keyof Functions, readonly [string, ...string[]
     pointer,
     pointer,
   ],
+  TF_FunctionSetAttrValueProto: ['void', pointer, text, pointer, 'size_t', pointer],
   TF_DeleteFunction: ['void', pointer],
   TFE_NewContextOptions: [pointer],
   TFE_NewContext: [pointer, pointer, pointer],

@@ -40,12 +40,13 @@ const reasonPattern = /not load dynamic library|Cannot dlopen|cuda drivers|cuIni
 const reasonsMax = 3;
 
 /** Registers the backend. Throws SetupMissing, or EngineUnavailable if the machine does not meet the job's needs. */
-export async function loadTensorflow({ threads, gpus, products }: EngineOptions): Promise<EngineClass> {
+export async function loadTensorflow(options: EngineOptions): Promise<EngineClass> {
+  const { threads, gpus, products, compileMode = 'off' } = options;
   invariant(
     preloadedThreads === undefined || (preloadedThreads === threads && gpus === 0),
     `TensorFlow was loaded for ${preloadedThreads} threads`,
   );
-  setEnvironment(process.env, { threads, gpus, products, compilerFolder: cudaCompilerFolder(tensorflowLibrary()) });
+  setEnvironment(process.env, { ...options, compilerFolder: cudaCompilerFolder(tensorflowLibrary()) });
   const library = openLibrary(gpus);
   if (gpus === 0) disableSpinning(library);
   const isOnGpu = gpus > 0 && hasGpu(library);
@@ -56,7 +57,7 @@ export async function loadTensorflow({ threads, gpus, products }: EngineOptions)
     registerKernels(backendName);
     tf.registerBackend(backendName, () => new TensorflowBackend(library));
   }
-  const isSimulated = !isOnGpu && process.env.THAW_TEST_DEVICE_PATH === '1';
+  const isSimulated = !isOnGpu && hasDevice(options);
   const engineClass: EngineClass = {
     engine: 'tensorflow',
     version: `tensorflow ${library.TF_Version()}, tfjs ${tf.version_core}, ${runtimeVersions()}${isSimulated ? ', device path' : ''}`,
@@ -64,9 +65,15 @@ export async function loadTensorflow({ threads, gpus, products }: EngineOptions)
     cpuFeatures: cpuFeatures().join(' '),
     threads,
     gpu: isOnGpu ? await describeGpu(loadWithKoffi, { allowsTf32: allowsTf32(products) }) : '',
+    ...(compileMode !== 'off' && { compileMode }),
   };
   tensorflowBackend().device = isOnGpu || isSimulated ? openDevice(library, isOnGpu) : null;
   return products === 'bfloat16' ? withBfloat16Matmul(engineClass) : engineClass;
+}
+
+/** Whether the engine keeps its tensors on a device. Tests run that path on the CPU, where its results can be checked. */
+export function hasDevice({ kind, gpus }: Pick<EngineOptions, 'kind' | 'gpus'>): boolean {
+  return kind === 'tensorflow' && (gpus > 0 || process.env.THAW_TEST_DEVICE_PATH === '1');
 }
 
 let device: Device | undefined;

@@ -2,9 +2,10 @@
 // devices TensorFlow would emulate it, which is slower than float32.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { bfloat16CapabilityMin, capabilityOf } from '@thaw/job/compilation.ts';
 
 /** Depthwise convolutions would gain nothing. */
-const convolutions = new Set(['Conv2D', 'Conv2DBackpropInput', 'Conv2DBackpropFilter']);
+export const convolutions = new Set(['Conv2D', 'Conv2DBackpropInput', 'Conv2DBackpropFilter']);
 /** Matrices with a smaller dimension gain nothing either, so batch means and logits of few classes stay in float32. */
 const sideMin = 16;
 
@@ -12,9 +13,6 @@ const sideMin = 16;
 export function isLargeMatmul(type: string, inputs: readonly { readonly shape: readonly number[] }[]): boolean {
   return convolutions.has(type) || (type === 'MatMul' && inputs.every(({ shape }) => Math.min(...shape) >= sideMin));
 }
-
-/** The first compute capability that has bfloat16: Ampere's. */
-const capabilityMin = 8;
 
 /**
  * Returns the engine class for bfloat16 matmuls. Its version string is part of cache keys, so its features, stages and
@@ -24,13 +22,13 @@ export function withBfloat16Matmul<Class extends Record<'version' | 'cpuFeatures
   engineClass: Class,
 ): Class {
   const { version, cpuFeatures, gpu } = engineClass;
-  const capability = Number(/compute capability (\d+)/.exec(gpu)?.[1]);
-  if (gpu === '' ? /\b(avx512|amx)_bf16\b/.test(cpuFeatures) : capability >= capabilityMin)
+  const capability = capabilityOf(gpu);
+  if (capability === null ? /\b(avx512|amx)_bf16\b/.test(cpuFeatures) : capability >= bfloat16CapabilityMin)
     return { ...engineClass, version: `${version}, products in bfloat16` };
   const [found, expected] =
     gpu === ''
       ? [`a CPU with ${cpuFeatures || 'no known features'}`, 'one with avx512_bf16 or amx_bf16']
-      : [gpu, `a compute capability of ${capabilityMin} or more`];
+      : [gpu, `a compute capability of ${bfloat16CapabilityMin} or more`];
   const remedy = 'omit the field to use float32';
   throw new ThawError(
     'EngineUnavailable',

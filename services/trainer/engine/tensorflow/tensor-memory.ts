@@ -37,6 +37,7 @@ const types = {
   bool: { number: 10, array: Uint8Array },
   uint8: { number: 4, array: Uint8Array },
   float16: { number: 19, array: Uint16Array },
+  bfloat16: { number: 14, array: Uint16Array },
   uint32: { number: 22, array: Uint32Array },
   float64: { number: 2, array: Float64Array },
   int64: { number: 9, array: BigInt64Array },
@@ -52,7 +53,7 @@ export type HalfType = Exclude<FloatType, 'F32'>;
 export const floatTypeNumbers: Readonly<Record<FloatType, number>> = {
   F32: types.float32.number,
   F16: types.float16.number,
-  BF16: 14,
+  BF16: types.bfloat16.number,
 };
 
 export function typeNumber(dtype: ElementType): number {

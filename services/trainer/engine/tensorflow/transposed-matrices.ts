@@ -1,11 +1,12 @@
 // Handles matrices that are stored transposed in their file. MatMul reads them directly through `transpose_b`. Other
 // operations use a Transpose node, which costs a copy per run; TensorFlow prunes that node if it is unused.
 
-import type { Attributes, GraphBuilder, Node, NodeInput } from './graph.ts';
+import type { Attributes } from './attributes.ts';
+import type { Node, NodeBuilder, NodeInput } from './graph.ts';
 
 /** Adds an operation that can skip the explicit transpose. Returns null, and adds nothing, for other operations. */
 export function withFusedTranspose(
-  graph: GraphBuilder,
+  graph: NodeBuilder,
   type: string,
   inputs: readonly NodeInput[],
   attributes: Attributes = {},

@@ -110,6 +110,14 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
 async function probedBucket({ model, context, loadBlock }: ProbeOptions): Promise<ProbedBucket | null> {
   const [length] = lengthsIn(context) ? distinctLengths(context) : [];
   if (length === undefined || length === inputShapeOf(context.graph)[0]) return null;
+  return bucketOfProbe({ model, context, loadBlock }, length);
+}
+
+/** Returns a length bucket with a block of the checked samples. */
+export async function bucketOfProbe(
+  { model, context, loadBlock }: Pick<ProbeOptions, 'model' | 'context' | 'loadBlock'>,
+  length: number,
+): Promise<ProbedBucket> {
   const bucket = bucketModel({ model, loadBlock }, length);
   const samples = probeSamples(context);
   const refs = Array.from({ length: bucket.blockSize }, (_, i) => samples[i % samples.length] as SampleRef);
@@ -267,7 +275,7 @@ function stableEvaluation(program: StageProgram, features: Float32Array, labels:
   });
 }
 
-function batchOfProbe(
+export function batchOfProbe(
   context: JobContext,
   refs: readonly SampleRef[],
   features: Float32Array,

@@ -1,6 +1,7 @@
 // Loads a job's model into its engine, together with a loader for the job's samples.
 
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { RowReader } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { LoadBlock } from '../../cache/input-level.ts';
@@ -22,23 +23,37 @@ export interface LoadedModel {
 
 export type SampleOptions = Pick<RowSourceOptions, 'requestDownloads' | 'lengths' | 'onBad'>;
 
-/** Opens the engine and loads the job's model, once per process. Throws SetupMissing or EngineUnavailable. */
+/** Opens the engine and the loader, once per process. Throws SetupMissing or EngineUnavailable. */
 export async function loadJobModel(
-  { job, graph, source, manifest, dataRoot }: JobContext,
-  { lengths, ...samples }: SampleOptions,
+  context: JobContext,
+  samples: SampleOptions,
+  compileMode?: CompileMode,
 ): Promise<LoadedModel> {
+  return { ...(await openJobEngine(context, compileMode)), ...(await openJobLoader(context, samples)) };
+}
+
+export async function openJobEngine(
+  { job, graph, source }: JobContext,
+  compileMode?: CompileMode,
+): Promise<Pick<LoadedModel, 'engine' | 'model'>> {
   const { engine: kind, threads, gpus, products } = job.trainers;
-  const engine = await createEngine({ kind, threads, gpus, products });
+  const engine = await createEngine({ kind, threads, gpus, products, compileMode });
+  return { engine, model: engine.loadModel(graph, source, modalityOf(job.task).toInput(job.model.preprocessing)) };
+}
+
+export async function openJobLoader(
+  { job, graph, manifest, dataRoot }: JobContext,
+  { lengths, ...samples }: SampleOptions,
+): Promise<Omit<LoadedModel, 'engine' | 'model'>> {
   const modality = modalityOf(job.task);
   const settings = job.model.preprocessing;
-  const model = engine.loadModel(graph, source, modality.toInput(settings));
   const reader = await modality.open({ settings, augment: job.data.augment });
   const { augment } = job.data;
   const reading = { ...samples, manifest, root: dataRoot, seed: job.train.seed, blockSize: blockSizeOf(graph) };
   const { rowBytes } = reader;
   const pool = { ...reading, task: job.task, settings, augment, rowBytes, cacheDirectory: lengths?.cacheDirectory };
-  if (gpus > 0) return { engine, model, reader, ...gpuLoader(pool) };
+  if (job.trainers.gpus > 0) return { reader, ...gpuLoader(pool) };
   // Decoding a video takes several ffmpeg runs, which a blocked compute thread could not start.
   const rows = reader.opensFiles ? loaderPool({ ...pool, threads: 1 }) : createRowSource({ ...reading, reader });
-  return { engine, model, reader, loadBlock: rows.loadBlock };
+  return { reader, loadBlock: rows.loadBlock };
 }

@@ -1,6 +1,7 @@
 // Report section on how to reproduce bitwise identical weights and verify them.
 
 import { groupedText } from '@thaw/common/text/number-text.ts';
+import { compileModeNames } from '@thaw/job/compilation.ts';
 import { markup } from '../../../markup.ts';
 import { collapsible, type Fact, factList, type Section } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
@@ -22,6 +23,7 @@ export function reproduceSection({ report, job, origin }: PageData): Section {
     ['trainers', report.trainers.join(', ')],
     ['run', markup`<code>${report.uid}</code>`],
   ];
+  if (report.compilation) facts.push(['backbone', compileModeNames[report.compilation.mode]]);
   if (report.thawVersion) facts.push(['Thaw version', report.thawVersion]);
   const method = engineChange
     ? markup`<p class="note">This run is not reproducible from step ${engineChange.step}, where it was resumed on another engine: ${engineChange.reason}.</p>`

@@ -59,6 +59,12 @@ export function stageGainsTable({ stages }: PageData['report']): Markup | null {
   });
 }
 
+function throughputFacts({ history }: Stage): Fact[] {
+  const rates = history.flatMap(({ tflopsPerGpu }) => tflopsPerGpu ?? []).sort((a, b) => a - b);
+  const median = rates[rates.length >> 1];
+  return median === undefined ? [] : [['throughput', `${shortText(median)} TFLOP/s per GPU`]];
+}
+
 function stageCard(data: PageData, stage: Stage, index: number): Markup {
   const resolved = data.job.stages[index];
   const stageEpochs = epochsOf(data, index);
@@ -72,6 +78,7 @@ function stageCard(data: PageData, stage: Stage, index: number): Markup {
   return markup`<article><h3><span class="ordinal">${index + 1}</span> ${stage.name}</h3>${gainMarkup(data, stage, index)}
 ${factList([
   ['trainable', trainablePatterns],
+  ...throughputFacts(stage),
   [
     'optimizer',
     resolved

@@ -1,0 +1,50 @@
+// Gets the compile mode that all trainers of a job use. The first trainers run the compilation check, and the coordinator
+// records the first result. Later trainers, and resumed runs, skip the check.
+
+import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { CompileChoice } from '@thaw/job/compilation.ts';
+import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
+import type { LoadBlock } from '../cache/input-level.ts';
+import type { CommsLink } from '../comms/comms-link.ts';
+import { probeSamples } from '../train/probe/probe.ts';
+import type { JobContext } from '../train/stage/job-context.ts';
+import { chooseCompileMode } from './choose-mode.ts';
+import { runTrialProcess } from './trial-process.ts';
+
+interface CheckedJob {
+  readonly link: Pick<CommsLink, 'compilation' | 'fetchFile' | 'send' | 'fail'>;
+  readonly welcome: Welcome__Output;
+  readonly context: JobContext;
+  readonly loadBlock: LoadBlock;
+  readonly cacheDirectory: string;
+}
+
+export async function agreeOnCompileMode(job: CheckedJob): Promise<CompileChoice> {
+  const { link, welcome } = job;
+  if (welcome.compilation) return link.compilation();
+  const decided = new AbortController();
+  const checking = checkJob(job, decided.signal).then(
+    (choice) => link.send({ compileChecked: { ...choice, rejected: [...choice.rejected] } }),
+    (thrown: unknown) => {
+      if (!decided.signal.aborted) link.fail(toThawError(thrown));
+    },
+  );
+  const choice = await link.compilation().finally(() => decided.abort());
+  await checking;
+  return choice;
+}
+
+async function checkJob({ link, welcome, context, loadBlock, cacheDirectory }: CheckedJob, signal: AbortSignal) {
+  const { jobDigest, graphDigest, previousGraphDigest, manifestDigest, weightsDigests } = welcome;
+  const files = new Map<string, string>();
+  for (const digest of [jobDigest, graphDigest, previousGraphDigest, manifestDigest, ...weightsDigests])
+    if (digest !== '') files.set(digest, await link.fetchFile(digest));
+  const { input, present } = await loadBlock(probeSamples(context));
+  const request = { welcome, files, cacheDirectory, block: { input: input.slice(), present } };
+  return chooseCompileMode({
+    graph: context.graph,
+    products: context.job.trainers.products,
+    tryMode: (mode, ending) => runTrialProcess({ ...request, mode }, ending),
+    signal,
+  });
+}

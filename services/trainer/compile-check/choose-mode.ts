@@ -1,0 +1,73 @@
+// The compilation check: chooses the fastest mode whose results agree with those of TensorFlow's own kernels (ADR 44).
+// Every trial needs a process of its own, because a faulty kernel can crash it or leave its CUDA context unusable.
+
+import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { isFusableAttention } from '@thaw/graph/layers/attention.ts';
+import { type CompileChoice, type CompileMode, capabilityOf, compileModesFor } from '@thaw/job/compilation.ts';
+import type { MatmulPrecision } from '@thaw/job/resolved-job.ts';
+import { disagreement, type Quantity } from './quantities.ts';
+
+export interface Trial {
+  /** EngineClass.gpu. */
+  readonly gpu: string;
+  readonly quantities: readonly Quantity[];
+}
+
+export interface CompileCheck {
+  readonly graph: Graph;
+  readonly products?: MatmulPrecision | undefined;
+  /** Computes in a new process, which `signal` kills. Rejects if it fails, or if a repetition gives other results. */
+  tryMode(mode: CompileMode, signal: AbortSignal): Promise<Trial>;
+  readonly signal: AbortSignal;
+}
+
+/** A compiled trial takes about a minute. One that takes this long hangs. */
+const trialMinutesMax = 30;
+const reasonCharactersMax = 300;
+
+/** Rejects only if it is aborted, or with the error of the op-by-op trial, which no other mode would avoid. */
+export async function chooseCompileMode(check: CompileCheck): Promise<CompileChoice> {
+  const reference = await check.tryMode('off', check.signal);
+  const { gpu } = reference;
+  const rejected: CompileChoice['rejected'][number][] = [];
+  for (const mode of candidateModes(check, gpu)) {
+    const trial = await tryCompiled(check, mode);
+    const reason = typeof trial === 'string' ? trial : disagreement(trial.quantities, reference.quantities);
+    if (reason === null) return { mode, gpu, rejected };
+    rejected.push({ mode, reason });
+  }
+  return { mode: 'off', gpu, rejected };
+}
+
+export function candidateModes(
+  { graph, products }: Pick<CompileCheck, 'graph' | 'products'>,
+  gpu: string,
+): CompileMode[] {
+  return compileModesFor({
+    capability: capabilityOf(gpu),
+    products,
+    hasFusableAttention: graph.layers.some(isFusableAttention),
+  });
+}
+
+/** Returns the trial, or why it failed. A lack of memory may be another process's fault, so it gets a second attempt. */
+export async function tryCompiled<T extends Trial>(
+  check: { tryMode(mode: CompileMode, signal: AbortSignal): Promise<T>; readonly signal: AbortSignal },
+  mode: CompileMode,
+  isRepeated = false,
+): Promise<T | string> {
+  const timeout = new AbortController();
+  const timer = setTimeout(() => timeout.abort(), trialMinutesMax * 60_000);
+  try {
+    return await check.tryMode(mode, AbortSignal.any([check.signal, timeout.signal]));
+  } catch (thrown) {
+    check.signal.throwIfAborted();
+    if (timeout.signal.aborted) return `it did not finish within ${trialMinutesMax} minutes`;
+    const { code, message } = toThawError(thrown);
+    if (!isRepeated && (code === 'OutOfMemory' || code === 'GpuOutOfMemory')) return tryCompiled(check, mode, true);
+    return message.replace(/\s+/g, ' ').slice(0, reasonCharactersMax);
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,64 @@
+// Compiled jobs for `npm run test:gpu`: every task and model family, every defect, and the large video job on every GPU
+// generation.
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { taskNames } from '@thaw/common/task-names.ts';
+import { reportIn } from '../../support/determinism.ts';
+import { largeVideoWorkload } from '../full-size.ts';
+import { aGpuJob, trainOnGpu } from '../train-workload.ts';
+import { detrWorkload, imageWorkloads, taskWorkload, transformerWorkloads } from '../workloads.ts';
+import { deviationOf, float32ErrorMax } from './compare-modes.ts';
+import { assertFallsBack, defects } from './defects.ts';
+
+const concurrency = 2;
+const tasks = Object.fromEntries(taskNames.map((task) => [task, taskWorkload(task)]));
+const compiled = ['--set', 'trainers.compile=true'];
+
+describe("compiled in float32, results equal those of TensorFlow's own kernels", () => {
+  for (const [name, workload] of Object.entries({
+    ...tasks,
+    ...transformerWorkloads,
+    ...imageWorkloads,
+    DETR: detrWorkload,
+  })) {
+    it(name, async (context) => assert.ok((await deviationOf(context, workload, 'float32')).error < float32ErrorMax));
+  }
+});
+
+it('the pretrained V-JEPA 2 passes the check in bfloat16 with a wide margin, though its whole gradient would not', async (context) => {
+  const { error } = await deviationOf(context, largeVideoWorkload({ input: { size: 112, segments: 1 } }), 'bfloat16');
+  assert.ok(error > float32ErrorMax && error < 0.1);
+});
+
+describe('a job trains on the GPU in its fastest mode', { concurrency }, () => {
+  const { vit, dinov2, videomae, xclip, bert, llama, gemma2 } = transformerWorkloads;
+  const cnn = taskWorkload('imageClassification');
+  for (const [name, workload] of Object.entries({ vit, dinov2, videomae, xclip, bert, llama, gemma2, cnn })) {
+    it(name, async (context) => {
+      const job = await aGpuJob(context, workload);
+      await trainOnGpu(job, ...compiled);
+      assert.deepEqual((await reportIn(job.out)).compilation?.rejected, []);
+    });
+  }
+});
+
+describe('a job falls back from a defect', { concurrency }, () => {
+  for (const defect of Object.keys(defects))
+    it(defect, async (context) => void (await assertFallsBack(context, defect)));
+});
+
+describe('the large video job compiles for compute capability', { concurrency }, () => {
+  for (const capability of ['7.5', '8.0', '8.9', '9.0', '12.0']) {
+    it(capability, async (context) => {
+      const job = await aGpuJob(context, largeVideoWorkload({ cut: 'block_2_add2' }), {
+        NULL_GPU_CAPABILITY: capability,
+      });
+      const { counters } = await trainOnGpu(job, ...compiled);
+      const { compilation, stages } = await reportIn(job.out);
+      const expected = capability === '7.5' ? ['float32', false] : ['fusedAttention', true];
+      assert.deepEqual([compilation?.mode, 'flops attention bf16' in counters], expected);
+      assert.ok(Number(stages[1]?.history[0]?.tflopsPerGpu) > 0);
+    });
+  }
+});
