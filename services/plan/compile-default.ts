@@ -1,44 +1,57 @@
 // Decides whether a job compiles its backbone. The choice affects the weights, so it follows from the job alone, and never
 // from the GPU, the number of trainers or the cache. Changing it needs a new version of `spec.defaults`. Pure.
 
-import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
+import { supportsBuckets } from '@thaw/graph/length-buckets.ts';
+import { rankedCount } from '@thaw/graph/stages/ranked.ts';
 import { hasSixthDefaults } from '@thaw/job/defaults-version.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { forwardMacs, stepMacs } from '@thaw/models/mac-count.ts';
+import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { sampleCounts } from './plan-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
 /** An A100 takes about ten minutes for these multiply-accumulates op by op. Compiling and checking take two or three. */
 const repayingMacsMin = 1e16;
 
-export function withCompilation(
-  spec: JobSpec,
-  prepared: Pick<PreparedJob, 'job' | 'graph' | 'stages'> & { readonly manifest: DataManifest },
-): ResolvedJob {
-  const { job, graph, stages, manifest } = prepared;
-  const repays = (): boolean => {
-    const { train, validation, test } = sampleCounts(manifest);
-    const trainingMacs = stages.map(({ stage, plan, partition, trainable }) => {
-      if (!partition.suffix.some((path) => path.startsWith('backbone/'))) return 0;
-      const samples = plan.steps * job.data.shards * stage.microBatch;
-      return samples * stepMacs(graph, partition, new Set(trainable.map(({ name }) => name)));
-    });
-    return repaysCompilation(
-      graph,
-      train + validation + test,
-      trainingMacs.reduce((sum, macs) => sum + macs, 0),
-    );
-  };
-  const compiles = spec.trainers.compile ?? (job.trainers.gpus > 0 && hasSixthDefaults(spec) && repays());
+type Planned = Pick<PreparedJob, 'job' | 'graph' | 'stages' | 'manifest'>;
+
+export function withCompilation(spec: JobSpec, planned: Planned): ResolvedJob {
+  const { job, graph } = planned;
+  // The compilation check cannot know which blocks `ranked(n)` will train, and does not run the previous task's model.
+  const isCovered = !job.retention && job.stages.every(({ select }) => rankedCount(select) === null);
+  const isOpen = isCovered && job.trainers.gpus > 0 && hasSixthDefaults(spec) && isVerifiable(graph);
+  const compiles = spec.trainers.compile ?? (isOpen && jobMacs(planned) * sharePerShape(planned) >= repayingMacsMin);
   return compiles ? { ...job, trainers: { ...job.trainers, compile: true } } : job;
 }
 
-/** Whether compilation shortens this many forward passes together with the training steps. */
-export function repaysCompilation(graph: Graph, forwardPasses: number, trainingMacs = 0): boolean {
-  const macs = graph.layers.reduce((sum, layer) => sum + forwardMacs(graph, layer), 0);
-  return isVerifiable(graph) && forwardPasses * macs + trainingMacs >= repayingMacsMin;
+/** Whether compilation shortens inference on this many samples. */
+export function repaysCompilation(graph: Graph, samples: number): boolean {
+  return isVerifiable(graph) && samples * modelMacs(graph) >= repayingMacsMin;
+}
+
+const modelMacs = (graph: Graph): number => graph.layers.reduce((sum, layer) => sum + forwardMacs(graph, layer), 0);
+
+/** One forward pass over the dataset, and all steps that run layers of the backbone. */
+function jobMacs({ job, graph, stages, manifest }: Planned): number {
+  const { train, validation, test } = sampleCounts(manifest);
+  let macs = (train + validation + test) * modelMacs(graph);
+  for (const { stage, plan, partition, trainable } of stages) {
+    if (!partition.suffix.some((path) => path.startsWith('backbone/'))) continue;
+    const samples = plan.steps * job.data.shards * stage.microBatch;
+    macs += samples * stepMacs(graph, partition, new Set(trainable.map(({ name }) => name)));
+  }
+  return macs;
+}
+
+/** Texts in length buckets skip their padding, and each bucket is compiled separately. */
+function sharePerShape({ job, graph, manifest }: Planned): number {
+  if (!(job.model.preprocessing as Partial<TextSettings>).hasBuckets || !supportsBuckets(graph)) return 1;
+  const lengths = Array.from(manifest.sets.train.byteLengths);
+  const buckets = new Set(lengths);
+  const meanLength = lengths.reduce((sum, length) => sum + length, 0) / lengths.length;
+  return meanLength / Math.max(...buckets) / buckets.size;
 }
 
 /** In a CNN, bfloat16 changes the gradient by as much as a wrong kernel would, so it would fail the compilation check. */

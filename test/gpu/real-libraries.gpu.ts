@@ -62,6 +62,11 @@ describe('the real NVIDIA libraries', () => {
       await inImage(train, await nullDriverMounts());
     });
 
+    it('runs the GPU self-test, which times every mode and rejects the zeros of the mock driver', async () => {
+      const printed = await inImage(['sh', '-c', 'thaw doctor --gpu || true'], await nullDriverMounts());
+      assert.match(printed, /FAILED +with fused attention +[\d.,]+ ms per clip.*3 of 3 checks failed/s);
+    });
+
     it('contains the CUDA compiler files that TensorFlow needs to compile a GPU kernel', async () => {
       const mounts = [
         ...(await nullDriverMounts()),

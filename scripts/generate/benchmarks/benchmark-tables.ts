@@ -13,6 +13,7 @@ import type { ForgettingResult } from '../../../bench/images/forgetting.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
 import { caseName, percent, rowsByGroup, seconds, twoDecimals } from './cells.ts';
+import { compiledHostsTable, precisionTable, rooflineTable } from './compile-tables.ts';
 import { gpuJobTable, gpuStepTable } from './gpu-tables.ts';
 import { headlineRows } from './headline-rows.ts';
 import { largeVideoTable } from './large-video-table.ts';
@@ -43,6 +44,9 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   unfreezing: unfreezingTable,
   'gpu-jobs': gpuJobTable,
   gpu: gpuStepTable,
+  roofline: rooflineTable,
+  precision: precisionTable,
+  'compiled-hosts': compiledHostsTable,
   'large-video': largeVideoTable,
   monitoring: monitoringTable,
   'multi-gpu': multiGpuTable,
@@ -164,6 +168,7 @@ export async function headlineTable(root: string): Promise<string> {
   return tableOf(
     ['Measurement', 'Thaw', 'Baseline'],
     headlineRows({
+      roofline: await read('roofline'),
       largeVideo: await read('large-video'),
       goodput: await read('goodput'),
       quality: await read('quality'),

@@ -1,5 +1,6 @@
 // The README's figures for the main job: scaling, fault tolerance and accuracy on real videos.
 
+import type { RooflineResult } from '../../../bench/compile/roofline.ts';
 import type { GoodputResult } from '../../../bench/coordination/goodput.ts';
 import { meanOf, percentage } from '../../../bench/harness/statistics.ts';
 import type { TimeToResult } from '../../../bench/images/time-to-result.ts';
@@ -11,15 +12,17 @@ import { found, grouped, percent, seconds } from './cells.ts';
 
 interface Results {
   readonly largeVideo: readonly LargeVideoResult[];
+  readonly roofline: readonly RooflineResult[];
   readonly goodput: readonly GoodputResult[];
   readonly quality: readonly QualityResult[];
   readonly timeToResult: readonly TimeToResult[];
 }
 
-export function headlineRows({ largeVideo, goodput, quality, timeToResult }: Results): Row[] {
+export function headlineRows({ largeVideo, roofline, goodput, quality, timeToResult }: Results): Row[] {
   const on = (count: number) =>
     found(largeVideo, ({ name, hosts }) => name === 'default job, speedup' && hosts === count);
-  const { busy } = found(largeVideo, ({ name }) => name === 'default job');
+  const stepOf = (wanted: string): string =>
+    `${Math.round(found(roofline, ({ model, method }) => model.startsWith('V-JEPA') && method === wanted).step.milliseconds)} ms`;
   const faults = found(goodput, () => true);
   const accuracyOf = ({ runs }: QualityResult): number => meanOf(runs.map(({ accuracy }) => Number(accuracy)));
   const onPhrases = (wanted: string): string =>
@@ -37,7 +40,11 @@ export function headlineRows({ largeVideo, goodput, quality, timeToResult }: Res
       `${(on(1).seconds / on(4).seconds).toFixed(1)}×`,
       '1× (one replica)',
     ],
-    ['Staged job: utilization of a **simulated** GPU in the LoRA stage', percent(Number(busy?.stage)), ''],
+    [
+      'Staged job: LoRA step per clip at the roofline of a **simulated** A100',
+      stepOf('fusedAttention'),
+      `${stepOf('torch')} (eager PyTorch)`,
+    ],
     [
       `Head only: mean test accuracy on ${small.length} small video datasets`,
       `${percentage(meanOf(thaw))}%`,

@@ -8,7 +8,7 @@ import { onCheckpointStored, onCheckpointTaken, requestCheckpoint } from './chec
 import { isAllStored, onStop } from './checkpoints/stopping.ts';
 import { onTookOver } from './checkpoints/take-over.ts';
 import { onExtracted } from './extraction/pass.ts';
-import { onCompileChecked } from './membership/compilation.ts';
+import { onCompileChecked, settleCompileMode } from './membership/compilation.ts';
 import { cancel, failWith } from './membership/failing.ts';
 import {
   memberOf,
@@ -35,7 +35,7 @@ import { discards } from './state/references.ts';
 import { isTerminal, type JobState } from './state/state.ts';
 
 export function decide(state: JobState, event: CoreEvent, now: number): Decision {
-  const decision = reconcileMembers(state, dispatch(state, event, now), now);
+  const decision = settleCompileMode(reconcileMembers(state, dispatch(state, event, now), now), now);
   // Blobs that a resumed job does not need were deleted before it started.
   if (event.kind === 'restored') return decision;
   return { ...decision, effects: [...decision.effects, ...discards(state, decision.state)] };
@@ -64,7 +64,7 @@ function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
     case 'speedsMeasured':
       return noEffects(withSlowdowns(state, event.slowdowns));
     case 'compileChecked':
-      return onCompileChecked(state, now, event.from, event.choice);
+      return onCompileChecked(state, event.from, event.choice);
     case 'cacheProblem':
       return onCacheProblem(state, now, event.from, event.message);
     case 'badSamples':

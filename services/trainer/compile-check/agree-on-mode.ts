@@ -1,10 +1,10 @@
 // Gets the compile mode that all trainers of a job use. The first trainers run the compilation check, and the coordinator
-// records the first result. Later trainers, and resumed runs, skip the check.
+// chooses from their results. Later trainers, and resumed runs, skip the check.
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { CompileChoice } from '@thaw/job/compilation.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
-import type { LoadBlock } from '../cache/input-level.ts';
+import type { InputBlock, LoadBlock } from '../cache/input-level.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import { probeSamples } from '../train/probe/probe.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
@@ -18,6 +18,8 @@ interface CheckedJob {
   readonly loadBlock: LoadBlock;
   readonly cacheDirectory: string;
 }
+
+const blocksTriedMax = 4;
 
 export async function agreeOnCompileMode(job: CheckedJob): Promise<CompileChoice> {
   const { link, welcome } = job;
@@ -39,12 +41,21 @@ async function checkJob({ link, welcome, context, loadBlock, cacheDirectory }: C
   const files = new Map<string, string>();
   for (const digest of [jobDigest, graphDigest, previousGraphDigest, manifestDigest, ...weightsDigests])
     if (digest !== '') files.set(digest, await link.fetchFile(digest));
-  const { input, present } = await loadBlock(probeSamples(context));
-  const request = { welcome, files, cacheDirectory, block: { input: input.slice(), present } };
+  const request = { welcome, files, cacheDirectory, block: await readableBlock(context, loadBlock) };
   return chooseCompileMode({
     graph: context.graph,
     products: context.job.trainers.products,
     tryMode: (mode, ending) => runTrialProcess({ ...request, mode }, ending),
     signal,
   });
+}
+
+/** The samples of the determinism check, or others if none is readable. Blank samples would prove little. */
+async function readableBlock(context: JobContext, loadBlock: LoadBlock, attempt = 0): Promise<InputBlock> {
+  const { length } = context.manifest.sets.train.ids;
+  const { input, present } = await loadBlock(
+    probeSamples(context).map((ref) => ({ ...ref, index: (ref.index + attempt) % length })),
+  );
+  if (present.includes(true) || attempt + 1 === blocksTriedMax) return { input: input.slice(), present };
+  return readableBlock(context, loadBlock, attempt + 1);
 }

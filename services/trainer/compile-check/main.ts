@@ -1,7 +1,9 @@
 // The process of one trial of a job's compilation check. It reads the job from the files that its trainer has downloaded.
 
 import { readFile } from 'node:fs/promises';
+import { constants } from 'node:os';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { loadWithKoffi } from '../engine/tensorflow/library.ts';
 import { fetchJob } from '../train/stage/job-context.ts';
 import type { TrialReply, TrialRequest } from './trial-process.ts';
 import { tryJob } from './try-job.ts';
@@ -19,6 +21,9 @@ async function run({ welcome, files, cacheDirectory, block, mode }: TrialRequest
   }
 }
 
+/** PR_SET_PDEATHSIG. A computation blocks the event loop, and must not hold the GPU after the trainer was killed. */
+const setParentDeathSignal = 1;
+loadWithKoffi('libc.so.6')('int prctl(int option, long signal)')(setParentDeathSignal, constants.signals.SIGKILL);
 // A signal to the whole process group must not look like a crash. The trainer ends this process.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
 process.on('disconnect', () => process.exit(0));

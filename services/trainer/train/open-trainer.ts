@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { setImmediate as turn } from 'node:timers/promises';
 import { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { jobSettingsDigest } from '@thaw/job/settings-digests.ts';
 import { hasFixedPositions } from '../cache/block-positions.ts';
@@ -69,6 +70,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   if (choice && choice.gpu !== engineClass.gpu) {
     link.send({ ready: { engineClass } });
     await link.nextDirective();
+    throw new ThawError('EngineClassMismatch', `found ${engineClass.gpu}; expected ${choice.gpu}`);
   }
   if (engineClass.device === 'GPU') link.observe({ kind: 'gpuOpened' });
   if (model.device) model.device.observer = link.board;

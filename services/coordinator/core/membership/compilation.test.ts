@@ -5,36 +5,50 @@ import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/b
 import { logged } from '../../testing/driver-actions.ts';
 import { welcomeMessage } from './welcome.ts';
 
-const plain: CompileChoice = {
-  mode: 'bfloat16',
-  gpu: 'A100',
-  rejected: [{ mode: 'fusedAttention', reason: 'crashed' }],
-};
+const fused: CompileChoice = { mode: 'fusedAttention', gpu: 'A100', rejected: [] };
+const plain: CompileChoice = { ...fused, mode: 'bfloat16', rejected: [{ mode: 'fusedAttention', reason: 'crashed' }] };
 
-function checkedJob(plan: object = {}) {
-  const play = new JobDriver(aPlan({ replicas: 2, ...plan }));
-  for (const index of [0, 1]) play.dispatch({ kind: 'hello', hello: aHello(index) });
-  return { play, effects: play.dispatch({ kind: 'compileChecked', from: incarnationOf(1), choice: plain }) };
+/** Three trainers have joined, and the first ones have sent these results. */
+function checkedJob(plan: object = {}, results = [plain, plain], isGuest = false) {
+  const play = new JobDriver(aPlan({ replicas: 3, ...plan }));
+  for (const index of [0, 1, 2]) play.dispatch({ kind: 'hello', hello: aHello(index, { isGuest }) });
+  const effects = results.flatMap((choice, i) =>
+    play.dispatch({ kind: 'compileChecked', from: incarnationOf(i), choice }),
+  );
+  return { play, effects };
 }
 
 /** A trainer with another GPU than the checked one reports only its engine class. Returns whether it is accepted. */
 function reports(play: JobDriver, index: number, gpu: string): boolean {
   const { engineClass, probeDigest } = aReady();
   const ready = aReady({
-    engineClass: engineClass && { ...engineClass, gpu },
+    engineClass: engineClass && { ...engineClass, gpu, compileMode: plain.mode },
     probeDigest: gpu === plain.gpu ? probeDigest : '',
   });
   return play.dispatch({ kind: 'ready', from: incarnationOf(index), ready }).every(({ kind }) => kind !== 'refuse');
 }
 
-it('the first result of the compilation check is sent to all waiting trainers, and later results are ignored', () => {
-  const { play, effects } = checkedJob();
+it('the first successful compilation check is sent to all waiting trainers, and later results are ignored', () => {
+  const { play, effects } = checkedJob({}, [fused, plain]);
   assert.deepEqual(
     effects,
-    [0, 1].map((index) => ({ kind: 'welcome', to: incarnationOf(index) })),
+    [0, 1, 2].map((index) => ({ kind: 'welcome', to: incarnationOf(index) })),
   );
-  play.dispatch({ kind: 'compileChecked', from: incarnationOf(0), choice: { ...plain, mode: 'fusedAttention' } });
-  assert.deepEqual([welcomeMessage(play.state, '').compilation, logged(play, 'compileChecked').length], [plain, 1]);
+  assert.deepEqual([welcomeMessage(play.state, '').compilation, logged(play, 'compileChecked').length], [fused, 1]);
+});
+
+it('one trainer cannot make a job fall back, unless it is the only one left', () => {
+  assert.deepEqual(checkedJob({}, [plain, fused]).play.state.compilation, fused);
+  const { play } = checkedJob({}, [plain]);
+  const choices = [1, 2].map((index) => {
+    play.dispatch({ kind: 'lost', from: incarnationOf(index), reason: 'preempted' });
+    return play.state.compilation;
+  });
+  assert.deepEqual(choices, [undefined, plain]);
+});
+
+it('a trainer that was started manually does not choose the compile mode', () => {
+  assert.equal(checkedJob({}, [fused], true).play.state.compilation, undefined);
 });
 
 it('a trainer with another GPU than the checked one is refused, even if it is the first to report', () => {
@@ -59,6 +73,9 @@ for (const allowsEngineChange of [false, true]) {
     const { play } = checkedJob({ allowsEngineChange });
     reports(play, 0, 'A100');
     play.dispatch({ kind: 'lost', from: incarnationOf(0), reason: 'preempted' });
-    assert.deepEqual([reports(play, 1, 'T4'), play.state.compilation], [false, expected]);
+    assert.deepEqual(
+      [reports(play, 1, 'T4'), reports(play, 2, 'T4'), play.state.compilation],
+      [false, false, expected],
+    );
   });
 }

@@ -77,8 +77,7 @@ export function onReady(state: JobState, now: number, from: string, ready: Ready
     runtimeDigest,
     ...(uncheckedSamples && { uncheckedSamples }),
   };
-  if (state.compilation && engineClass.gpu !== state.compilation.gpu && probeDigest === '')
-    return refuseUncheckedGpu(state, now, member, engineClass.gpu);
+  if (probeDigest === '') return refuseUncheckedGpu(state, now, member, engineClass.gpu);
   const difference = state.engine && engineDifference(state.engine, trainerEngine);
   if (difference && !(state.plan.allowsEngineChange && canChangeEngine(state, member))) {
     const message = `${member.name} would not compute bitwise identical results: ${difference}`;
@@ -101,9 +100,10 @@ export function onReady(state: JobState, now: number, from: string, ready: Ready
 function refuseUncheckedGpu(state: JobState, now: number, member: Member, gpu: string): Decision {
   const { compilation, ...unchecked } = state;
   const isOpen = state.engine === null ? state.members.length === 1 : state.plan.allowsEngineChange;
-  const next = isOpen && canChangeEngine(state, member) ? unchecked : state;
+  const next = isOpen && compilation?.gpu !== gpu && canChangeEngine(state, member) ? unchecked : state;
+  const checkedGpu = compilation?.gpu ?? state.engine?.engineClass.gpu ?? 'another GPU';
   const { incarnation, name } = member;
-  const message = `${name} would not compute bitwise identical results: different engine class. Trainer: ${gpu}. Job: ${compilation?.gpu}`;
+  const message = `${name} would not compute bitwise identical results: different engine class. Trainer: ${gpu}. Job: ${checkedGpu}`;
   return refuse(withoutMember(next, member), now, { incarnation, name, code: 'EngineClassMismatch', message });
 }
 

@@ -5,6 +5,7 @@
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { assignChunks } from '../extraction/chunks.ts';
 import { wantedNow } from '../membership/choose-members.ts';
+import { resumedCompilation } from '../membership/compilation.ts';
 import { badSamplesOf } from '../stages/bad-samples.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision, Effect } from '../state/events.ts';
@@ -24,9 +25,10 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
   const fresh = initialState(plan, { uid: state.uid, runToken, coordinatorId: state.coordinatorId, term: state.term });
   const { term, write, engine, generation, directivesIssued, syncPointsIssued, eventSequence, outbox, featureGain } =
     state;
-  const { engineChange, progress, head, compilation } = state;
+  const { engineChange, progress, head } = state;
   // A run that may get another engine checks it again.
-  const keepsMode = runToken === state.runToken || (engine !== null && !plan.allowsEngineChange);
+  const resumedMode = plan.allowsEngineChange ? undefined : resumedCompilation(state);
+  const compilation = runToken === state.runToken ? state.compilation : resumedMode;
   // The new engine repeats every step after the checkpoint.
   const firstStep = (checkpoint?.step ?? 0) + 1;
   // A new run token means that the user has resumed the run.
@@ -43,7 +45,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
     ...(featureGain && { featureGain }),
     ...(progress && { progress }),
     ...(head && { head }),
-    ...(compilation && keepsMode && { compilation }),
+    ...(compilation && { compilation }),
     ...(engineChange && { engineChange: { ...engineChange, step: Math.min(engineChange.step, firstStep) } }),
     ...(isSameProcess && passProgress(state)),
     ...(isSameProcess && state.hasSlowExchangeLogged && { hasSlowExchangeLogged: true }),

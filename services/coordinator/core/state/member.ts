@@ -1,6 +1,7 @@
 // The trainers in the job's durable state.
 
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
+import type { CompileChoice } from '@thaw/job/compilation.ts';
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 
 export interface JobEngine {
@@ -25,6 +26,8 @@ export interface Member {
   readonly isGuest: boolean;
   /** The trainer's node; absent for trainers of older releases. */
   readonly node?: string;
+  /** The result of the trainer's compilation check, until the job has chosen its mode. */
+  readonly checked?: CompileChoice;
   /** Why the trainer has asked to leave; absent while it stays. */
   readonly leaving?: string;
   /** The trainer's time per shard as a multiple of a typical trainer's; absent if it is about 1. */
