@@ -329,8 +329,10 @@ function boardMetrics(registry: Registry, board: ProgressBoard): void {
     'samplesPerSecond',
   );
   const counter = callbackCounters(registry);
-  counter('thaw_trainer_gpu_flops_total', "FLOPs of the GPU's matmuls and convolutions; 0 on a CPU.", () =>
-    board.get('flops'),
+  counter(
+    'thaw_trainer_gpu_flops_total',
+    "FLOPs of the GPU's matmuls and convolutions; absent before the first.",
+    () => board.get('flops') || null,
   );
   counter(
     'thaw_trainer_samples_prepared_total',

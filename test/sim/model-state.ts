@@ -122,6 +122,7 @@ export class ModelState implements TrainedStages {
         gradients: (batch, target = new Float32Array(layout.length)) =>
           this.gradients(tensors, batch as unknown as ShardStep, target),
         gradientsOnDevice: noDevice,
+        featuresOnDevice: noDevice,
       },
       state: this.#state,
       rule,

@@ -3,9 +3,9 @@
 
 import { Counter, Gauge, type Registry } from 'prom-client';
 
-export type RegisterGauge = (name: string, help: string, read: () => number | null) => void;
+export type RegisterMetric = (name: string, help: string, read: () => number | null) => void;
 
-export function callbackGauges(registry: Registry): RegisterGauge {
+export function callbackGauges(registry: Registry): RegisterMetric {
   return (name, help, read) =>
     void new Gauge({
       name,
@@ -60,8 +60,17 @@ export function labeledCallbackCounter<Label extends string>(
   });
 }
 
-/** Makes counters without labels. `read` must never decrease. */
-export function callbackCounters(registry: Registry): (name: string, help: string, read: () => number) => void {
+/** Makes counters without labels. `read` must never decrease, and a counter is absent while it returns null. */
+export function callbackCounters(registry: Registry): RegisterMetric {
   return (name, help, read) =>
-    labeledCallbackCounter(registry, { name, help, labelNames: [], read: () => [[{}, read()]] });
+    void new Counter({
+      name,
+      help,
+      registers: [registry],
+      collect() {
+        const value = read();
+        this.remove();
+        if (value !== null) this.inc(value);
+      },
+    });
 }

@@ -50,6 +50,7 @@ export function featureSource(options: FeatureSourceOptions): RowFeatureSource {
   return {
     ...(target ? cacheFiller(target, queue, options) : noFiller),
     async prepare(refs, upcoming = nothingUpcoming) {
+      for (const row of prepared.values()) sampleRows?.releaseRow(row);
       prepared.clear();
       prepared = await queue.take(refs.filter(isRead), (count) => upcoming(count).filter(isRead));
     },

@@ -88,3 +88,20 @@ test('the data loader is not asked to prefetch samples whose pixels are already 
   await load(refs(1), refs(2, 0, 3));
   assert.deepEqual(named, [[], refs(2, 3)]);
 });
+
+test('a decoded block is freed with its last row, and cached rows are never freed', async () => {
+  const store = new FeatureStore({ memory: memoryRows(10) });
+  store.memory.reserveLevels([{ level, refs: refs(0, 1, 2) }]);
+  const input = Uint8Array.of(7, 0, 9, 0);
+  const loadBlock: LoadBlock = async () => ({ input, present: [true, false, true] });
+  const { loadRows, releaseRow } = cachedInput({ level, store, counts: noFeatureCounts(), blockSize, loadBlock });
+  const lengths = (await loadRows(refs(0, 1, 2), [])).map((row) => {
+    releaseRow(row);
+    releaseRow(row);
+    return input.length;
+  });
+  assert.deepEqual(lengths, [4, 4, 0]);
+  const cached = await loadRows(refs(0, 2), []);
+  cached.forEach(releaseRow);
+  assert.deepEqual(cached, [Uint8Array.of(7), Uint8Array.of(9)]);
+});

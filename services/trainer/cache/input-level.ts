@@ -2,6 +2,7 @@
 // frozen prefix is empty or was trained earlier. Samples are stored as bytes, which for images is a quarter of their
 // size as floats.
 
+import { freeBytes } from '@thaw/common/system/free-bytes.ts';
 import type { FeatureCounts } from './feature-counts.ts';
 import type { FeatureStore } from './feature-store.ts';
 import type { Entry, Level, Row, SampleRef } from './level.ts';
@@ -18,7 +19,7 @@ export interface InputBlock {
 
 /**
  * Reads a block of samples. `following` lists the upcoming samples in order, so remote files can be prefetched. Calls may
- * overlap.
+ * overlap. The caller owns the block's buffer.
  */
 export type LoadBlock = (refs: readonly SampleRef[], following?: readonly SampleRef[]) => Promise<InputBlock>;
 
@@ -38,12 +39,18 @@ export interface CachedInput {
   readonly loadBlock: LoadBlock;
   /** Reads the rows of a block without joining them. The caller must not change them. */
   loadRows(refs: readonly SampleRef[], following: readonly SampleRef[]): Promise<readonly Row[]>;
+  /**
+   * Ends the use of a row of loadRows(). A decoded block is freed with its last row, because V8 stops the thread for a
+   * full garbage collection after every 64 MB of buffers.
+   */
+  releaseRow(row: Row): void;
 }
 
 /** Wraps a LoadBlock with a read-through cache. */
 export function cachedInput({ level, store, counts, blockSize, loadBlock }: InputLevelOptions): CachedInput {
   const { rowBytes } = level;
   const isAbsent = (ref: SampleRef): boolean => store.tierOf(level, ref) === null;
+  const rowsInUse = new WeakMap<ArrayBufferLike, Set<Row>>();
   const decode = async (refs: readonly SampleRef[], following: readonly SampleRef[]) => {
     if (refs.length === 0) return { block: null, entries: [] };
     const block = await loadBlock(refs, following.filter(isAbsent));
@@ -52,6 +59,7 @@ export function cachedInput({ level, store, counts, blockSize, loadBlock }: Inpu
       (ref, i): Entry => [ref, block.present[i] ? block.input.subarray(i * rowBytes, (i + 1) * rowBytes) : 'bad'],
     );
     store.write(level, entries);
+    rowsInUse.set(block.input.buffer, new Set(entries.map(([, row]) => row).filter((row) => row !== 'bad')));
     await store.throttle();
     return { block, entries };
   };
@@ -75,6 +83,11 @@ export function cachedInput({ level, store, counts, blockSize, loadBlock }: Inpu
       return whole ?? blockOf(rows);
     },
     loadRows: async (refs, following) => (await load(refs, following)).rows,
+    releaseRow(row) {
+      if (row === 'bad') return;
+      const inUse = rowsInUse.get(row.buffer);
+      if (inUse?.delete(row) && inUse.size === 0) freeBytes(row as Uint8Array<ArrayBuffer>);
+    },
   };
 
   function blockOf(cached: readonly Row[]): InputBlock {

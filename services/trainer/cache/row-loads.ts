@@ -82,7 +82,7 @@ export async function startLoad(
   if (route && !route.from) return { ...(await loadBlock(refs, following)), route, refs, corrupt: [] };
   const source = route?.from ?? level;
   const tiers = refs.map((ref) => source && store.tierOf(source, ref));
-  const read = await (source ? store.read(source, refs) : sampleRows?.load(refs, following));
+  const read = await (source ? store.read(source, refs) : sampleRows?.loadRows(refs, following));
   const found = refs.flatMap((ref, i) => (read?.[i] ? [{ ref, row: read[i], tier: tiers[i] ?? null }] : []));
   const corrupt = refs.filter((_, i) => !read?.[i]);
   if (!route?.from) return { rows: new Map(found.map((one) => [refKey(one.ref), one])), corrupt };

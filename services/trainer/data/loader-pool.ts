@@ -5,6 +5,7 @@ import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
+import { freeBytes } from '@thaw/common/system/free-bytes.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import { startThread } from '@thaw/common/system/start-thread.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
@@ -100,6 +101,7 @@ export function loaderPool({
           input.set(part.input.subarray(row * rowBytes, (row + 1) * rowBytes), position * rowBytes);
           present[position] = part.present[row] === true;
         }
+        freeBytes(part.input as Uint8Array<ArrayBuffer>);
       }
       return { input, present };
     },

@@ -34,7 +34,7 @@ import { type MeasuredMoments, measureMoments } from './measured-moments.ts';
 import type { StagePrefix } from './stage-prefix.ts';
 import type { DeviceTrace, Feed, TensorFunction } from './tensor-function.ts';
 
-type StageGradients = Pick<StageProgram, 'gradients' | 'gradientsOnDevice' | 'dispose'>;
+type StageGradients = Pick<StageProgram, 'gradients' | 'gradientsOnDevice' | 'featuresOnDevice' | 'dispose'>;
 type Outputs<T> = [gradient: T, losses: T, logits: T, moments?: T];
 /** A micro-batch with the outputs of a previous forward pass, which are empty unless the loss has a matcher. */
 type PredictedBatch = MicroBatch & { readonly outputs: Float32Array };
@@ -77,6 +77,15 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
 
   return {
     gradientsOnDevice,
+    featuresOnDevice(features) {
+      invariant(!!residency, 'this engine has no device');
+      const tensor = prefix.tensorOf(features, microBatch);
+      try {
+        return residency.device.share(residency.of(tensor));
+      } finally {
+        tensor.dispose();
+      }
+    },
     gradients(batch, gradient = new Float32Array(layout.length)) {
       if (residency) return download(residency.device, gradientsOnDevice(batch), layout, gradient);
       const [, losses, outputs, moments = new Float32Array(0)] = unfused(batch).run(predicted(batch), [

@@ -10,7 +10,7 @@ import { type Copy, type Library, type Pointer, requireSuccess } from '../tensor
 import {
   allocateTensor,
   type Constant,
-  copyToMemory,
+  copyToTensor,
   type ElementValues,
   openTensor,
   specOf,
@@ -78,7 +78,7 @@ export class Device {
   }
 
   upload(constant: Constant): DeviceTensor {
-    return this.#uploadTemporary(copyToMemory(this.library, constant).pointer, specOf(constant));
+    return this.#uploadTemporary(copyToTensor(this.library, constant), specOf(constant));
   }
 
   /** Uploads the values that `fill` writes. It must write every element. */

@@ -151,6 +151,8 @@ export interface Library {
   copyInBackground(copies: readonly Copy[]): Promise<void>;
   /** Gives access to the library's own memory, without a copy. */
   memory(address: Pointer, bytes: number): ArrayBuffer;
+  /** Copies bytes into the library's memory. */
+  copy(address: Pointer, bytes: Uint8Array): void;
   /** Returns freed heap memory to the operating system (malloc_trim), for example after a graph was prepared. */
   trimHeap(): void;
   /** Address of a function without side effects, for use as a deallocator. */
@@ -162,7 +164,10 @@ export interface Library {
 }
 
 type Background = Pick<Library, 'resolveInBackground' | 'copyInBackground'>;
-type Functions = Omit<Library, keyof Background | 'memory' | 'trimHeap' | 'doNothing' | 'status' | 'sessionOptions'>;
+type Functions = Omit<
+  Library,
+  keyof Background | 'memory' | 'copy' | 'trimHeap' | 'doNothing' | 'status' | 'sessionOptions'
+>;
 
 const output = 'output';
 const pointer = 'void *';
@@ -313,6 +318,7 @@ export function loadLibrary(file: string): Library {
   ]);
   const functions = Object.fromEntries(declared) as Functions;
   const withoutSignals = signalBlocker(koffi);
+  const memcpy = koffi.load(null).func('memcpy', pointer, [pointer, pointer, 'size_t']);
   const trim = koffi.load(null).func('malloc_trim', 'int', ['size_t']);
   return {
     ...functions,
@@ -320,6 +326,7 @@ export function loadLibrary(file: string): Library {
     TF_SessionRun: (...given) => withoutSignals(() => functions.TF_SessionRun(...given)),
     TFE_Execute: (...given) => withoutSignals(() => functions.TFE_Execute(...given)),
     memory: (address, bytes) => koffi.view(address, bytes),
+    copy: (address, bytes) => void memcpy(address, bytes, bytes.length),
     trimHeap: () => void trim(0),
     doNothing: koffi.load(null).func('dlsym', pointer, [pointer, text])(null, 'getpid'),
     status: functions.TF_NewStatus(),

@@ -97,16 +97,25 @@ export function longs(numbers: readonly number[]): BigInt64Array {
 }
 
 export function copyToMemory(library: Library, constant: Constant): MemoryTensor {
-  const tensor = allocateTensor(library, specOf(constant));
-  viewBytes(tensor.values).set(viewBytes(constant.values));
-  return tensor;
+  return openTensor(library, copyToTensor(library, constant), specOf(constant).dtype);
+}
+
+/** Creates no view of the copy, which V8 would count toward its next full garbage collection. */
+export function copyToTensor(library: Library, constant: Constant): Pointer {
+  const [pointer, bytes] = [allocate(library, specOf(constant)), viewBytes(constant.values)];
+  invariant(bytes.length <= library.TF_TensorByteSize(pointer), 'the values exceed their shape');
+  if (bytes.length > 0) library.copy(library.TF_TensorData(pointer), bytes);
+  return pointer;
 }
 
 /** Allocates a tensor with undefined values. */
-export function allocateTensor(library: Library, { shape, dtype }: TensorSpec): MemoryTensor {
+export function allocateTensor(library: Library, spec: TensorSpec): MemoryTensor {
+  return openTensor(library, allocate(library, spec), spec.dtype);
+}
+
+function allocate(library: Library, { shape, dtype }: TensorSpec): Pointer {
   const { number, array } = typeOf(dtype);
-  const bytes = elementsOf(shape) * array.BYTES_PER_ELEMENT;
-  return openTensor(library, library.TF_AllocateTensor(number, longs(shape), shape.length, bytes), dtype);
+  return library.TF_AllocateTensor(number, longs(shape), shape.length, elementsOf(shape) * array.BYTES_PER_ELEMENT);
 }
 
 /** Creates a zero-copy tensor over immutable bytes, which must outlive it. */

@@ -45,6 +45,7 @@ export type RoundKernels = ReturnType<typeof roundKernels>;
 
 /** A backward pass that has been started. */
 interface Pending {
+  readonly step: number;
   readonly computed: DeviceGradient;
   readonly gradient: Chunks;
   readonly table: DeviceTensor;
@@ -66,35 +67,46 @@ export function deviceReplica(
   let running: DeviceTensor | null = null;
   let assembled: DeviceTensor | null = null;
   let pending: Pending | null = null;
+  let published: Chunks[] | null = null;
+  const publish = (matrices: Chunks[]): void => {
+    state.publish(matrices);
+    published = matrices;
+  };
+  /** Tables that are the same for all shards. */
+  const tables = new Map<string, DeviceTensor>();
+  const tableOf = (key: string, upload: () => DeviceTensor): DeviceTensor => {
+    const table = tables.get(key) ?? upload();
+    tables.set(key, table);
+    return table;
+  };
   const started = (): Pending => {
     invariant(pending !== null, 'a local step begins with its backward pass');
     return pending;
   };
   const endStep = (): void => {
-    if (pending) disposeAll([pending.computed, pending.table, pending.totals, ...pending.gradient]);
+    if (pending) disposeAll([pending.computed, pending.totals, ...pending.gradient]);
     pending = null;
   };
-  const update = ({ computed, gradient, table, totals }: Pending): void => {
+  const update = ({ step, computed, gradient, table, totals }: Pending): void => {
     optimizer.update(table, gradient, local, totals).dispose();
     if (statistics) running = statistics.follow(running as DeviceTensor, computed.moments as DeviceTensor);
-    state.publish(local);
+    // After its last step, the shard's weights are not needed. Switching now overlaps with the GPU's work.
+    publish(step < round.last ? local : state.matrices);
   };
   const dropLocal = (): void => {
     endStep();
-    disposeAll([running, assembled, ...local.flat()]);
+    disposeAll([running, ...local.flat()]);
   };
   return {
     beginShard() {
       dropLocal();
+      if (published !== state.matrices) publish(state.matrices);
       local = trained().map((chunks) => chunks.map((chunk) => device.share(chunk)));
       running = statistics?.share() ?? null;
-      state.publish(local);
     },
     prefetch(work) {
-      const { features } = work.batch;
-      if (!('assemble' in features)) return work;
       assembled?.dispose();
-      const tensor = features.assemble();
+      const tensor = options.program.featuresOnDevice(work.batch.features);
       assembled = tensor;
       return { ...work, batch: { ...work.batch, features: { assemble: () => device.share(tensor) } } };
     },
@@ -103,10 +115,10 @@ export function deviceReplica(
       const learningRate = round.learningRates[step - round.first] as number;
       const updates = state.tensors.map((tensor) => tensor.updates + 1 + step - round.first);
       // An upload waits for the device, so it comes before the backward pass.
-      const table = optimizer.tableOf({ learningRate, weight, updates });
+      const table = tableOf(`${step} ${weight}`, () => optimizer.tableOf({ learningRate, weight, updates }));
       const computed = options.program.gradientsOnDevice(batch);
       const gradient = matrix.chunksOf(computed.gradient);
-      pending = { computed, gradient, table, totals: optimizer.measure(table, gradient, local) };
+      pending = { step, computed, gradient, table, totals: optimizer.measure(table, gradient, local) };
       if (!round.maySkip) update(pending);
     },
     measure() {
@@ -124,11 +136,12 @@ export function deviceReplica(
     endShard(shard) {
       // Every shard adds to a sum, so that XLA compiles one kernel, and rounding cannot depend on the shard's member.
       words[0] ??= (local[0] as Chunks).map((chunk) => shared.zeros.run(chunk)[0]);
-      const constants = [courseTable(options, shared, round, 1), device.upload(keysOf(wordKeys(round, shard)))];
+      const keys = device.upload(keysOf(wordKeys(round, shard)));
+      const constants = [tableOf('course', () => courseTable(options, shared, round, 1)), keys];
       const read = [matrix.entries, matrix.starts, ...trained(), ...local];
       const totals = matrix.pass({ kernel: shared.encoding, constants, read, replaced: words });
       const [entry] = optimizer.read(totals).nonFinite;
-      disposeAll([totals, ...constants]);
+      disposeAll([totals, keys]);
       const name = layout.entries[entry ?? -1]?.name;
       if (name) throw becameNonFinite(name, 'value', { rule: options.rule, reduced: { step: round.last } });
       return statistics?.sum([{ moments: running, count: shardSamples(options) }]) ?? new BigInt64Array(0);
@@ -153,7 +166,7 @@ export function deviceReplica(
     },
     dispose() {
       dropLocal();
-      disposeAll([transfer, ...words.flat()]);
+      disposeAll([transfer, assembled, ...tables.values(), ...words.flat()]);
       state.publish(state.matrices);
     },
   };

@@ -18,6 +18,7 @@ interface RunningRound {
   readonly epoch: RunningEpoch;
   readonly round: Round;
   readonly replica: Replica;
+  readonly batches: ReturnType<typeof roundBatches>;
   readonly observer: RoundObserver;
 }
 
@@ -29,7 +30,7 @@ export async function trainRound(epoch: RunningEpoch, round: Round, observer: Ro
     learningRates,
     maySkip: epoch.runtime.onNonFinite === 'skipStep',
   });
-  const running = { epoch, round, replica, observer };
+  const running = { epoch, round, replica, batches: roundBatches(epoch, round, replica), observer };
   try {
     const shards: ShardContribution[] = [];
     for (const shard of epoch.shards) shards.push(await trainShard(running, shard));
@@ -47,16 +48,15 @@ export async function trainRound(epoch: RunningEpoch, round: Round, observer: Ro
 }
 
 /** Takes one shard's steps: batch, backward pass, update. The next batch is built while a GPU computes. */
-async function trainShard({ epoch, round, replica, observer }: RunningRound, shard: number) {
-  const batchAt = shardBatches(epoch, shard);
+async function trainShard({ epoch, round, replica, batches, observer }: RunningRound, shard: number) {
   const totals = new ShardTotals(round);
   replica.beginShard();
-  let next = await batchAt(round.first);
   for (let step = round.first; step <= round.last; step++) {
-    const { count } = next;
+    const work = await batches.take();
+    const { count } = work;
     epoch.enter('compute');
-    if (count > 0) replica.backward(step, next, epoch.gradients.next);
-    if (step < round.last) next = replica.prefetch(await batchAt(step + 1));
+    if (count > 0) replica.backward(step, work, epoch.gradients.next);
+    await batches.prefetch();
     if (count === 0) continue;
     epoch.enter('compute');
     const measured = replica.measure();
@@ -71,19 +71,32 @@ async function trainShard({ epoch, round, replica, observer }: RunningRound, sha
   return totals.contribution(shard, totals.count > 0 ? replica.endShard(shard) : new BigInt64Array(length));
 }
 
-/** Returns a function that builds the shard's micro-batch of a step. */
-function shardBatches(epoch: RunningEpoch, shard: number): (step: number) => Promise<ShardWork> {
-  const { link, revision } = epoch;
-  const batches = epoch.batchesOf([shard]);
-  return async (step) => {
-    epoch.enter('features');
-    // A round can take minutes, in which signals and the coordinator's messages must still arrive.
-    await epoch.turn();
-    link.check(revision);
-    await batches.prepare(step, samplesAfter(epoch, { step, shard }));
-    epoch.enter('compute');
-    return batches.make(step, shard);
+/** Hands out the round's micro-batches in order. prefetch() builds the next one, which may be of the next shard. */
+function roundBatches(epoch: RunningEpoch, round: Round, replica: Replica) {
+  const batches = buildBatches(epoch, round);
+  let next: ShardWork | undefined;
+  return {
+    take: async () => next ?? ((await batches.next()).value as ShardWork),
+    async prefetch(): Promise<void> {
+      const { value } = await batches.next();
+      next = value && replica.prefetch(value);
+    },
   };
+}
+
+async function* buildBatches(epoch: RunningEpoch, round: Round): AsyncGenerator<ShardWork, undefined> {
+  for (const shard of epoch.shards) {
+    const batches = epoch.batchesOf([shard]);
+    for (let step = round.first; step <= round.last; step++) {
+      epoch.enter('features');
+      // A round can take minutes, in which signals and the coordinator's messages must still arrive.
+      await epoch.turn();
+      epoch.link.check(epoch.revision);
+      await batches.prepare(step, samplesAfter(epoch, { step, shard }));
+      epoch.enter('compute');
+      yield batches.make(step, shard);
+    }
+  }
 }
 
 function requireValidStatistics({ epoch, round }: RunningRound, statistics: BigInt64Array): void {

@@ -17,7 +17,7 @@ export interface ScheduledRound extends Round {
 export interface Replica {
   /** Resets the replica to the shared state, for the next shard. */
   beginShard(): void;
-  /** Returns the same batch, after starting any of its assembly that a GPU can queue behind the current step. */
+  /** Returns the same batch, with its features on the GPU. The host's part of that overlaps with the current step. */
   prefetch(work: ShardWork): ShardWork;
   /**
    * Starts the forward and backward pass of a step with at least one sample. A GPU computes it while the caller goes on.

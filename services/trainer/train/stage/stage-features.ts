@@ -117,7 +117,7 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
   const positionsIn = (size: number) => (hasFixedPositions(engineClass) ? samplePositions(samples, size) : undefined);
   const positionOf = positionsIn(blockSize);
   const lengthOf = lengthsIn(context);
-  const { loadBlock, loadRows } = cachedInput({ ...options, level: input, blockSize });
+  const { loadBlock, ...inputRows } = cachedInput({ ...options, level: input, blockSize });
   const readBefore = probeSamples(context);
 
   /** Returns a level for each boundary, keyed by the current weights. */
@@ -183,7 +183,7 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
         boundaryFloats: program.partition.boundaryFloats,
         routes: opened.routes,
         inputLevel: cachesInput ? input : null,
-        sampleRows: takesSamples ? { rowBytes: reader.rowBytes, load: loadRows } : undefined,
+        sampleRows: takesSamples ? { ...inputRows, rowBytes: reader.rowBytes } : undefined,
       });
       // The previous task's features always start from the samples, because the stage's boundaries belong to another
       // graph.

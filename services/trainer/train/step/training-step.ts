@@ -38,7 +38,7 @@ export interface ComputedShard {
 
 export interface StepOptions {
   readonly model: Pick<EngineModel, 'writeWeights' | 'adoptWeights'>;
-  readonly program: Pick<StageProgram, 'layout' | 'gradients' | 'gradientsOnDevice'>;
+  readonly program: Pick<StageProgram, 'layout' | 'gradients' | 'gradientsOnDevice' | 'featuresOnDevice'>;
   readonly state: TrainState;
   readonly rule: UpdateRule;
   /** The job's number of shards. */
