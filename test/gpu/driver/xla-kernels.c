@@ -13,7 +13,10 @@ __attribute__((constructor)) static void request_dump(void) {
   const char *folder = getenv("NULL_GPU_PROGRAMS");
   if (!folder || !atoi(setting("NULL_GPU_TIMING", "0"))) return;
   char *flags;
-  if (asprintf(&flags, "%s " DUMP_FLAG "%s/%d --xla_dump_hlo_as_text", setting("XLA_FLAGS", ""), folder, getpid()) < 0) abort();
+  // A process ID would not do, because simulated hosts have the same ones.
+  unsigned long id;
+  if (getentropy(&id, sizeof id) != 0) abort();
+  if (asprintf(&flags, "%s " DUMP_FLAG "%s/%lx --xla_dump_hlo_as_text", setting("XLA_FLAGS", ""), folder, id) < 0) abort();
   setenv("XLA_FLAGS", flags, 1);
   free(flags);
 }
