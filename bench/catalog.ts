@@ -151,7 +151,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     'compiled-hosts': {
       summary: 'The compiled LoRA stage on two simulated hosts vs. one',
       note: 'Needs root.',
-      options: { epochs: '5', members: '1,2 (hosts)', folder: 'keeps the logs' },
+      options: { epochs: '3', members: '1,2 (hosts)', folder: 'keeps the logs' },
       load: async () => (await import('./compile/compiled-hosts.ts')).benchCompiledHosts,
     },
     precision: {
@@ -315,7 +315,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     'large-video': {
       summary: 'A whole video job from a bucket, on simulated hosts and GPUs',
       options: {
-        cases: 'all, such as compiled,lora,blocks-bucket,blocks-store,lora-speedup,faults',
+        cases: 'all, such as compiled,lora,blocks-bucket,lora-speedup,faults',
         images: 'the clips of each case',
         members: '1,4,8 (hosts)',
         seconds: '300 (of each outage)',

@@ -13,9 +13,8 @@ import { adapterKernels } from '@thaw/graph/adapters/adapters.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
-import { withoutCompilation } from '@thaw/plan/compile-default.ts';
 import { gpuBytesNeeded } from '@thaw/plan/gpu-batches.ts';
-import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { type PreparedJob, withoutCompilation } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from './adapters/blob-store.ts';
 
 export interface StoreOptions {

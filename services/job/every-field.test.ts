@@ -17,8 +17,9 @@ import { jobSettingsDigest, stageSettingsDigest } from './settings-digests.ts';
 /**
  * `result`: affects the trained model, so it is in the digest. `place`: location or scale only, so it is not.
  * `refused`: unsupported, or has only one valid value. `kubernetes`: used only to start processes.
+ * `plan`: applied after the stages are planned, which services/plan tests.
  */
-type Effect = 'result' | 'place' | 'refused' | 'kubernetes';
+type Effect = 'result' | 'place' | 'refused' | 'kubernetes' | 'plan';
 
 interface Flip {
   readonly effect: Effect;
@@ -251,6 +252,8 @@ const flips: Readonly<Record<string, Flip>> = {
   'spec.trainers.cache.disk': flip('place', '0', spec({ trainers: { cache: { disk: '2Gi' } } })),
   'spec.trainers.cache.shared': flip('place', 'file:b', spec({ trainers: { cache: { shared: 'file:a' } } })),
   'spec.trainers.gpus': flip('place', 1),
+  // Like the device, the compile mode reaches the cache keys through the engine class.
+  'spec.trainers.compile': flip('plan', true, spec({ trainers: { gpus: 1 } })),
   'spec.trainers.resources.requests': flip('kubernetes', { cpu: 2 }),
   'spec.trainers.resources.limits': flip('kubernetes', { memory: '4Gi' }),
   'spec.trainers.nodeSelector': flip('kubernetes', { zone: 'a' }),
@@ -424,7 +427,7 @@ for (const [path, flipped] of Object.entries(flips)) {
     const isSet = /head\[\]\.(global|flatten)/.test(path);
     const before = resolvedTinyJob(isSet ? head({ dense: { units: 3 } }) : contextOf(path, flipped));
     const after = resolvedTinyJob(changed);
-    if (flipped.effect === 'kubernetes') assert.deepEqual(after, before);
+    if (flipped.effect === 'kubernetes' || flipped.effect === 'plan') assert.deepEqual(after, before);
     else assert.notDeepEqual(after, before);
     const isSame = jobDigest(after, digests) === jobDigest(before, digests);
     assert.equal(isSame, flipped.effect !== 'result', 'the digest follows what decides the result');

@@ -59,9 +59,3 @@ function isVerifiable({ layers }: Graph): boolean {
   const kinds = new Set(layers.filter(({ path }) => path.startsWith('backbone/')).map(({ kind }) => kind));
   return (kinds.has('Attention') || kinds.has('WindowAttention')) && !kinds.has('BatchNormalization');
 }
-
-/** The same job after a failed compilation check, when it needs more GPU memory. */
-export function withoutCompilation(prepared: PreparedJob): PreparedJob {
-  const { compile: _, ...trainers } = prepared.job.trainers;
-  return { ...prepared, job: { ...prepared.job, trainers } };
-}

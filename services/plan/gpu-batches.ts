@@ -3,10 +3,9 @@
 
 import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import { localStepsOf, localStepsShardsMax } from '@thaw/schedule/rounds.ts';
-import { withoutCompilation } from './compile-default.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
 import { oversizedTensor } from './gpu-tensors.ts';
-import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import { type PreparedJob, type PreparedStage, withoutCompilation } from './prepared-job.ts';
 
 /** Allowance for the CUDA context, cuDNN's workspace and fragmentation, which gpuMemoryBytes() does not include. */
 export const gpuReserveBytes = 1e9;

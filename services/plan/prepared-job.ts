@@ -93,3 +93,9 @@ export interface PreparedStage {
   /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
 }
+
+/** The same job after a failed compilation check, when it needs more GPU memory. */
+export function withoutCompilation(prepared: PreparedJob): PreparedJob {
+  const { compile: _, ...trainers } = prepared.job.trainers;
+  return { ...prepared, job: { ...prepared.job, trainers } };
+}

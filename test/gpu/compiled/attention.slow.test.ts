@@ -15,7 +15,7 @@ it("fused attention has JAX's operands, layouts and configuration, and a determi
   const here = path.join(repositoryRoot, 'test/gpu/compiled');
   const gpu = await nullGpu(await temporaryFolder(context), { NULL_GPU_TIMING: '1' });
   const options = { cwd: here, env: { ...process.env, ...gpu.env } };
-  await promisify(execFile)(process.execPath, ['--import', 'tsx', 'run-attention.ts'], options);
+  await promisify(execFile)(process.execPath, ['--import', 'tsx', './run-attention.ts'], options);
   const folder = gpu.env.NULL_GPU_PROGRAMS as string;
   const programs = (ending: string): string[] =>
     readdirSync(folder, { recursive: true, encoding: 'utf8' })

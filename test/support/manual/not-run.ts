@@ -3,6 +3,13 @@
 export const notRun: Readonly<Record<string, readonly string[]>> = {
   'runs the tests, as .ci/run does': ['npm test'],
   'needs a GPU': ['thaw doctor --gpu', 'thaw run job.yaml --gpus 1 --trainers 4'],
+  'needs a GPU node; test/gpu/self-test.slow.test.ts runs the command': [
+    'kubectl run gpu-test --rm --attach --restart=Never --pod-running-timeout=15m ' +
+      '--image=registry.example.com/team/thaw-trainer:dev --override-type=strategic ' +
+      `--overrides='{"spec": {"tolerations": [{"key": "nvidia.com/gpu", "operator": "Exists"}], ` +
+      `"containers": [{"name": "gpu-test", "resources": {"limits": {"nvidia.com/gpu": 1}}}]}}' ` +
+      '--command -- thaw doctor --gpu',
+  ],
   'needs a cluster with GPUs; the cluster scene runs the same commands for the CPU': [
     'thaw k8s images build --gpu && thaw k8s images push registry.example.com/team',
   ],
