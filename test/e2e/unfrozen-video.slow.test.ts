@@ -1,6 +1,7 @@
 // The unfrozen cases of the large-video benchmark at a small size: a two-block V-JEPA 2 on CPUs, and one host per trainer.
 
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { mkdtemp } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -60,16 +61,15 @@ describe('unfrozen stages on videos in a bucket', { skip: await skipWithoutEngin
   it('end with the same weights with a partial cache, while trainers join and are killed', async () => {
     const storeBytes = (setup.clips * stored.measured.storedBytesPerClip) / 2;
     const disk = `${Math.round(storeBytes / 4 / 1024)}Ki`;
-    const disturb: RunOptions['disturb'] = async (job, bucket) => {
+    const disturb: RunOptions['disturb'] = async (job) => {
       await job.until(({ progress }) => (progress?.step ?? 0) > 10);
-      // Slow downloads hold the stage while the new trainers start.
-      bucket.latencyMilliseconds = 5000;
+      // The stage must not end while the new trainer starts. A decoder may have exited already, which `kill` tolerates.
+      spawnSync('sh', ['-c', `kill -STOP ${job.host('trainer-0').pids.join(' ')}`]);
       await job.scale(2);
       await job.until(() =>
         job.events().some((event) => event.kind === 'trainerJoined' && event.trainer === 'trainer-1'),
       );
       await job.replaceTrainer();
-      bucket.latencyMilliseconds = setup.latencyMilliseconds;
     };
     const run = await runWith({ replicas: 1, fields, disturb, storeBytes, trainers: { cache: { memory: '0', disk } } });
     assert.equal(run.measured.weightsDigest, stored.measured.weightsDigest);
