@@ -13,6 +13,8 @@ import { writeVideos } from '../video/synthetic-videos.ts';
 
 export interface CompiledHostsResult extends EpochTimes {
   readonly hosts: number;
+  /** Divides the rates of the GPUs and the links, so that one core stands in for this many. */
+  readonly slowdown: number;
 }
 
 /** A trainer's environment for clips of three segments at 224 pixels. */
@@ -21,24 +23,32 @@ export const replayedDecoding = {
   REPLAYED_ROW_BYTES: String(3 * 8 * 224 * 224 * 3),
 };
 
-export function benchCompiledHosts({ epochs = 5, members = [1, 2], folder }: BenchmarkOptions, print: Print) {
+export function benchCompiledHosts({ epochs = 3, members = [1, 2], folder }: BenchmarkOptions, print: Print) {
   return inFolder(async (cwd) => {
-    const workload = largeVideoWorkload();
-    await writeWorkload(cwd, {
-      ...workload,
-      data: { fields: { source: 'file:clips.csv', shards: 2 }, write: () => writeVideos(cwd, 640) },
-      // The run is stopped once it has been measured.
-      train: { ...workload.train, schedule: { preset: 'lp-lora', epochs: 200 } },
-      trainers: { compile: true },
-    });
-    const { env } = await nullGpu(cwd, { ...timedA100(), ...replayedDecoding });
-    await thawOutput(['certs', 'certs'], { cwd, env });
+    const { env: driver } = await nullGpu(cwd);
+    await thawOutput(['certs', 'certs'], { cwd });
+    await writeJob(cwd);
     const results: CompiledHostsResult[] = [];
-    for (const hosts of members) {
-      const placement = { gpus: hosts, megabits: hosts > 1 ? 10_000 : undefined, stage: 1 };
-      results.push({ hosts, ...(await timedEpochs(placement, epochs, { cwd, env })) });
-      print(JSON.stringify(results.at(-1)));
+    for (const slowdown of [1, 8]) {
+      const env = { ...driver, ...timedA100(slowdown), ...replayedDecoding };
+      for (const hosts of members) {
+        const placement = { gpus: hosts, megabits: hosts > 1 ? 10_000 / slowdown : undefined, stage: 1 };
+        const times = await timedEpochs(placement, Math.ceil(epochs / slowdown), { cwd, env });
+        results.push({ hosts, slowdown, ...times });
+        print(JSON.stringify(results.at(-1)));
+      }
     }
     return results;
   }, folder);
+}
+
+function writeJob(cwd: string) {
+  const workload = largeVideoWorkload();
+  return writeWorkload(cwd, {
+    ...workload,
+    data: { fields: { source: 'file:clips.csv', shards: 2 }, write: () => writeVideos(cwd, 192) },
+    // The run is stopped once it has been measured.
+    train: { ...workload.train, schedule: { preset: 'lp-lora', epochs: 200 } },
+    trainers: { compile: true },
+  });
 }

@@ -42,11 +42,12 @@ export function precisionTable(results: readonly PrecisionResult[]): string {
 }
 
 export function compiledHostsTable(results: readonly CompiledHostsResult[]): string {
-  const rows = results.map(({ hosts, stepSeconds, exchangeSeconds, epochSeconds }) => [
+  const rows = results.map(({ hosts, slowdown, stepSeconds, exchangeSeconds }) => [
+    slowdown,
     hosts,
     grouped(1000 * stepSeconds),
     grouped(1000 * exchangeSeconds),
-    twoDecimals(Number(results[0]?.epochSeconds) / epochSeconds),
+    twoDecimals(Number(results.find((first) => first.slowdown === slowdown)?.stepSeconds) / stepSeconds),
   ]);
-  return tableOf(['hosts', 'step, ms', 'of which exchange', 'speedup of an epoch'], rows);
+  return tableOf(['slowdown of GPUs and links', 'hosts', 'step, ms', 'of which exchange', 'speedup'], rows);
 }

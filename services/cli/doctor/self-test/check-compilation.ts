@@ -17,7 +17,7 @@ import type { Verdict } from './compare-runs.ts';
 /** The time of the blocks that run is scaled to all of the model's. */
 const blocks = { run: 4, model: 24 };
 const segments = 3;
-/** Five times the error that bfloat16 causes in these blocks on a CPU. */
+/** On a CPU, bfloat16 causes an error of 0.012 in these blocks. */
 const errorMax = 0.1;
 
 const checkNames: Readonly<Record<CompileMode, string>> = {
