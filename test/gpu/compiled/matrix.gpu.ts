@@ -22,9 +22,7 @@ describe("compiled in float32, results equal those of TensorFlow's own kernels",
     ...imageWorkloads,
     DETR: detrWorkload,
   })) {
-    // Rounding decides near-ties in VGG's max pooling. Op by op, changing its weights by 1e-6 changes its gradient by 0.004.
-    const errorMax = /vgg/i.test(name) ? 0.01 : float32ErrorMax;
-    it(name, async (context) => assert.ok((await deviationOf(context, workload, 'float32')).error < errorMax));
+    it(name, async (context) => assert.ok((await deviationOf(context, workload, 'float32')).error < float32ErrorMax));
   }
 });
 
