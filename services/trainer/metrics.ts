@@ -331,7 +331,7 @@ function boardMetrics(registry: Registry, board: ProgressBoard): void {
   const counter = callbackCounters(registry);
   counter(
     'thaw_trainer_gpu_flops_total',
-    "FLOPs of the GPU's matmuls and convolutions; absent before the first.",
+    "FLOPs of the GPU's matmuls and convolutions; absent on a CPU.",
     () => board.get('flops') || null,
   );
   counter(

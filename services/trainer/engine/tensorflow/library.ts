@@ -163,6 +163,7 @@ export interface Library {
   readonly sessionOptions: Pointer;
 }
 
+type NativeFunction = ReturnType<ReturnType<typeof loadPermanently>['func']>;
 type Background = Pick<Library, 'resolveInBackground' | 'copyInBackground'>;
 type Functions = Omit<
   Library,
@@ -322,7 +323,7 @@ export function loadLibrary(file: string): Library {
   const trim = koffi.load(null).func('malloc_trim', 'int', ['size_t']);
   return {
     ...functions,
-    ...backgroundCalls(koffi, functions),
+    ...backgroundCalls(koffi, functions, memcpy),
     TF_SessionRun: (...given) => withoutSignals(() => functions.TF_SessionRun(...given)),
     TFE_Execute: (...given) => withoutSignals(() => functions.TFE_Execute(...given)),
     memory: (address, bytes) => koffi.view(address, bytes),
@@ -337,13 +338,12 @@ export function loadLibrary(file: string): Library {
 /** koffi runs at most 256 calls at once, and a download has at most 64 MiB. */
 const backgroundBytesMin = 2 ** 19;
 
-function backgroundCalls(koffi: typeof import('koffi'), functions: Functions): Background {
+function backgroundCalls(koffi: typeof import('koffi'), functions: Functions, memcpy: NativeFunction): Background {
   type Async<Call> = { readonly async: Call };
   type Callback<T> = (error: Error | null, result: T) => void;
   const resolving = functions.TFE_TensorHandleResolve as unknown as Async<
     (handle: Pointer, status: Pointer, done: Callback<Pointer>) => void
   >;
-  const copying = koffi.load(null).func('memcpy', pointer, [pointer, pointer, 'size_t']);
   return {
     async resolveInBackground(handle) {
       const status = functions.TF_NewStatus();
@@ -360,7 +360,7 @@ function backgroundCalls(koffi: typeof import('koffi'), functions: Functions): B
       await Promise.all(
         copies.filter(isLarge).map(([target, source]) => {
           invariant(source.byteLength <= target.byteLength, 'a copy exceeds its target');
-          return promisify(copying.async)(koffi.address(target), koffi.address(source), source.byteLength);
+          return promisify(memcpy.async)(koffi.address(target), koffi.address(source), source.byteLength);
         }),
       );
       // By now the other threads have taken most of the targets' page faults.
