@@ -3,7 +3,7 @@
 export const notRun: Readonly<Record<string, readonly string[]>> = {
   'runs the tests, as .ci/run does': ['npm test'],
   'needs a GPU': ['thaw doctor --gpu', 'thaw run job.yaml --gpus 1 --trainers 4'],
-  'needs a GPU node; test/gpu/self-test.slow.test.ts runs the command': [
+  'needs a cluster with a GPU node': [
     'kubectl run gpu-test --rm --attach --restart=Never --pod-running-timeout=15m ' +
       '--image=registry.example.com/team/thaw-trainer:dev --override-type=strategic ' +
       `--overrides='{"spec": {"tolerations": [{"key": "nvidia.com/gpu", "operator": "Exists"}], ` +
