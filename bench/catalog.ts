@@ -215,6 +215,17 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       options: { images: '14 (copies of each small video)', passes: '3' },
       load: async () => (await import('./video/decoding.ts')).benchDecoding,
     },
+    copies: {
+      summary: 'CPU time per clip with compact copies vs. without',
+      options: { datasets: 'a folder of MP4 videos (required)', passes: '5' },
+      load: async () => (await import('./video/copies.ts')).benchCopies,
+    },
+    'copy-accuracy': {
+      summary: 'Linear probes on compact copies vs. originals',
+      note: 'Takes 5 s of CPU time per clip.',
+      options: { datasets: 'folders of videos in class folders (required)' },
+      load: async () => (await import('./video/copy-accuracy.ts')).benchCopyAccuracy,
+    },
     'brief-events': {
       summary: 'Default settings on videos with brief events',
       note: 'Takes 25 minutes of CPU time.',
@@ -316,6 +327,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       summary: 'A whole video job from a bucket, on simulated hosts and GPUs',
       options: {
         cases: 'all, such as compiled,lora,blocks-bucket,lora-speedup,faults',
+        datasets: 'a folder of MP4 videos of 10 s, for the case copies',
         images: 'the clips of each case',
         members: '1,4,8 (hosts)',
         seconds: '300 (of each outage)',

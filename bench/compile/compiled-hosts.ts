@@ -17,10 +17,14 @@ export interface CompiledHostsResult extends EpochTimes {
   readonly slowdown: number;
 }
 
+/** The copy of a clip of three segments at 224 pixels. */
+export const copyBytes = 315_392;
+
 /** A trainer's environment for clips of three segments at 224 pixels. */
 export const replayedDecoding = {
   NODE_OPTIONS: `--require ${JSON.stringify(path.join(import.meta.dirname, 'replay-decoding.cjs'))}`,
   REPLAYED_ROW_BYTES: String(3 * 8 * 224 * 224 * 3),
+  REPLAYED_COPY_BYTES: String(copyBytes),
 };
 
 export function benchCompiledHosts({ epochs = 3, members = [1, 2], folder }: BenchmarkOptions, print: Print) {

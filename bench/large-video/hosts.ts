@@ -264,8 +264,8 @@ async function countDecodes(env: NodeJS.ProcessEnv, file: string, sleepSeconds =
   await rm(path.join(env.THAW_CACHE as string, 'ffmpeg'), { recursive: true });
   await mkdir(path.dirname(wrapper), { recursive: true });
   const sleep = sleepSeconds > 0 ? `sleep ${sleepSeconds}; ` : '';
-  // A run without raw output reads only a header.
-  const count = `case "$*" in *rawvideo*) for one; do [ "$one" != -i ] || { ${sleep}echo >>'${file}'; }; done; esac`;
+  // A run without raw output reads only a header. The runs on compact copies are not counted either.
+  const count = `case "$*" in *libx264* | *-probesize*) ;; *rawvideo*) for one; do [ "$one" != -i ] || { ${sleep}echo >>'${file}'; }; done; esac`;
   const script = `#!/bin/sh\n${count}\nexec '${cachedFfmpeg(process.env)}' "$@"\n`;
   await writeFile(wrapper, script, { mode: 0o755 });
 }

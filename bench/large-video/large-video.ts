@@ -3,13 +3,15 @@
 
 import { mkdtemp } from 'node:fs/promises';
 import path from 'node:path';
-import { replayedDecoding } from '../compile/compiled-hosts.ts';
+import { copyBytes, replayedDecoding } from '../compile/compiled-hosts.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print, reportFailure } from '../harness/benchmark.ts';
 import { saveResult } from '../harness/result-file.ts';
+import { readVideos } from '../video/copies.ts';
 import { measureJoin } from './join.ts';
 import {
   everyFault,
   plannedSeconds,
+  plannedTimes,
   type Run,
   type RunOptions,
   runJob,
@@ -33,12 +35,20 @@ export type LargeVideoResult = Run['measured'] & {
   /** Absent on CPUs. */
   readonly gpuSlowdown: number | undefined;
   readonly plannedSeconds: number | undefined;
+  /** Set if `plannedSeconds` is that of the last stage instead of the whole job. */
+  readonly plansLastStage?: true;
   /** The GPU's busy share in the last stage, and in its epochs after the first. Only one host is measured. */
   readonly busy?: ReturnType<typeof busyShare>;
 };
 
 /** Runs a job, and records it under a name. */
-type Measure = (name: string, setup: Setup, options: RunOptions, planned?: number) => Promise<Run>;
+type Measure = (
+  name: string,
+  setup: Setup,
+  options: RunOptions,
+  planned?: number,
+  more?: Partial<LargeVideoResult>,
+) => Promise<Run>;
 type Case = (measure: Measure, setup: Setup, options: BenchmarkOptions, print: Print) => Promise<void>;
 
 /** One host, which is slowed just enough for two cores to stand in for a GPU node's. */
@@ -60,6 +70,19 @@ const cases: Readonly<Record<string, Case>> = {
       { ...job, gpu },
       { ...options, fields: { ...options.fields, defaults: 6 } },
     );
+  },
+  async copies(measure, setup, { images: clips = 1280, datasets, cases: named }, print) {
+    if (!datasets && !named) return print('the case copies is skipped, because it needs --datasets');
+    const videos = await readVideos(datasets);
+    const clipBytes = 1024 + Math.max(...videos.map(({ length }) => length));
+    const { setup: job, options } = unfrozenJob('default job', slowed({ ...setup, videos, clips, clipBytes }, 4));
+    const cache = { memory: '0', disk: `${Math.floor((0.9 * clips * copyBytes) / 10 / 2 ** 20)}Mi` };
+    const given = { ...options, fields: { ...options.fields, defaults: 6 }, trainers: { cache, compile: true } };
+    const [plan] = await plannedTimes(job, given, ['--cores-per-trainer', '2']);
+    const busyLog = path.join(await mkdtemp(path.join(setup.folder, 'gpu-')), 'busy.log');
+    const logged = { ...job, gpu: { ...job.gpu, NULL_GPU_BUSY_LOG: busyLog } };
+    const planned = plan?.configured.stages.at(-1)?.seconds;
+    await measure('compiled, copies of real videos', logged, given, planned, { plansLastStage: true });
   },
   lora: busyCase('default job', 4),
   'blocks-bucket': busyCase('last-blocks, feature bucket', 24),
@@ -120,12 +143,12 @@ const cases: Readonly<Record<string, Case>> = {
 };
 
 export function benchLargeVideo(options: BenchmarkOptions, print: Print): Promise<readonly object[]> {
-  const measure: Measure = async (name, setup, given, planned) => {
+  const measure: Measure = async (name, setup, given, planned, more) => {
     const run = await runJob(setup, given);
     const gpuSlowdown = setup.gpu && Math.round(a100Tflops / Number(setup.gpu.NULL_GPU_TFLOPS));
     const busyLog = setup.gpu?.NULL_GPU_BUSY_LOG;
     const busy = busyLog ? { busy: busyShare(busyLog, run.events) } : {};
-    const result: LargeVideoResult = { name, gpuSlowdown, ...run.measured, ...busy, plannedSeconds: planned };
+    const result: LargeVideoResult = { name, gpuSlowdown, ...run.measured, ...busy, plannedSeconds: planned, ...more };
     print(JSON.stringify(result));
     await saveResult('large-video', result, ['name', 'clips', 'hosts']);
     return run;

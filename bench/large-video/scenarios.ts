@@ -17,6 +17,8 @@ import { thawOutput } from '../../test/support/thaw-process.ts';
 import { HostedJob } from './hosts.ts';
 
 export interface Setup extends Omit<BucketOptions, 'videos'> {
+  /** By default, tiny generated ones. */
+  readonly videos?: BucketOptions['videos'];
   readonly folder: string;
   /** The job's `model`. */
   readonly model: object;
@@ -63,9 +65,9 @@ function jobOf({ model, gpu }: Setup, { replicas, fields, trainers }: RunOptions
 
 /** The clips are tiny, so that two cores decode them about as fast as a GPU node decodes real ones. */
 export async function withBucket<T>(setup: Setup, work: (bucket: SimulatedBucket) => Promise<T>): Promise<T> {
-  const videos: Buffer[] = [];
+  const videos = [...(setup.videos ?? [])];
   // One video more than there are classes gives the clips of a class different contents.
-  for (let i = 0; i <= setup.classes; i++) {
+  for (let i = 0; i <= setup.classes && !setup.videos; i++) {
     const file = path.join(setup.folder, 'clip.mp4');
     const source = `testsrc2=s=128x112:r=4:d=${setup.clipSeconds ?? 3},hue=h=${(360 * i) / (setup.classes + 1)}`;
     await ffmpeg(['-y', '-f', 'lavfi', '-i', source, '-pix_fmt', 'yuv420p', '-movflags', '+faststart', file]);
@@ -134,14 +136,18 @@ export async function runJob(setup: Setup, options: RunOptions) {
 }
 
 /** The estimates of `thaw plan --measure` for the whole job, by number of hosts. */
-export function plannedSeconds(setup: Setup, options: Partial<RunOptions> = {}): Promise<Map<number, number>> {
+export async function plannedSeconds(setup: Setup, options: Partial<RunOptions> = {}): Promise<Map<number, number>> {
+  return new Map((await plannedTimes(setup, options)).map(({ gpus, configured }) => [gpus, configured.seconds]));
+}
+
+/** `flags` are further options of `thaw plan`. */
+export function plannedTimes(setup: Setup, options: Partial<RunOptions>, flags: readonly string[] = []) {
   const { folder: cwd, gpu } = setup;
   return withBucket(setup, async (bucket) => {
     await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(jobOf(setup, { ...options, replicas: 1 })));
     const env = { ...(await nullGpu(cwd, { ...gpu, NODE_OPTIONS: '' })).env, ...bucket.env };
-    const plan = JSON.parse(await thawOutput(['plan', 'job.yaml', '--measure', '--json'], { cwd, env }));
-    const onNodes = (plan.gpuScaling as GpuScaling).estimates.filter(({ placement }) => placement === 'nodes');
-    return new Map(onNodes.map(({ gpus, configured }) => [gpus, configured.seconds]));
+    const plan = JSON.parse(await thawOutput(['plan', 'job.yaml', '--measure', '--json', ...flags], { cwd, env }));
+    return (plan.gpuScaling as GpuScaling).estimates.filter(({ placement }) => placement === 'nodes');
   });
 }
 

@@ -1,7 +1,6 @@
 // Video decoding throughput in clips per CPU second, for the default samplings of whole videos: Thaw's trainer path
 // versus PyAV and torchcodec, alternating in separate processes. Wall time would depend on background load.
 
-import { readdirSync, readFileSync } from 'node:fs';
 import { copyFile, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ClipDecoding } from '@thaw/tasks/modalities/clips/clip-decoding.ts';
@@ -15,6 +14,7 @@ import { videoPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { type Spread, spreadOf } from '../harness/statistics.ts';
+import { cpuSeconds } from './cpu-seconds.ts';
 
 const seconds = 10;
 
@@ -126,29 +126,4 @@ function lineOf({ video, sampling, clipsPerSecond, meanDifference: difference }:
 
 function meanDifference(one: Uint8Array, other: Uint8Array): number {
   return one.reduce((sum, pixel, i) => sum + Math.abs(pixel - (other[i] as number)), 0) / one.length;
-}
-
-const ticksPerSecond = 100;
-
-/** CPU time of this process, its shells and their children. */
-function cpuSeconds(): number {
-  let ticks = 0;
-  for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
-    const fields = statOf(pid);
-    const isShell = fields[1] === String(process.pid);
-    // utime and stime, plus cutime and cstime for exited children.
-    if (isShell || pid === String(process.pid)) {
-      for (const field of isShell ? [11, 12, 13, 14] : [11, 12]) ticks += Number(fields[field]);
-    }
-  }
-  return ticks / ticksPerSecond;
-}
-
-/** The stat fields after the command name; empty if the process has exited. */
-function statOf(pid: string): string[] {
-  try {
-    return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? [];
-  } catch {
-    return [];
-  }
 }

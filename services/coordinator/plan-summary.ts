@@ -15,6 +15,7 @@ import { distinctViews } from '@thaw/job/duplicate-views.ts';
 import { epochsOf, type HeadSearchPlan, type WindowCounts } from '@thaw/job/job-plan.ts';
 import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { type ClipCost, clipCosts } from '@thaw/plan/clip-costs.ts';
+import { type CopySizes, copySizes } from '@thaw/plan/copy-stages.ts';
 import { type GpuBatches, gpuBatches, type TargetGpu } from '@thaw/plan/gpu-batches.ts';
 import { type GpuFeeding, gpuFeeding } from '@thaw/plan/gpu-feeding.ts';
 import { gpuMemoryBytes } from '@thaw/plan/gpu-memory.ts';
@@ -135,6 +136,8 @@ export interface StageSummary {
   readonly viewsMet: number;
   /** The augmentations of a stage that decodes a new view of every sample in each epoch. */
   readonly freshViews?: readonly string[];
+  /** Set if the stage reads compact copies of the clips, which all such stages share. */
+  readonly copies?: CopySizes;
   /** Bytes of the feature cache on all trainers together: the training set in its views, and validation. */
   readonly cacheBytes: number;
   /** True if an earlier stage has stored these features already. */
@@ -242,6 +245,7 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: T
     boundaryBytesPerSample: sampleBytesAt(graph, partition),
     viewsMet: stage.views === 'fresh' ? epochsOf(plan) : views,
     ...(stage.views === 'fresh' && { freshViews: job.data.augment.map(({ kind }) => standardName(kind)) }),
+    ...(stage.readsCopies && { copies: copySizes(prepared) }),
     cacheBytes: prefixComputes(partition) ? cachedSamples(prepared, views) * sampleBytesAt(graph, partition) : 0,
     storedBefore: isCachedEarlier(widestCuts(graph, job.stages), job.stages.indexOf(stage)),
     trainerBytesAtMin: stageBytes(prepared, planned).memoryBytes,

@@ -13,6 +13,7 @@ import {
 import { featureFolder } from '@thaw/common/features/pack-store.ts';
 import { storedLevels } from '@thaw/common/features/stored-levels.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
+import { jobCopyFormat } from './copy-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { featureBytesMax, featureLevelBytes } from './trainer-needs.ts';
 
@@ -23,7 +24,7 @@ export interface CoordinatorCache {
 }
 
 /** The room for features on a workspace volume that the operator creates, unless its settings have another size. */
-export const workspaceStoreBytes = workspaceShare * 100 * 2 ** 30;
+export const workspaceStoreBytes = workspaceShare * 200 * 2 ** 30;
 const bucketRemedy = 'set trainers.cache.shared to s3://BUCKET/FOLDER';
 
 /** The folder of a job that does not share its features in a bucket. */
@@ -46,7 +47,7 @@ export function cacheWarning(prepared: PreparedJob, cache: CoordinatorCache): st
   const roomBytes = budget({ usedBytes, neededBytes, freeBytes: freeBytesAt(root) });
   if (neededBytes <= roomBytes) return undefined;
   return (
-    `the job's features take ${bytesText(neededBytes)}, but ${root} may hold only ${bytesText(roomBytes)}. The rest is not ` +
+    `the job's ${contentsOf(prepared)} take ${bytesText(neededBytes)}, but ${root} may hold only ${bytesText(roomBytes)}. The rest is not ` +
     "shared, and is recomputed in every epoch unless a trainer's own cache has room; " +
     `${diskRemedy(prepared, cache, neededBytes)}, or ${bucketRemedy}`
   );
@@ -58,11 +59,15 @@ export function plannedCacheWarnings(prepared: PreparedJob, cacheDirectory: stri
   const onCluster =
     !prepared.sharedBucket &&
     neededBytes > workspaceStoreBytes &&
-    `on Kubernetes, the job's features (${bytesText(neededBytes)}) do not fit on the default workspace volume; ` +
+    `on Kubernetes, the job's ${contentsOf(prepared)} (${bytesText(neededBytes)}) do not fit on the default workspace volume; ` +
       `${workspaceRemedy(neededBytes)}, or ${bucketRemedy}`;
   return [cacheWarning(prepared, { cacheDirectory, isWorkspace: false }), onCluster].filter(
     (text) => typeof text === 'string',
   );
+}
+
+function contentsOf({ job }: PreparedJob): string {
+  return jobCopyFormat(job) ? 'features and compact copies' : 'features';
 }
 
 function diskRemedy({ sharedFolder }: PreparedJob, { isWorkspace }: CoordinatorCache, neededBytes: number): string {

@@ -18,7 +18,7 @@ export interface EpochInput {
 }
 
 export function epochInput(prepared: PreparedJob, features: StageFeatures, group: Hardware & GpuLayout): EpochInput {
-  const { bytes, epochBytes, precedingBytes, isReused, uncached } = features;
+  const { bytes, epochBytes, precedingBytes, isReused, uncached, viewSeconds } = features;
   const ownShare = largestShare(prepared, group.gpus);
   const shareIn = (roomBytes: number): number => (bytes > 0 ? Math.min(1, Math.max(0, roomBytes) / bytes) : 0);
   const storedShare = shareIn(storeBytesOf(prepared, group) - precedingBytes);
@@ -28,9 +28,9 @@ export function epochInput(prepared: PreparedJob, features: StageFeatures, group
   // A disk first takes the rows that the store has no room for.
   const onlyOnDisk = Math.min(diskShare, 1 - storedShare);
   const missShare = 1 - storedShare - onlyOnDisk;
-  const secondsFor = (misses: number, fetched: number): EpochInput['seconds'] => ({
+  const secondsFor = (misses: number, fetched: number, views = 0): EpochInput['seconds'] => ({
     download: transferSeconds(misses * uncached.fileBytes, prepared.remote ? 'bucket' : 'coordinator', group),
-    decoding: (misses * ownShare * uncached.decodeSeconds) / decodingCores(group),
+    decoding: (ownShare * (misses * uncached.decodeSeconds + views)) / decodingCores(group),
     recomputation: misses * ownShare * uncached.frozenSeconds,
     cache: transferSeconds(fetched, featureStoreOf(prepared), group),
   });
@@ -39,7 +39,7 @@ export function epochInput(prepared: PreparedJob, features: StageFeatures, group
   return {
     missShare,
     fetchedBytes,
-    seconds: secondsFor(missShare, fetchedBytes),
+    seconds: secondsFor(missShare, fetchedBytes, viewSeconds),
     fillSeconds: isReused ? 0 : Math.max(...Object.values(filling)),
   };
 }

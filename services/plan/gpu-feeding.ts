@@ -8,14 +8,17 @@ import { type ClipSampling, totalFrames } from '@thaw/tasks/modalities/clips/sam
 import type { ClipSettings } from '@thaw/tasks/modalities/clips/settings.ts';
 import { downloadedBytesMax, loaderCoresMax, loaderLayout } from '@thaw/tasks/modalities/loader-layout.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
+import { jobCopyFormat } from './copy-stages.ts';
 import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost, inputValues, readsFeatures } from './gpu-times.ts';
-import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import type { CopySeconds, PreparedJob, PreparedStage } from './prepared-job.ts';
 
 /**
  * Approximate CPU time for H.264 at 340 x 256 (docs/benchmarks.md); manifests list neither frame sizes nor durations. Center
  * sampling costs time per frame. The other samplings also pay for each second of video between their frames.
  */
 const clipSeconds = { perCenterFrame: 0.055 / 16, perFrame: 0.0006, perVideoSecond: 0.0065 } as const;
+/** What a compact copy adds to decoding, and the time to read a view of it. Both grow with the decoded clip's bytes. */
+const copySeconds = { decodeFactor: 1.2, encodingPerByte: 12e-9, readingPerByte: 8e-9, perRun: 0.01 } as const;
 /** The assumed duration of a uniform segment, and the assumed fraction of its segment that a dense clip covers. */
 const [uniformSegmentSeconds, denseCoverage] = [10, 0.5];
 /** CPU time per JPEG: 7 ms for an output of 224 x 224, plus 26 ms per megabyte of the file. */
@@ -31,7 +34,7 @@ const decoderBytes = 60e6;
 export interface GpuFeeding {
   /** The GPU that the estimates assume. */
   readonly referenceGpu: string;
-  /** Estimated CPU time to decode one image or clip; null for texts, which one loader thread reads. */
+  /** Estimated CPU time to decode one image or clip, and to make its copy; null for texts, which one loader thread reads. */
   readonly decodeSeconds: number | null;
   /** Whether `decodeSeconds` was measured on the job's own samples. */
   readonly isDecodingMeasured: boolean;
@@ -49,10 +52,13 @@ export interface GpuFeeding {
 
 export function gpuFeeding(prepared: PreparedJob): GpuFeeding {
   const { job, plan } = prepared;
-  const [decodeSeconds, gpuSeconds] = [decodeSecondsOf(prepared), gpuSecondsOf(prepared)];
+  const [decodeSeconds, gpuSeconds] = [
+    copySecondsOf(prepared)?.making ?? decodeSecondsOf(prepared),
+    gpuSecondsOf(prepared),
+  ];
   const coresFor = (seconds: number | null): number => 1 + (seconds === null ? 1 : Math.ceil(seconds / gpuSeconds));
   // A run measures nothing before it requests its pods.
-  const typicalSeconds = typicalDecodeSeconds(prepared);
+  const typicalSeconds = typicalCopySeconds(prepared)?.making ?? typicalDecodeSeconds(prepared);
   const [cores, typicalCores] = [coresFor(decodeSeconds), coresFor(typicalSeconds)];
   const { train, validation, test } = plan.windows ?? plan.samples;
   const decoded = (train * distinctViews(job) + validation + test) / job.trainers.replicas;
@@ -89,6 +95,20 @@ export function loaderBytes(prepared: PreparedJob, cores = loaderCoresMax): numb
 /** CPU time to decode one image or clip; null for texts. */
 export function decodeSecondsOf(prepared: PreparedJob): number | null {
   return prepared.decodeSeconds ?? typicalDecodeSeconds(prepared);
+}
+
+/** Null for a job without compact copies. */
+export function copySecondsOf(prepared: PreparedJob): CopySeconds | null {
+  return prepared.copySeconds ?? typicalCopySeconds(prepared, decodeSecondsOf(prepared));
+}
+
+function typicalCopySeconds(prepared: PreparedJob, decodeSeconds = typicalDecodeSeconds(prepared)): CopySeconds | null {
+  if (decodeSeconds === null || !jobCopyFormat(prepared.job)) return null;
+  const { decodeFactor, encodingPerByte, readingPerByte, perRun } = copySeconds;
+  return {
+    making: decodeFactor * decodeSeconds + perRun + encodingPerByte * inputValues(prepared),
+    reading: perRun + readingPerByte * inputValues(prepared),
+  };
 }
 
 function typicalDecodeSeconds(prepared: PreparedJob): number | null {

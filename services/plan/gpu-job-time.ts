@@ -80,8 +80,10 @@ export function gpuJobTime(prepared: PreparedJob, group: GpuGroup): GpuJobTime {
     // The trainers get the weights one after another, and each starts to extract features when it has them.
     const startSeconds = fixedSeconds + ((gpus + 1) / 2) * (jobCosts.startSecondsPerTrainer + sendSeconds);
     const stages = stageModels.map((timeOf) => timeOf(gpus));
+    const decodingSeconds = group.work.testDecodeSeconds / decodingCores({ ...group, gpus });
     const endSeconds =
-      testSeconds / (stages.at(-1)?.fastest.trainers ?? 1) + weightBytes * jobCosts.exportSecondsPerWeightByte;
+      Math.max(testSeconds, decodingSeconds) / (stages.at(-1)?.fastest.trainers ?? 1) +
+      weightBytes * jobCosts.exportSecondsPerWeightByte;
     return {
       shards: job.data.shards,
       microBatch: job.train.microBatch,

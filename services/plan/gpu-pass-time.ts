@@ -5,12 +5,14 @@ import { splitNames } from '@thaw/common/data/manifest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { isCachedEarlier, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
+import { defersTestSet, readsRecordingParts } from '@thaw/job/remote-data.ts';
 import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { jobCosts } from '@thaw/schedule/cost-constants.ts';
 import { linkSeconds, nodesFor } from '@thaw/schedule/step-time.ts';
 import { loaderCoresMax } from '@thaw/tasks/modalities/loader-layout.ts';
+import { copySizes } from './copy-stages.ts';
 import { workspaceStoreBytes } from './feature-space.ts';
-import { decodeSecondsOf } from './gpu-feeding.ts';
+import { copySecondsOf, decodeSecondsOf } from './gpu-feeding.ts';
 import { type GpuLayout, type Hardware, topologyOf } from './gpu-step-time.ts';
 import { gpuInferenceSeconds, inputValues, readsFeatures } from './gpu-times.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
@@ -26,6 +28,8 @@ export interface SampleWork {
   readonly decodeSeconds: number;
   /** The bytes that the pass stores, for all stages. */
   readonly storedBytes: number;
+  /** The CPU time to decode the test set at the end, unless the pass has cached it for the last stage. */
+  readonly testDecodeSeconds: number;
   readonly stages: readonly StageFeatures[];
 }
 
@@ -39,6 +43,8 @@ export interface StageFeatures {
   readonly precedingBytes: number;
   /** Whether an earlier stage reads the same rows. */
   readonly isReused: boolean;
+  /** The CPU time to decode an epoch's views from compact copies. */
+  readonly viewSeconds: number;
   /** The work of an epoch in which every row is a cache miss: GPU time, CPU time and downloads. */
   readonly uncached: { readonly frozenSeconds: number; readonly decodeSeconds: number; readonly fileBytes: number };
 }
@@ -47,22 +53,26 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
   const { job, graph, plan } = prepared;
   const { train, validation, test } = plan.windows ?? plan.samples;
   const tested = totalTestViews(job, plan.samples) || test;
-  const rowsOf = (stage: PreparedStage): number => train * viewsUsed(prepared, stage.plan) + validation + tested;
+  const isDeferred = defersTestSet(job);
+  const rowsOf = ({ stage, plan }: PreparedStage): number =>
+    stage.readsCopies ? train + validation : train * viewsUsed(prepared, plan) + validation + (isDeferred ? 0 : tested);
+  const [decodeSeconds, copySeconds] = [decodeSecondsOf(prepared) ?? 0, copySecondsOf(prepared)];
   const cuts = widestCuts(graph, job.stages);
-  const fileBytes = fileBytesOf(prepared);
   const epochRows = train + validation;
+  const epochShare = epochRows / (epochRows + test);
+  const { fileBytes, shuffledBytes } = downloadsOf(prepared);
   const stored = new Map<string, { readonly bytes: number; readonly precedingBytes: number }>();
   const storedBytes = (): number => sumOf([...stored.values()].map(({ bytes }) => bytes));
   const stages = prepared.stages.map((stage, index) => {
     const { partition } = stage;
     const [hasFeatures, isCached] = [readsFeatures(prepared, stage), isCachedEarlier(cuts, index)];
-    const rowBytes = hasFeatures
-      ? sampleBytesAt(graph, partition) / (plan.windows?.ofSample ?? 1)
-      : inputValues(prepared);
+    const copying = stage.stage.readsCopies && copySeconds;
+    const inputBytes = copying ? copySizes(prepared).bytesPerSample : inputValues(prepared);
+    const rowBytes = hasFeatures ? sampleBytesAt(graph, partition) / (plan.windows?.ofSample ?? 1) : inputBytes;
     const prefixSeconds = hasFeatures ? gpuInferenceSeconds(prepared, partition.prefix) : 0;
     const rowSeconds = (prefixSeconds * (slowdowns?.[index]?.frozen ?? 1)) / jobCosts.blockFill;
     const isFresh = stage.stage.views === 'fresh';
-    const bytes = isFresh ? 0 : rowsOf(stage) * rowBytes;
+    const bytes = isFresh && !copying ? 0 : rowsOf(stage) * rowBytes;
     const key = partition.boundary.join();
     const isReused = stored.has(key);
     const precedingBytes = stored.get(key)?.precedingBytes ?? storedBytes();
@@ -73,16 +83,20 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
       epochBytes: epochRows * rowBytes,
       precedingBytes,
       isReused,
+      viewSeconds: copying ? epochRows * copying.reading : 0,
       uncached: {
         frozenSeconds: epochRows * rowSeconds,
-        decodeSeconds: epochRows * (decodeSecondsOf(prepared) ?? 0),
-        fileBytes: (fileBytes * epochRows) / (epochRows + test),
+        decodeSeconds: epochRows * (copying ? copying.making : decodeSeconds),
+        fileBytes: shuffledBytes * epochShare,
       },
     };
   });
+  const copyingSeconds = copySeconds ? epochRows * (copySeconds.making - decodeSeconds) : 0;
+  const last = job.stages.at(-1);
   return {
-    fileBytes,
-    decodeSeconds: rowsOf(prepared.stages[0] as PreparedStage) * (decodeSecondsOf(prepared) ?? 0),
+    fileBytes: fileBytes * (isDeferred ? epochShare : 1),
+    decodeSeconds: rowsOf(prepared.stages[0] as PreparedStage) * decodeSeconds + copyingSeconds,
+    testDecodeSeconds: last?.readsCopies || last?.views === 'fresh' ? tested * decodeSeconds : 0,
     storedBytes: storedBytes(),
     stages,
   };
@@ -124,11 +138,22 @@ export function transferSeconds(bytes: number, store: Store, group: Hardware & G
   return group.placement === 'nodes' ? linkSeconds(bytes, topology) : 0;
 }
 
-/** A long video counts once for all its clips. */
-function fileBytesOf({ manifest }: PreparedJob): number {
+/**
+ * The bytes of all files, and those that shuffled cache misses download. A time range then needs its whole recording,
+ * unless that is read in parts. The windows of action detection are sharded by file.
+ */
+function downloadsOf({ job, manifest, plan }: PreparedJob): Record<'fileBytes' | 'shuffledBytes', number> {
   const files = new Map<string, number>();
-  for (const { paths, offsets, byteLengths } of splitNames.map((split) => manifest.sets[split])) {
-    for (let row = 0; row < paths.length; row++) files.set(`${offsets?.[row]} ${paths.at(row)}`, byteLengths[row] ?? 0);
+  const readsParts = readsRecordingParts(job);
+  let repeatedBytes = 0;
+  for (const { paths, offsets, byteLengths, timeRanges } of splitNames.map((split) => manifest.sets[split])) {
+    for (let row = 0; row < paths.length; row++) {
+      const [file, bytes] = [`${offsets?.[row]} ${paths.at(row)}`, byteLengths[row] ?? 0];
+      const isRepeated = timeRanges && !plan.windows && files.has(file);
+      if (isRepeated && !(readsParts && /\.(mp4|m4v|mov)$/i.test(file))) repeatedBytes += bytes;
+      files.set(file, bytes);
+    }
   }
-  return sumOf([...files.values()]);
+  const fileBytes = sumOf([...files.values()]);
+  return { fileBytes, shuffledBytes: fileBytes + repeatedBytes };
 }

@@ -21,7 +21,8 @@ before(async () => {
 /** Measures a remote dataset with a clock on which the decoding takes 30 s. */
 function measured(read: RemoteFiles['read']): Promise<number | undefined> {
   const times = [0, 30_000];
-  return measureDecoding({ ...prepared, remote: { read } as RemoteFiles }, () => times.shift() as number);
+  const remote = { read } as RemoteFiles;
+  return measureDecoding({ ...prepared, remote }, () => times.shift() as number).then((one) => one.decodeSeconds);
 }
 
 test('the decoding benchmark excludes unreadable samples from the mean decoding time', async () => {

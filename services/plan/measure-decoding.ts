@@ -7,17 +7,21 @@ import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { withFaultsAsBadSamples } from '@thaw/datasets/remote/object-faults.ts';
 import type { Sample } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
+import { jobCopyFormat } from './copy-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
 const samplesMax = 6;
 
 /**
- * Returns seconds per sample, or undefined if no sample is readable and small enough to download. `now` returns
+ * Returns seconds per sample, or nothing if no sample is readable and small enough to download. `now` returns
  * milliseconds. Throws the errors of the dataset's source.
  */
-export async function measureDecoding(prepared: PreparedJob, now: () => number): Promise<number | undefined> {
-  const { task, model } = prepared.job;
-  const reader = await modalityOf(task).open({ settings: model.preprocessing, augment: [] });
+export async function measureDecoding(
+  prepared: PreparedJob,
+  now: () => number,
+): Promise<Pick<PreparedJob, 'decodeSeconds' | 'copySeconds'>> {
+  const { task, model, data } = prepared.job;
+  const reader = await modalityOf(task).open({ settings: model.preprocessing, augment: data.augment });
   // The first read also starts the decoders.
   const ifReadable = async (index: number): Promise<Sample[]> => {
     try {
@@ -30,10 +34,21 @@ export async function measureDecoding(prepared: PreparedJob, now: () => number):
     }
   };
   const samples = (await Promise.all(chosenRows(prepared).map(ifReadable))).flat();
-  if (samples.length === 0) return undefined;
-  const started = now();
-  for (const sample of samples) await reader.read(sample, null);
-  return (now() - started) / 1000 / samples.length;
+  if (samples.length === 0) return {};
+  const timed = async <Item>(items: readonly Item[], work: (item: Item) => Promise<unknown>): Promise<number> => {
+    const started = now();
+    for (const item of items) await work(item);
+    return (now() - started) / 1000 / items.length;
+  };
+  const decodeSeconds = await timed(samples, (sample) => reader.read(sample, null));
+  const copies = jobCopyFormat(prepared.job) && reader.copies;
+  if (!copies) return { decodeSeconds };
+  const made: Uint8Array[] = [];
+  const making = await timed(samples, async (sample) => {
+    const make = await copies.prepare(sample);
+    made.push((await Promise.all([make(), reader.read(sample, null)]))[0]);
+  });
+  return { decodeSeconds, copySeconds: { making, reading: await timed(made, (copy) => copies.read(copy, null)) } };
 }
 
 /** Training samples from evenly spaced quantiles of the file size, which grows with the cost of decoding. */

@@ -11,6 +11,7 @@ import { partitionFor } from '@thaw/graph/stages/partition.ts';
 import { rankedCount, requireRankable, withBlocksBySize, withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { timeLine, windowsOfSample } from '@thaw/graph/windows.ts';
+import { hasSixthDefaults } from '@thaw/job/defaults-version.ts';
 import type { StagePlan } from '@thaw/job/job-plan.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
@@ -18,6 +19,7 @@ import { epochSettingsDigest, stageSettingsDigest } from '@thaw/job/settings-dig
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/schedule/steps.ts';
 import { checkStatistics } from './check-statistics.ts';
+import { withCopyStages } from './copy-stages.ts';
 import { locateStageField, withJobLocation } from './error-locations.ts';
 import { gpuMemoryBytes, type SizedJob } from './gpu-memory.ts';
 import { requireGpuTensors } from './gpu-tensors.ts';
@@ -50,7 +52,8 @@ export async function prepareStages(
   const checked = await prepare(inputs.job);
   if (!hasVideoDefaults(spec)) return checked;
   const isRounded = spec.model.features?.precision !== 'float32';
-  const { job, stages } = await prepare(withStageBoundaries(inputs.job, inputs.graph, isRounded));
+  const bounded = withStageBoundaries(inputs.job, inputs.graph, isRounded);
+  const { job, stages } = await prepare(hasSixthDefaults(spec) ? withCopyStages(bounded, inputs.graph) : bounded);
   return prepare(withActivationCheckpoints({ ...inputs, job }, stages));
 }
 

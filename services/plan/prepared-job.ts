@@ -29,6 +29,8 @@ export interface PreparedJob {
   readonly hasScaledBatch?: true;
   /** The CPU time to decode one sample, if `thaw plan` has measured it. */
   readonly decodeSeconds?: number | undefined;
+  /** The same for a job with compact copies. */
+  readonly copySeconds?: CopySeconds | undefined;
   /** Where the pretrained model comes from, in a sentence. */
   readonly origin: string;
   /** The files that were taken from a hub; absent for other models. */
@@ -98,4 +100,12 @@ export interface PreparedStage {
 export function withoutCompilation(prepared: PreparedJob): PreparedJob {
   const { compile: _, ...trainers } = prepared.job.trainers;
   return { ...prepared, job: { ...prepared.job, trainers } };
+}
+
+/** CPU time per clip. */
+export interface CopySeconds {
+  /** Decoding the video once, for its features and its copy, and encoding the copy. */
+  readonly making: number;
+  /** Decoding one view from the copy. */
+  readonly reading: number;
 }

@@ -27,6 +27,7 @@ import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { loaderCoresMax } from '@thaw/tasks/modalities/loader-layout.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { largestLive, outputsOf, withLossPositions } from './activation-sizes.ts';
+import { copySizes } from './copy-stages.ts';
 import { gpuFeeding, loaderBytes } from './gpu-feeding.ts';
 import { gpuHostBytes } from './gpu-host-memory.ts';
 import { inputValues } from './gpu-times.ts';
@@ -119,7 +120,9 @@ export function stageBytes(
   // Ranking the blocks takes the gradients of all of them.
   const gradientTensors = selectTrainable(graph, withEveryBlock(stage, graph).select).tensors;
   const gradientBytes = gradientTensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0) * floatBytes;
-  const levelBytes = cachedSamples(prepared, viewsUsed(prepared, plan)) * cachedSampleBytes(prepared, partition);
+  const levelBytes = stage.readsCopies
+    ? copySizes(prepared).cacheBytes
+    : cachedSamples(prepared, viewsUsed(prepared, plan)) * cachedSampleBytes(prepared, partition);
   const featureBytes = Math.min(levelBytes, job.trainers.cache?.memoryBytes ?? featureBytesMax);
   const searchBytes = planned === prepared.stages[0] ? headSearchBytes(prepared) : 0;
   if (job.trainers.gpus > 0) {
@@ -191,7 +194,7 @@ function sampleBytes({ manifest: { sets } }: PreparedJob): number {
   return bytes;
 }
 
-/** The stored size of each cache level that the stages read, with all splits: features, and decoded samples. */
+/** The stored size of each cache level that the stages read, with all splits: features, and decoded samples or copies. */
 export function featureLevelBytes(prepared: PreparedJob): number[] {
   const { job, graph, stages } = prepared;
   const { samples, windows } = prepared.plan;
@@ -212,7 +215,8 @@ export function featureLevelBytes(prepared: PreparedJob): number[] {
   if (input && needsInputAgain(cuts, 0)) {
     levels.set('', levelBytes(distinctViews(job), floatsOf(input)));
   }
-  return [...levels.values()];
+  const { cacheBytes: copyBytes } = copySizes(prepared);
+  return [...levels.values(), ...(copyBytes > 0 ? [copyBytes] : [])];
 }
 
 interface CachedSamples extends Pick<PreparedJob, 'job'> {

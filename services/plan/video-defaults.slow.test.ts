@@ -14,6 +14,8 @@ import { writeFlashClips } from '../../test/support/fixtures/flash-clips.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { workspaceStoreBytes } from './feature-space.ts';
 import { epochInput } from './gpu-epoch-input.ts';
+import { gpuJobTime } from './gpu-job-time.ts';
+import { sampleWork } from './gpu-pass-time.ts';
 import { defaultHardware } from './gpu-step-time.ts';
 import { type PrepareOptions, prepareJob } from './prepare-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
@@ -169,10 +171,18 @@ it('a stage that would not fit in 24 GB gets activation checkpoints, whatever it
 });
 
 it('the estimate of an epoch counts the rows that fit neither in the store nor on the disks', async () => {
-  const prepared = await prepare(1000, [lastBlock, 'trainers.gpus=1', 'trainers.cache.disk=30Gi']);
+  const prepared = await prepare(1000, [lastBlock, 'trainers.gpus=1', 'trainers.cache.disk=60Gi']);
   const bytes = 4 * workspaceStoreBytes;
   const uncached = { frozenSeconds: 1000, decodeSeconds: 16_000, fileBytes: 0 };
-  const features = { bytes, epochBytes: bytes, precedingBytes: 0, isReused: false, frozenSeconds: 0, uncached };
+  const features = {
+    bytes,
+    epochBytes: bytes,
+    precedingBytes: 0,
+    isReused: false,
+    frozenSeconds: 0,
+    viewSeconds: 0,
+    uncached,
+  };
   const inputOf = (job: PreparedJob) => {
     const { missShare, fetchedBytes, seconds } = epochInput(job, features, {
       ...defaultHardware,
@@ -183,4 +193,41 @@ it('the estimate of an epoch counts the rows that fit neither in the store nor o
   };
   assert.deepEqual(inputOf(prepared), [55, 25, 550, 275]);
   assert.deepEqual(inputOf({ ...prepared, sharedFolder: 's3://features' }), [0, 80, 0, 0]);
+});
+
+for (const [set, expected] of [
+  [['train.schedule.preset=lp-lora'], [false, true]],
+  [
+    ['train.schedule.preset=lp-lora', 'defaults=5'],
+    [false, false],
+  ],
+  [['train.schedule.preset=full'], [true]],
+  [[lastBlock], [false, false]],
+] as const) {
+  it(`the stages that read compact copies are ${expected} with ${set.join(' ')}`, async () => {
+    const { job } = await prepare(31, [...set]);
+    assert.deepEqual(
+      job.stages.map(({ readsCopies = false }) => readsCopies),
+      expected,
+    );
+  });
+}
+
+it('the estimate of a job with copies decodes each video in the pass, and only copies in an epoch', async () => {
+  const prepared = {
+    ...(await prepare(1000, ['trainers.gpus=1'])),
+    decodeSeconds: 8,
+    copySeconds: { making: 16, reading: 0.8 },
+  };
+  const { train, validation, test } = prepared.plan.samples;
+  const work = sampleWork(prepared, defaultHardware);
+  const { passSeconds, stages, endSeconds } = gpuJobTime(prepared, {
+    ...defaultHardware,
+    gpus: 1,
+    placement: 'nodes',
+    work,
+  });
+  assert.equal(passSeconds.decoding, 2 * (train + validation) + test);
+  assert.equal(Math.round(10 * Number(stages[1]?.input.seconds.decoding)), train + validation);
+  assert.ok(stages[1]?.input.missShare === 0 && endSeconds >= test);
 });

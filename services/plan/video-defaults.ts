@@ -52,7 +52,7 @@ export function withVideoSchedule(spec: JobSpec, trunk: Graph, trainClips: numbe
 }
 
 /** There is no flip, because it would swap classes such as "swipe left" and "swipe right". */
-const defaultAugmentation: readonly ClipAugmentation[] = [
+export const defaultAugmentation: readonly ClipAugmentation[] = [
   { kind: 'moment' },
   { kind: 'crop', area: [0.7, 1], aspect: [0.85, 1.18] },
 ];

@@ -35,6 +35,8 @@ export interface ResolvedStage {
    * in every epoch, and caches none.
    */
   readonly views?: 'plain' | 'fresh';
+  /** Set if the stage trains and validates on compact copies of the clips (ADR 45). It has no frozen prefix. */
+  readonly readsCopies?: true;
   /** Set if the stage runs without the job's adapters, which are still zero. Its features then serve other jobs too. */
   readonly skipsAdapters?: true;
   /** Factor on the learning rate of the head. Absent for 1. */

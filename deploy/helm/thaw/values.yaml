@@ -19,7 +19,7 @@ namespaces: []
 
 # The volume created in each namespace for jobs that specify none. An empty storageClass means the cluster's default.
 workspace:
-  size: 100Gi
+  size: 200Gi
   access: ReadWriteOnce
   storageClass: ""
 

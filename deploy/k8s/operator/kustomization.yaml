@@ -16,7 +16,7 @@ configMapGenerator:
       - architecture=amd64
       # Comma-separated image pull Secrets for job pods. They must exist in each job's namespace.
       - imagePullSecrets=
-      - workspaceSize=100Gi
+      - workspaceSize=200Gi
       - workspaceAccess=ReadWriteOnce
       # Empty selects the cluster's default StorageClass.
       - storageClass=

@@ -14,7 +14,7 @@ export function largeVideoTable(results: readonly LargeVideoResult[]): string {
 function unfrozenTable(results: readonly LargeVideoResult[]): string {
   const sorted = results.toSorted((a, b) => a.name.localeCompare(b.name) || a.hosts - b.hosts);
   const rows = sorted.map((run) => {
-    const alone = run.plannedSeconds && sorted.find(({ name }) => name === run.name);
+    const alone = run.plannedSeconds && !run.plansLastStage && sorted.find(({ name }) => name === run.name);
     return [
       run.name,
       grouped(run.clips),
@@ -24,7 +24,9 @@ function unfrozenTable(results: readonly LargeVideoResult[]): string {
       run.lastStageSeconds ? seconds(run.lastStageSeconds) : '',
       ...[run.busy?.stage, run.busy?.steady].map((share) => (share ? `${Math.round(100 * share)}%` : '')),
       alone ? twoDecimals(alone.seconds / run.seconds) : '',
-      run.plannedSeconds ? twoDecimals(run.plannedSeconds / run.seconds) : '',
+      run.plannedSeconds
+        ? twoDecimals(run.plannedSeconds / (run.plansLastStage ? run.lastStageSeconds : run.seconds))
+        : '',
       run.busy ? twoDecimals(run.trainerDecodesPerClip) : '',
     ];
   });

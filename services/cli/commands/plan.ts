@@ -158,7 +158,7 @@ async function withDecodeSeconds(world: World, prepared: PreparedJob, { measure 
   const { opensFiles, canBeInline } = modalityOf(job.task);
   if (!(opensFiles && job.trainers.gpus > 0) && !(measure && remote && !canBeInline)) return prepared;
   const decode = () => measureDecoding(prepared, () => performance.now());
-  return { ...prepared, decodeSeconds: await announceIfSlow(world, 'decoding a few samples', decode) };
+  return { ...prepared, ...(await announceIfSlow(world, 'decoding a few samples', decode)) };
 }
 
 async function measured(world: World, prepared: PreparedJob): Promise<MeasuredTimes> {
@@ -305,9 +305,9 @@ function printedStage(stage: StageSummary, { index, trainers, noun }: StageConte
     ),
     row('optimizer', `${stage.optimizer}, learning rate ${shortText(stage.learningRate)}`),
     row('batchNorm', statisticsText(stage)),
-    stage.freshViews
-      ? row('views', `new in every epoch, and not cached: ${stage.freshViews.join(', ')}`)
-      : row('boundary', boundaryText(stage, noun)),
+    ...(stage.freshViews ? [row('views', `new in every epoch, and not cached: ${stage.freshViews.join(', ')}`)] : []),
+    ...(stage.copies ? [row('input', copiesText(stage.copies))] : []),
+    ...(stage.freshViews || stage.copies ? [] : [row('boundary', boundaryText(stage, noun))]),
     ...(stage.cacheBytes > 0 && !stage.freshViews ? [row('features', featuresText(stage))] : []),
     row('gradient', gradientText(stage, trainers)),
     row('memory', `about ${bytesText(stage.trainerBytesAtMin)} per trainer at trainers.min`),
@@ -351,6 +351,10 @@ function parametersText({ ranked, trainableParameters, frozenParameters }: Stage
 function boundaryText({ ranked, boundary, boundaryBytesPerSample }: StageSummary, noun: string): string {
   if (ranked) return 'depends on the selected blocks; the frozen prefix is computed once';
   return `${boundary.join(', ')}: ${bytesText(boundaryBytesPerSample)} per ${noun}, computed once`;
+}
+
+function copiesText({ bytesPerSample, cacheBytes }: NonNullable<StageSummary['copies']>): string {
+  return `compact copies: ${bytesText(bytesPerSample)} per clip, ${bytesText(cacheBytes)} in the cache`;
 }
 
 function featuresText({ cacheBytes, storedBefore, epochsMax, viewsMet }: StageSummary): string {

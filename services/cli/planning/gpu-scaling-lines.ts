@@ -83,9 +83,9 @@ function tableLines(scaling: GpuScaling, placement: Placement): string[] {
   ];
 }
 
-/** Whether the stage's epochs read more than the trainers' disks. On one machine, the default store is that disk. */
+/** Whether the stage's epochs decode anything, or read more than the trainers' disks. On one machine, the default store is that disk. */
 function isStreamed({ input }: GpuStageTime): boolean {
-  return input.missShare > 0 || input.seconds.cache > 0;
+  return input.missShare > 0 || input.seconds.cache > 0 || input.seconds.decoding > 0;
 }
 
 function assumptionsText({ referenceGpu }: GpuScaling, topology: Topology): string {

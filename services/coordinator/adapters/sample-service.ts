@@ -90,7 +90,7 @@ async function* messagesOf(
     if (files.some(({ path }) => isFrameFolder(path))) yield* assembledParts(files, remote, offset);
     else if (!request.wantsBytes)
       yield { parts: await Promise.all(files.map((file) => addressPart(file, remote))), samples: 0 };
-    else for (const file of files) yield* remoteParts(file, remote, file === files[0] ? offset : 0);
+    else for (const file of files) yield* remoteParts(upTo(file, request.end), remote, file === files[0] ? offset : 0);
     return;
   }
   for (let at = 0; at < files.length; offset = 0) {
@@ -154,6 +154,10 @@ async function* assembledParts(
       yield { parts: [part], samples: Number(at + messageBytes >= video.length) };
     }
   }
+}
+
+function upTo(file: RequestedFile, end: number): RequestedFile {
+  return end > 0 ? { ...file, offset: file.offset ?? 0, bytes: Math.min(end, file.bytes ?? end) } : file;
 }
 
 /** Relays a sample as it arrives. The last part is never empty, so a broken call never resumes at the file's end. */

@@ -21,6 +21,7 @@ export interface StageCut {
   readonly isSeparate: boolean;
   /** Whether the stage draws new views in every epoch, and so reads nothing from the cache. */
   readonly isFresh: boolean;
+  readonly readsCopies: boolean;
 }
 
 /** The graph that a stage runs. */
@@ -30,7 +31,10 @@ export function stageGraph(graph: Graph, { skipsAdapters }: Pick<ResolvedStage, 
 
 export function stageCuts(
   graph: Graph,
-  stages: readonly Pick<ResolvedStage, 'select' | 'batchNorm' | 'skipsAdapters' | 'boundary' | 'views'>[],
+  stages: readonly Pick<
+    ResolvedStage,
+    'select' | 'batchNorm' | 'skipsAdapters' | 'boundary' | 'views' | 'readsCopies'
+  >[],
 ): StageCut[] {
   return stages.map((stage) => {
     const { tensors } = selectTrainable(graph, stage.select);
@@ -43,6 +47,7 @@ export function stageCuts(
       entersChanged: stage.batchNorm === 'adapt',
       isSeparate: stage.skipsAdapters === true,
       isFresh: stage.views === 'fresh',
+      readsCopies: stage.readsCopies === true,
     };
   });
 }
@@ -124,6 +129,8 @@ export function isCachedEarlier(cuts: readonly StageCut[], index: number): boole
  */
 export function needsInputAgain(cuts: readonly StageCut[], index: number): boolean {
   const { partition: current, isSeparate, isFresh } = cuts[index] as StageCut;
+  // Compact copies take the place of decoded samples.
+  if (cuts.some(({ readsCopies }) => readsCopies)) return false;
   // Decoded validation clips alone would only crowd out features.
   if (isFresh) return false;
   if (!prefixComputes(current)) return true;

@@ -25,7 +25,7 @@ test('a ConfigMap change applies to the next job without an operator restart', a
     imagePullSecrets: [],
     namespace: 'thaw-system',
     storageClass: null,
-    workspaceSize: '100Gi',
+    workspaceSize: '200Gi',
     brokerSize: '4Gi',
     brokerStorageClass: null,
     trainerDiskBytesMax: null,

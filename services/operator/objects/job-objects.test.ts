@@ -20,7 +20,7 @@ test('omitted operator settings have defaults, and invalid settings are rejected
     namespace: 'thaw-system',
 
     storageClass: null,
-    workspaceSize: '100Gi',
+    workspaceSize: '200Gi',
     workspaceAccess: 'ReadWriteOnce',
     podUsers: 'thaw',
     brokerSize: '4Gi',
@@ -249,7 +249,7 @@ test('the workspace PVC uses the access mode from the workspaceAccess setting', 
   const shared = { ...settings, workspaceAccess: 'ReadWriteMany' } as const;
   const specs = [workspaceObjects, brokerObjects].map((objectsOf) => Object(objectsOf(aJob(), shared)[0]).spec);
   assert.deepEqual(specs, [
-    { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '100Gi' } } },
+    { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '200Gi' } } },
     { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '4Gi' } } },
   ]);
 });

@@ -51,7 +51,7 @@ export function settingsOf(data: SettingsData, namespace: string): Settings {
     imagePullSecrets: (data.imagePullSecrets ?? '').split(',').flatMap((name) => name.trim() || []),
     namespace,
     storageClass: storageClass || null,
-    workspaceSize: workspaceSize || '100Gi',
+    workspaceSize: workspaceSize || '200Gi',
     workspaceAccess: access || 'ReadWriteOnce',
     // GKE's Hyperdisk refuses a smaller volume.
     brokerSize: data.brokerSize || '4Gi',

@@ -31,7 +31,7 @@ const streamedRowBytesMin = 256 * 1024;
 const discoveryShareMax = 0.02;
 const discoveryPauseMillisecondsMax = 60_000;
 
-/** `target` is the level that the stage reads: its boundary, or the decoded samples. */
+/** `target` is the level that the stage reads: its boundary, the decoded samples or their compact copies. */
 export function cacheFiller(target: Level, queue: ReadAhead, options: FeatureSourceOptions): CacheFiller {
   const { routes, inputLevel, store, board, blockSize, wait, reserve = store.reserve.bind(store) } = options;
   const laterLevels = [...(routes.at(-1)?.passes ?? []), ...(inputLevel && inputLevel !== target ? [inputLevel] : [])];
@@ -86,12 +86,12 @@ export function cacheFiller(target: Level, queue: ReadAhead, options: FeatureSou
       if (refs.some(isMissing)) await discoverRows(refs, options);
       if (purpose === 'reading' && !refs.some(isMissing)) return;
       await reserveFor(refs, purpose === 'reading' ? purpose : 'training');
-      const isCopied = target.rowBytes < streamedRowBytesMin;
-      if (purpose === 'joining') {
-        if (isCopied) store.copyInBackground(target, store.promotable(target, refs));
-        return;
-      }
-      if (isCopied) {
+      const isSmall = target.rowBytes < streamedRowBytesMin;
+      // Steps on compact copies leave the network idle, and a full disk lets them continue while the store is down.
+      const isInBackground = target.isCopy ? purpose !== 'reading' : isSmall && purpose === 'joining';
+      if (isInBackground) store.copyInBackground(target, store.promotable(target, refs));
+      if (purpose === 'joining') return;
+      if (isSmall && !target.isCopy) {
         board.enter('loading');
         board.spendOn('features');
         await copyRows(target, store.promotable(target, refs), options);
@@ -100,7 +100,7 @@ export function cacheFiller(target: Level, queue: ReadAhead, options: FeatureSou
       await computeMissing(refs);
       if (hasReportedFull || !refs.some(isMissing)) return;
       hasReportedFull = true;
-      options.onFull?.({ ...fitOf(store, target, refs), what: options.level ? 'features' : 'pixels' });
+      options.onFull?.({ ...fitOf(store, target, refs), what: options.level ? 'features' : target.name });
     },
     async beginSharing(refs) {
       await discoverRows(refs, options);

@@ -39,7 +39,7 @@ export interface FeatureSourceOptions extends BlockLayout {
   readonly loadBlock: LoadBlock;
   readonly isSkipped?: IsSkipped;
   /** Set if a device takes the decoded samples as they are, which are then the source's rows. */
-  readonly sampleRows?: (Omit<CachedInput, 'loadBlock'> & { readonly rowBytes: number }) | undefined;
+  readonly sampleRows?: (Pick<CachedInput, 'loadRows' | 'releaseRow'> & { readonly rowBytes: number }) | undefined;
   /** Number of blocks that load concurrently while a GPU computes; absent on a CPU. */
   readonly blocksAhead?: number | undefined;
   /** Samples that this process has already read. They are preferred for verifying rows from other processes. */

@@ -15,13 +15,25 @@ export interface InputBlock {
   /** The samples' rows, [blockSize, rowBytes]. */
   readonly input: Uint8Array;
   readonly present: readonly boolean[];
+  /** The compact copies that were made, by row. */
+  readonly copies?: ReadonlyMap<number, Uint8Array> | undefined;
 }
+
+/**
+ * How a row uses its sample's compact copy. Bytes are the copy that the row is read from. `make` makes the copy first,
+ * and `alsoMake` makes it while the row is read from the original. Undefined only reads the original.
+ */
+export type CopyUse = Uint8Array | 'make' | 'alsoMake' | undefined;
 
 /**
  * Reads a block of samples. `following` lists the upcoming samples in order, so remote files can be prefetched. Calls may
  * overlap. The caller owns the block's buffer.
  */
-export type LoadBlock = (refs: readonly SampleRef[], following?: readonly SampleRef[]) => Promise<InputBlock>;
+export type LoadBlock = (
+  refs: readonly SampleRef[],
+  following?: readonly SampleRef[],
+  copyUses?: readonly CopyUse[],
+) => Promise<InputBlock>;
 
 /** Maximum useful length of `following`. */
 export const followingMax = 512;
@@ -44,22 +56,20 @@ export interface CachedInput {
    * full garbage collection after every 64 MB of buffers.
    */
   releaseRow(row: Row): void;
+  /** Whether loading a sample would read its file. */
+  needsFile(ref: SampleRef): boolean;
 }
 
 /** Wraps a LoadBlock with a read-through cache. */
 export function cachedInput({ level, store, counts, blockSize, loadBlock }: InputLevelOptions): CachedInput {
   const { rowBytes } = level;
   const isAbsent = (ref: SampleRef): boolean => store.tierOf(level, ref) === null;
-  const rowsInUse = new WeakMap<ArrayBufferLike, Set<Row>>();
   const decode = async (refs: readonly SampleRef[], following: readonly SampleRef[]) => {
     if (refs.length === 0) return { block: null, entries: [] };
     const block = await loadBlock(refs, following.filter(isAbsent));
     counts.decoded += refs.length;
-    const entries = refs.map(
-      (ref, i): Entry => [ref, block.present[i] ? block.input.subarray(i * rowBytes, (i + 1) * rowBytes) : 'bad'],
-    );
+    const entries = rowsOfBlock(block, rowBytes).map((row, i): Entry => [refs[i] as SampleRef, row]);
     store.write(level, entries);
-    rowsInUse.set(block.input.buffer, new Set(entries.map(([, row]) => row).filter((row) => row !== 'bad')));
     await store.throttle();
     return { block, entries };
   };
@@ -83,11 +93,8 @@ export function cachedInput({ level, store, counts, blockSize, loadBlock }: Inpu
       return whole ?? blockOf(rows);
     },
     loadRows: async (refs, following) => (await load(refs, following)).rows,
-    releaseRow(row) {
-      if (row === 'bad') return;
-      const inUse = rowsInUse.get(row.buffer);
-      if (inUse?.delete(row) && inUse.size === 0) freeBytes(row as Uint8Array<ArrayBuffer>);
-    },
+    releaseRow,
+    needsFile: isAbsent,
   };
 
   function blockOf(cached: readonly Row[]): InputBlock {
@@ -99,4 +106,20 @@ export function cachedInput({ level, store, counts, blockSize, loadBlock }: Inpu
     });
     return { input, present };
   }
+}
+
+/** The rows of each decoded block that have not been released. */
+const rowsInUse = new WeakMap<ArrayBufferLike, Set<Row>>();
+
+/** Returns views of a block's rows. The block is freed once all of them have been released. */
+export function rowsOfBlock({ input, present }: InputBlock, rowBytes: number): Row[] {
+  const rows = present.map((isRead, i) => (isRead ? input.subarray(i * rowBytes, (i + 1) * rowBytes) : 'bad'));
+  rowsInUse.set(input.buffer, new Set(rows.filter((row) => row !== 'bad')));
+  return rows;
+}
+
+export function releaseRow(row: Row): void {
+  if (row === 'bad') return;
+  const inUse = rowsInUse.get(row.buffer);
+  if (inUse?.delete(row) && inUse.size === 0) freeBytes(row as Uint8Array<ArrayBuffer>);
 }

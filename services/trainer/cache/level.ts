@@ -41,6 +41,8 @@ export function framedRef(ref: SampleRef, framing: Framing | undefined): SampleR
 export interface Level extends PackLevel {
   /** Set if features are stored as float16. Such a level is never used to compute other levels. */
   readonly isHalf?: true;
+  /** Set for compact copies. No engine computes them, so the rows of any writer are usable without verification. */
+  readonly isCopy?: true;
 }
 
 /**

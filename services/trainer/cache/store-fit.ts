@@ -4,7 +4,8 @@ import type { FeatureStore } from './feature-store.ts';
 import type { Level, SampleRef } from './level.ts';
 
 export interface StoreFit {
-  readonly what: 'features' | 'pixels';
+  /** `features`, `pixels` or `copies`. */
+  readonly what: string;
   /** Number of requested rows that are cached. */
   readonly cached: number;
   /** Number of requested rows. */

@@ -59,6 +59,9 @@ export interface Download extends WantedRange {
   readonly route?: (attempt: DownloadTry) => Promise<unknown>;
 }
 
+/** How long a presigned URL is reused; it is valid for an hour. */
+export const urlReuseMilliseconds = 50 * 60_000;
+
 export const requestsMax = 32;
 /** A read of features counts as this share of a request. At a latency of 60 ms, a GPU can need over 50 of them at once. */
 export const readWeight = 1 / 4;

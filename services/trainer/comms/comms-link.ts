@@ -22,6 +22,7 @@ import {
   type ToComms,
   transferListOf,
 } from './messages.ts';
+import type { PresignRequest } from './presigned-samples.ts';
 import { newBoardBuffer, type ProgressBoard, progressBoard } from './progress-board.ts';
 
 export interface CommsLink
@@ -50,6 +51,8 @@ export interface CommsLink
   interruptible<T>(work: Promise<T>): Promise<T>;
   send(message: TrainerMessage): void;
   readonly requestDownloads: RequestDownloads;
+  /** Requests the URLs of samples long before their downloads. */
+  presign(request: PresignRequest): void;
   /** Applies the job's `bucket.retrySeconds`. */
   retryBucketFor(seconds: number): void;
   /** Records finished work in the Prometheus metrics. */
@@ -141,6 +144,7 @@ function linkOver(worker: Worker, inbox: Inbox, shared: Shared): CommsLink {
     fetch: request('fetch'),
     fetchFile: request('fetchFile'),
     openDownloads: request('openDownloads'),
+    presign: (wanted) => post({ kind: 'presign', request: wanted }),
     requestDownloads: downloadRequester((wanted) =>
       post(
         { kind: 'download', request: wanted },

@@ -5,10 +5,10 @@ import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PackLevel, PackRange } from '@thaw/common/features/pack.ts';
 import { nullIfPackIsGone, type PackStore } from '@thaw/common/features/pack-store.ts';
 import type { ServedPacks } from '@thaw/common/wire/client/feature-client.ts';
-import type { BucketClient } from './bucket-client.ts';
+import { type BucketClient, urlReuseMilliseconds } from './bucket-client.ts';
 
-/** How long a presigned URL is reused; it is valid for an hour. */
-const urlReuseMilliseconds = 50 * 60_000;
+/** The number of a level's packs that are presigned in advance. The copies of 250,000 clips have half as many. */
+const presignedPacksMax = 8192;
 
 interface SignedUrl {
   readonly url: Promise<string>;
@@ -25,18 +25,40 @@ export function featureBucket(coordinator: ServedPacks, bucket: BucketClient): P
     urls.set(name, { url, until: performance.now() + urlReuseMilliseconds });
     return url;
   };
+  const listings = new Map<string, readonly string[]>();
+  const renewals = new Map<string, number>();
+  /** Renews a level's URLs at half their lifetime, so that reading continues while the coordinator is down. */
+  const presignAhead = async (level: string): Promise<void> => {
+    if (performance.now() < (renewals.get(level) ?? 0)) return;
+    const due = performance.now() + urlReuseMilliseconds / 2;
+    renewals.set(level, due);
+    for (const name of listings.get(level) ?? []) {
+      if ((urls.get(name)?.until ?? 0) > due + urlReuseMilliseconds / 4) continue;
+      const url = await coordinator.locate({ level, name, isWritten: false });
+      urls.set(name, { url: Promise.resolve(url), until: performance.now() + urlReuseMilliseconds });
+    }
+  };
   const readRange = ({ key }: PackLevel, { name, offset, bytes }: PackRange): Promise<Uint8Array | null> =>
     bucket.read((isRetry) => readUrl(key, name, isRetry), { from: offset, to: offset + bytes }).catch(nullIfPackIsGone);
   return {
-    list: coordinator.list,
+    async list(level) {
+      const names = await coordinator.list(level);
+      listings.set(level.key, names.slice(0, presignedPacksMax));
+      renewals.delete(level.key);
+      return names;
+    },
     reserve: coordinator.reserve,
     read(level, ranges) {
       const areIndexes = ranges.every(({ offset }) => offset === 0);
-      return areIndexes ? coordinator.read(level, ranges) : Promise.all(ranges.map((range) => readRange(level, range)));
+      if (areIndexes) return coordinator.read(level, ranges);
+      // A read requests any URL that is missing.
+      presignAhead(level.key).catch(() => undefined);
+      return Promise.all(ranges.map((range) => readRange(level, range)));
     },
     async write({ key }, { name, bytes }) {
       try {
         await bucket.write(() => coordinator.locate({ level: key, name, isWritten: true }), bytes);
+        listings.set(key, [...(listings.get(key) ?? []), name].slice(0, presignedPacksMax));
         return null;
       } catch (thrown) {
         const { code, message } = toThawError(thrown);

@@ -16,6 +16,7 @@ import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { DownloadRequest } from '../data/lease-channel.ts';
 import type { DownloadSettings } from '../data/sample-downloads.ts';
 import type { MeshSettings } from '../nats/mesh.ts';
+import type { PresignRequest } from './presigned-samples.ts';
 
 export interface CommsOptions
   extends ClientAccess,
@@ -88,6 +89,7 @@ export type ToComms =
       /** The arguments of the call. */
       readonly given: readonly unknown[];
     }
+  | { readonly kind: 'presign'; readonly request: PresignRequest }
   | { readonly kind: 'download'; readonly request: DownloadRequest }
   | { readonly kind: 'retryBucketFor'; readonly seconds: number }
   | { readonly kind: 'observe'; readonly observation: Observation }

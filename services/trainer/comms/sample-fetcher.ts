@@ -13,11 +13,14 @@ import type { SampleAddress__Output } from '@thaw/proto/gen/thaw/v1/SampleAddres
 import type { SamplesClient } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import { semaphore } from '../data/semaphore.ts';
 import { type BucketClient, CredentialsExpired, type DownloadTry } from './bucket-client.ts';
+import type { PresignedSamples } from './presigned-samples.ts';
 
 export interface WantedSample {
   readonly dataDigest: string;
   readonly set: string;
   readonly row: number;
+  /** The wanted bytes of a sample that has a URL. Default: all. */
+  readonly part?: { readonly offset: number; readonly bytes: number };
   /** Receives each byte once, in order. */
   readonly write: (chunk: Uint8Array) => unknown;
 }
@@ -29,6 +32,7 @@ export interface FetcherOptions {
   readonly client: SamplesClient;
   /** Returns how long to retry while the coordinator is unreachable. */
   readonly retryWindow: () => RetryWindow;
+  readonly presigned?: Pick<PresignedSamples, 'find'>;
   readonly bucket: Pick<BucketClient, 'download'>;
   /** Called when only the coordinator reaches the server, which is then not asked directly for a minute. */
   readonly onUnreachable: (reason: string) => void;
@@ -54,8 +58,8 @@ export function sampleFetcher(options: FetcherOptions): FetchSample {
       return address.url;
     };
     return options.bucket.download(locate, {
-      offset,
-      bytes: offset === 0 && bytes === 0 ? undefined : bytes,
+      offset: offset + (sample.part?.offset ?? 0),
+      bytes: sample.part?.bytes ?? (offset === 0 && bytes === 0 ? undefined : bytes),
       stamp: stamp || undefined,
       write: sample.write,
       route: routeOf(sample, stamp !== ''),
@@ -69,7 +73,7 @@ export function sampleFetcher(options: FetcherOptions): FetchSample {
       return wanted.write(chunk);
     };
     const sample = { ...wanted, write };
-    const address = await request(sample);
+    const address = options.presigned?.find(sample) ?? (await request(sample));
     if (address) await download(sample, address);
     options.onFetched(bytes);
   };
@@ -115,10 +119,11 @@ function routes({ client, retryWindow, onUnreachable }: FetcherOptions) {
   let relayedUntil = 0;
   const isRelayed = (): boolean => !hasRoute && performance.now() < relayedUntil;
 
-  const relay = ({ dataDigest, set, row }: WantedSample, { received, write }: DownloadTry): Promise<unknown> =>
+  const relay = ({ dataDigest, set, row, part }: WantedSample, { received, write }: DownloadTry): Promise<unknown> =>
     withRelay(1, () =>
       new Promise<SampleEnd>((end, reject) => {
-        const wanted = { dataDigest, set, receivers: [{ row, write, end }], offset: received(), wantsBytes: true };
+        const remainder = { offset: (part?.offset ?? 0) + received(), end: part && part.offset + part.bytes };
+        const wanted = { dataDigest, set, receivers: [{ row, write, end }], ...remainder, wantsBytes: true };
         fetchSamples(client, wanted, retryWindow()).catch(reject);
       }).then(addressOf),
     );

@@ -26,6 +26,7 @@ import { featureBucket } from './feature-bucket.ts';
 import { heartbeat, heartbeatMilliseconds, sourceWatch } from './heartbeat.ts';
 import type { CommsOptions, FromComms, ToComms } from './messages.ts';
 import { PendingWork } from './pending-work.ts';
+import { presignedSamples } from './presigned-samples.ts';
 import { progressBoard } from './progress-board.ts';
 import { coordinatorSeconds } from './reconnect-timeouts.ts';
 import { commsRequests, handleRequest } from './requests.ts';
@@ -57,7 +58,9 @@ const bucketDeadline = new RetryDeadline((problem) =>
 bucketMetrics(registry, bucketDeadline);
 const transfers = bucketClient(bucketDeadline);
 const samples = connectSamples(options.coordinator, options);
+const presigned = presignedSamples(samples, patience);
 const fetchSample = sampleFetcher({
+  presigned,
   client: samples,
   retryWindow: patience,
   bucket: transfers,
@@ -217,6 +220,9 @@ compute.on('message', (message: ToComms) => {
       // The coordinator may itself be waiting for a bucket or a disk.
       if (message.name.endsWith('Features')) void coordinatorCalls.during(handleRequest(requests, message, post));
       else void handleRequest(requests, message, post);
+      return;
+    case 'presign':
+      void presigned.presign(message.request);
       return;
     case 'download':
       invariant(downloads !== null, 'downloads are opened before samples are requested');

@@ -19,6 +19,7 @@ import {
   type RowRequest,
   type RowSource,
   type RowSourceOptions,
+  readingFiles,
   reportingOnce,
   type UnreadableSample,
 } from './row-source.ts';
@@ -78,23 +79,26 @@ export function loaderPool({
   };
   const loaders = Array.from({ length: threads }, () => loaderThread(loaderOptions, report));
   return {
-    async loadBlock(refs, following = []) {
+    async loadBlock(refs, following = [], copyUses = []) {
       const shares = loaders.flatMap((load, thread) => {
         const positions = refs.flatMap((ref, position) => (threadOf(ref, threads) === thread ? [position] : []));
-        return positions.length > 0 ? [{ load, positions, own: positions.map((at) => refs[at] as SampleRef) }] : [];
+        const own = positions.map((at) => refs[at] as SampleRef);
+        return own.length > 0 ? [{ load, positions, own, uses: positions.map((at) => copyUses[at]) }] : [];
       });
-      const ports = requestDownloads?.(
-        shares.map(({ own }) => own),
-        following,
-      );
+      const files = shares.map(({ own, uses }) => readingFiles(own, uses));
+      const ports = [following, ...files].some(({ length }) => length > 0) ? requestDownloads?.(files, following) : [];
+      const copies = new Map<number, Uint8Array>();
       const parts = await Promise.all(
-        shares.map(async ({ load, positions, own }, i) => ({
-          ...(await load({ refs: own, rows: own.length, siblings: siblingsOf(own, following), port: ports?.[i] })),
-          positions,
-        })),
+        shares.map(async ({ load, positions, own, uses }, i) => {
+          const siblings = siblingsOf(own, following);
+          const part = await load({ refs: own, copyUses: uses, rows: own.length, siblings, port: ports?.[i] });
+          for (const [row, copy] of part.copies ?? []) copies.set(positions[row] as number, copy);
+          return { ...part, positions };
+        }),
       );
+      const made = copies.size > 0 && { copies };
       const whole = parts.find(({ positions }) => positions.length === blockSize);
-      if (whole) return { input: whole.input, present: whole.present };
+      if (whole) return { input: whole.input, present: whole.present, ...made };
       const [input, present] = [new Uint8Array(blockSize * rowBytes), refs.map(() => false)];
       for (const part of parts) {
         for (const [row, position] of part.positions.entries()) {
@@ -103,7 +107,7 @@ export function loaderPool({
         }
         freeBytes(part.input as Uint8Array<ArrayBuffer>);
       }
-      return { input, present };
+      return { input, present, ...made };
     },
   };
 }

@@ -27,8 +27,8 @@ const source = modalityOf(task)
 
 parentPort?.on('message', async ({ id, ...request }: Numbered<RowRequest>) => {
   try {
-    const { input, present } = await (await source).load(request);
-    post({ id, input, present }, [input.buffer as ArrayBuffer]);
+    const block = await (await source).load(request);
+    post({ id, ...block }, [block.input.buffer as ArrayBuffer]);
   } catch (thrown) {
     const { code, message } = toThawError(thrown);
     post({ id, code, message });

@@ -7,6 +7,7 @@ import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { sampleBytesMax, sampleFile } from '@thaw/common/data/sample-file.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
+import { readsRecordingParts } from '@thaw/job/remote-data.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { diskBudget } from '../cache/open-store.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
@@ -48,6 +49,7 @@ export async function openSamples(options: OpenSamplesOptions): Promise<OpenedSa
     manifest: writeManifest(manifest),
     sets,
     servedRoot,
+    readsParts: cacheBytes === 0 && readsRecordingParts(job),
     fileBytesMax: modalityOf(job.task).opensFiles ? Number.POSITIVE_INFINITY : sampleBytesMax,
     cacheDirectory,
     scratchBytes: downloadBudget(sizes),

@@ -4,21 +4,17 @@
 // changed since the dataset was indexed is an error.
 
 import type { MessagePort } from 'node:worker_threads';
-import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
-import { viewStream } from '@thaw/common/data/epoch-order.ts';
 import { groupBy } from '@thaw/common/data/group-by.ts';
-import { columnsOf, type DataManifest, fileIdentityOf, type SetName, timeRangeOf } from '@thaw/common/data/manifest.ts';
-import { readSampleFile, requireOpenable, sampleFile, sampleStamp } from '@thaw/common/data/sample-file.ts';
+import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
-import { readRetries } from '@thaw/common/errors/read-retries.ts';
-import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Content, RowReader } from '@thaw/tasks/modalities/modality.ts';
+import type { RowReader } from '@thaw/tasks/modalities/modality.ts';
 import { readConcurrency } from '@thaw/tasks/modalities/read-concurrency.ts';
-import type { InputBlock, LoadBlock } from '../cache/input-level.ts';
-import { type SampleRef, takesAugmentation } from '../cache/level.ts';
+import type { CopyUse, InputBlock, LoadBlock } from '../cache/input-level.ts';
+import type { SampleRef } from '../cache/level.ts';
 import { detectChanges } from './detect-changes.ts';
 import { type RequestDownloads, type SampleLease, withLeases } from './lease-channel.ts';
+import { bytesListed, type LoadedViews, loadViews, type ViewOptions } from './load-views.ts';
 import { localSamples, type SampleReader } from './sample-reader.ts';
 import { semaphore } from './semaphore.ts';
 import { type ReservedView, siblingsOf, type ViewOutcome, viewBuffer } from './view-buffer.ts';
@@ -31,18 +27,11 @@ export interface UnreadableSample {
   readonly index?: number;
 }
 
-export interface RowSourceOptions {
-  readonly manifest: DataManifest;
-  /** Folder that the manifest's relative paths start from. */
-  readonly root: string;
+export interface RowSourceOptions extends Omit<ViewOptions, 'samples'> {
   /** Reads the local samples; by default from the files below `root`. */
   readonly samples?: SampleReader;
   /** Absent if all samples are local. */
   readonly requestDownloads?: RequestDownloads | undefined;
-  readonly reader: RowReader;
-  /** A cache of file durations; absent if the process reads only a few samples. */
-  readonly lengths?: DurationCache | undefined;
-  readonly seed: number;
   readonly blockSize: number;
   /** Called with the bad samples of a block that were not reported before, if there are any. */
   readonly onBad: (samples: readonly UnreadableSample[]) => void;
@@ -56,11 +45,12 @@ export interface RowSource {
 /** A block, or a part of one. */
 export interface RowRequest {
   readonly refs: readonly SampleRef[];
+  readonly copyUses?: readonly CopyUse[];
   /** Number of rows to return; those beyond `refs` are zero. */
   readonly rows: number;
   /** Views of the same samples in later blocks. A reader that opens files decodes them now, in the same run. */
   readonly siblings?: readonly SampleRef[];
-  /** The channel that lends the downloaded files of `refs`; absent if all samples are local. */
+  /** The channel that lends the downloaded files of readingFiles(); absent if all samples are local. */
   readonly port?: MessagePort | undefined;
 }
 
@@ -77,11 +67,12 @@ export function createRowSource(
   const withSlots = semaphore(slots);
   const buffer = viewBuffer(rowBytes);
 
-  const decode = async (request: RowRequest, leases: readonly SampleLease[]): Promise<InputBlock> => {
-    const { refs, siblings = [] } = request;
+  const decode = async (request: RowRequest, leases: readonly (SampleLease | undefined)[]): Promise<InputBlock> => {
+    const { refs, siblings = [], copyUses = [] } = request;
     const input = new Uint8Array(request.rows * rowBytes);
     const reasons = new Map<number, Error>();
-    const sizes = refs.map((ref) => bytesListed(manifest, ref));
+    const copies = new Map<number, Uint8Array>();
+    const sizes = readingFiles(refs, copyUses).map((ref) => bytesListed(manifest, ref));
     const slotsPerSample = Math.ceil(slots / readConcurrency(reader, sizes));
     const reserved: ReservedView[] = [];
     let hasFailed = false;
@@ -92,7 +83,9 @@ export function createRowSource(
     /** Loads rows that are views of one sample. */
     const loadRows = async (rows: readonly number[]): Promise<void> => {
       const views = rows.map((row) => refs[row] as SampleRef);
-      const taken = views.map(buffer.take);
+      const copyUse = copyUses[rows[0] as number];
+      // The buffer holds only views of originals.
+      const taken = !copyUse || copyUse === 'alsoMake' ? views.map(buffer.take) : [];
       const later = reader.opensFiles && taken.includes(undefined) ? buffer.reserve(siblingsOf(views, siblings)) : [];
       reserved.push(...later);
       try {
@@ -103,9 +96,10 @@ export function createRowSource(
         const unread = rows.filter((_, i) => !buffered[i]);
         if (unread.length === 0) return;
         const wanted = [...unread.map((row) => refs[row] as SampleRef), ...later.map(({ ref }) => ref)];
-        const outcomes = await withSlots(slotsPerSample, async () =>
-          hasFailed ? [] : loadViews(options, wanted, downloaded),
+        const { outcomes, made } = await withSlots<LoadedViews>(slotsPerSample, async () =>
+          hasFailed ? { outcomes: [] } : loadViews(options, { views: wanted, downloaded, copyUse }),
         );
+        if (made instanceof Uint8Array) copies.set(rows[0] as number, made);
         for (const [i, row] of unread.entries()) store(row, outcomes[i]);
         for (const [i, { settle }] of later.entries()) settle(outcomes[unread.length + i]);
       } catch (thrown) {
@@ -118,115 +112,65 @@ export function createRowSource(
         for (const row of rows) leases[row]?.release();
       }
     };
-    await Promise.all(rowGroups(refs, reader).map(loadRows)).finally(() => {
+    await Promise.all(rowGroups(request, reader).map(loadRows)).finally(() => {
       // After a failure, later blocks read their views themselves.
       for (const { settle } of reserved) settle(undefined);
     });
-    const bad = new Map<string, UnreadableSample>();
-    for (const [row, { set, index, window }] of refs.entries()) {
-      const [error, { ids, videos }] = [reasons.get(row), columnsOf(manifest, set)];
-      const id = ids.at(index) as string;
-      if (isUnavailable(error)) bad.set(`${set}/${id}`, { set, id, reason: error.message, index });
-      // Only the determinism check reads a long video's chunk as one clip. Training reads its windows.
-      else if (error && (window || !videos)) bad.set(`${set}/${id}`, { set, id, reason: error.message });
-    }
-    reportOnce([...bad.values()]);
-    return { input, present: refs.map((_, row) => !reasons.has(row)) };
+    reportOnce(unreadableSamples(options, refs, reasons));
+    return { input, present: refs.map((_, row) => !reasons.has(row)), ...(copies.size > 0 && { copies }) };
   };
 
-  const load = (request: RowRequest): Promise<InputBlock> =>
-    request.port
-      ? withLeases(request.port, request.refs.length, (leases) => decode(request, leases))
-      : decode(request, []);
+  const load = (request: RowRequest): Promise<InputBlock> => {
+    if (!request.port) return decode(request, []);
+    const rows = readingFiles([...request.refs.keys()], request.copyUses);
+    const byRow = (leases: readonly SampleLease[]) => request.refs.map((_, row) => leases[rows.indexOf(row)]);
+    return withLeases(request.port, rows.length, (leases) => decode(request, byRow(leases)));
+  };
   return {
     load,
-    loadBlock: (refs, following = []) =>
+    loadBlock: (refs, following = [], copyUses = []) =>
       load({
         refs,
+        copyUses,
         rows: blockSize,
         siblings: siblingsOf(refs, following),
-        port: requestDownloads?.([refs], following)[0],
+        port: requestDownloads?.([readingFiles(refs, copyUses)], following)[0],
       }),
   };
 }
 
+/** The rows that need their sample's file. */
+export function readingFiles<T>(rows: readonly T[], copyUses: readonly CopyUse[] = []): T[] {
+  return rows.filter((_, row) => !(copyUses[row] instanceof Uint8Array));
+}
+
 /** Groups the rows that are read together: the views of a video, which share a decoder run. */
-function rowGroups(refs: readonly SampleRef[], { opensFiles }: RowReader): number[][] {
+function rowGroups({ refs, copyUses = [] }: RowRequest, { opensFiles }: RowReader): number[][] {
   const keyOf = (row: number): string | number => {
-    const { set, index, window } = refs[row] as SampleRef;
-    return opensFiles && !window ? `${set}/${index}` : row;
+    const [{ set, index, window }, use] = [refs[row] as SampleRef, copyUses[row]];
+    return opensFiles && !window && !(use instanceof Uint8Array) ? `${set}/${index}/${use}` : row;
   };
   return [...groupBy([...refs.keys()], keyOf).values()];
 }
 
-type SampleOptions = RowSourceOptions & { readonly samples: SampleReader };
-
-/** Returns the sample's file to a reader that opens files itself, and otherwise its bytes. */
-async function openSample(
-  { manifest, samples, reader }: SampleOptions,
-  ref: SampleRef,
-  downloaded: string | null,
-): Promise<Content> {
-  if (reader.opensFiles) return downloaded ?? samples.fileOf(ref);
-  requireOpenable(bytesListed(manifest, ref));
-  return downloaded === null
-    ? samples.read(ref)
-    : readSampleFile({ file: downloaded, bytes: undefined, content: undefined });
-}
-
-/** Reads views of one sample. All reads start in the same turn of the event loop, so the decoder can merge them. */
-async function loadViews(
-  options: SampleOptions,
-  views: readonly SampleRef[],
-  downloaded: string | null,
-): Promise<ViewOutcome[]> {
-  const { manifest, root, reader, lengths, seed } = options;
-  const ref = views[0] as SampleRef;
-  const { set, index } = ref;
-  const retryOptions = {
-    code: 'Internal',
-    what: `${sampleFile(manifest, root, ref).file} cannot be decoded here, for a reason unrelated to its content`,
-    isFinal: (thrown: unknown) => thrown instanceof BadSample,
-  } as const;
-  const columns = columnsOf(manifest, set);
-  const id = columns.ids.at(index) as string;
-  const timeRange = ref.window?.timeRange ?? timeRangeOf(columns, index);
-  const { secondsOf } = reader;
-  try {
-    const bytes = await openSample(options, ref, downloaded);
-    const fileSeconds = secondsOf && (await lengths?.of(fileIdentityOf(columns, index), () => secondsOf(bytes)));
-    const read = ({ view, framing }: SampleRef): Promise<ViewOutcome> =>
-      retry(
-        () =>
-          reader.read(
-            { bytes, timeRange, fileSeconds, framing },
-            takesAugmentation({ set, view }) ? viewStream(seed, view, id) : null,
-          ),
-        readRetries(retryOptions),
-      ).catch(async (thrown: unknown) => {
-        // ffmpeg cannot tell a download that was deleted from a corrupt video, and only the latter may be skipped.
-        if (downloaded !== null) await sampleStamp({ file: downloaded, bytes: undefined, content: undefined });
-        return requireBadSample(thrown);
-      });
-    return await Promise.all(views.map(read));
-  } catch (thrown) {
-    return views.map(() => requireBadSample(thrown));
+function unreadableSamples(
+  { manifest }: ViewOptions,
+  refs: readonly SampleRef[],
+  reasons: ReadonlyMap<number, Error>,
+): UnreadableSample[] {
+  const bad = new Map<string, UnreadableSample>();
+  for (const [row, { set, index, window }] of refs.entries()) {
+    const [error, { ids, videos }] = [reasons.get(row), columnsOf(manifest, set)];
+    const id = ids.at(index) as string;
+    if (isUnavailable(error)) bad.set(`${set}/${id}`, { set, id, reason: error.message, index });
+    // Only the determinism check reads a long video's chunk as one clip. Training reads its windows.
+    else if (error && (window || !videos)) bad.set(`${set}/${id}`, { set, id, reason: error.message });
   }
+  return [...bad.values()];
 }
 
 export function isUnavailable(thrown: unknown): thrown is ThawError {
   return thrown instanceof ThawError && thrown.code === 'SampleUnavailable';
-}
-
-/** Rethrows any other error. */
-function requireBadSample(thrown: unknown): BadSample {
-  if (thrown instanceof BadSample) return thrown;
-  throw thrown;
-}
-
-/** A file's size according to the manifest; 0 if the manifest has no sizes. */
-function bytesListed(manifest: DataManifest, { set, index }: SampleRef): number {
-  return columnsOf(manifest, set).byteLengths[index] ?? 0;
 }
 
 /** Wraps `onBad` so that it receives each sample once, and no empty list. */

@@ -167,6 +167,7 @@ function linkTo({ welcome, blobs }: ServedJob, inbox: Inbox, ports: readonly Mes
     startCollectives: () => ports,
     requestLeave: unasked,
     openDownloads: unasked,
+    presign() {},
     requestDownloads: unasked,
     close: unasked,
     features: { list: unasked, read: unasked, write: unasked, reserve: unasked },

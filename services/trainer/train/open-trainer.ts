@@ -7,6 +7,8 @@ import { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { hasRemoteData } from '@thaw/job/remote-data.ts';
 import { jobSettingsDigest } from '@thaw/job/settings-digests.ts';
 import { hasFixedPositions } from '../cache/block-positions.ts';
 import { noFeatureCounts } from '../cache/feature-counts.ts';
@@ -18,6 +20,7 @@ import { agreeOnCompileMode } from '../compile-check/agree-on-mode.ts';
 import { openSamples } from '../data/open-samples.ts';
 import type { UnreadableSample } from '../data/row-source.ts';
 import { type IsSkipped, SkippedSamples, withoutSkipped } from '../data/skipped-samples.ts';
+import { uncheckedSamples } from '../data/unchecked-samples.ts';
 import type { EngineClass } from '../engine/engine.ts';
 import { hasDevice } from '../engine/tensorflow/load-tensorflow.ts';
 import { jobWorkload } from './job-workload.ts';
@@ -55,16 +58,19 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const servedRoot = welcome.dataRoot;
   const { requestDownloads, cacheBytes } = await openSamples({ ...options, context, servedRoot, link });
   const skipped = new SkippedSamples();
+  const hasCopies = hasRemoteData(context.job) && context.job.stages.some(({ readsCopies }) => readsCopies);
+  const unchecked = uncheckedSamples((bad) => reportBadSamples(bad, link, skipped, options.log), hasCopies);
   const loader = await openJobLoader(context, {
     requestDownloads,
     lengths: new DurationCache(options.cacheDirectory),
-    onBad: (bad) => reportBadSamples(bad, link, skipped, options.log),
+    onBad: unchecked.onBad,
   });
   const { compile, engine: kind, gpus } = context.job.trainers;
   const compiles = compile && hasDevice({ kind, gpus });
   const choice = compiles ? await agreeOnCompileMode({ ...options, ...loader, link, welcome, context }) : null;
   const loaded = { ...loader, ...(await openJobEngine(context, choice?.mode)) };
-  const { engine, model, loadBlock } = loaded;
+  const { engine, model } = loaded;
+  const loadBlock = unchecked.forChecks(loaded.loadBlock, blockSizeOf(context.graph) * loaded.reader.rowBytes);
   const { engineClass } = engine;
   // The mode may not even run on another GPU than the checked one, so the coordinator refuses this trainer first.
   if (choice && choice.gpu !== engineClass.gpu) {
@@ -77,25 +83,27 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   checkGpuMemory({ context, model }, loaded.reader.rowBytes);
   const cache = probeCache(options.cacheDirectory, engineClass, loaded.reader.key);
   const probeOptions = { model, context, loadBlock, hasFixedPositions: hasFixedPositions(engineClass), cache };
-  const probe = await runProbe({ ...probeOptions, isSkipped: skipped.has, tick: () => link.board.tick() });
+  const probe = await runProbe({ ...probeOptions, isSkipped: unchecked.samples.has, tick: () => link.board.tick() });
   const runtimeDigest = await checkRuntime(context, loadBlock);
   const collectives = link.startCollectives(2, welcome).map((port) => collectiveClient(port));
   const [collective, stateCollective] = collectives as [Collective, Collective];
   const { cacheDirectory, log } = options;
   const origin = originOf([probe.digest, runtimeDigest], cache);
-  const { features, store, counts } = openFeatures(link, loaded, {
+  const checked = { ...loaded, loadBlock: unchecked.afterChecks(loaded.loadBlock) };
+  const { features, store, counts } = openFeatures(link, checked, {
     ...options,
     context,
     origin,
     otherBytes: cacheBytes,
     isSkipped: skipped.has,
+    isUnchecked: unchecked.samples.has,
   });
   const stages = createStages({ context, model, link, features, log });
   const { digest: probeDigest, stageDigests: stageProbeDigests } = probe;
   log.info({ probeDigest, engineClass, ...link.metrics }, 'ready');
   const { metricsPort } = link.metrics;
   const checks = { probeDigest, stageProbeDigests: [...stageProbeDigests], runtimeDigest };
-  link.send({ ready: { ...checks, engineClass, uncheckedSamples: skipped.key, metricsPort } });
+  link.send({ ready: { ...checks, engineClass, uncheckedSamples: unchecked.samples.key, metricsPort } });
   const { graphDigest, weightsDigests, manifestDigest } = welcome;
   const rules = jobSettingsDigest(context.job, loaded.reader.key);
   const jobKey = { rules, graphDigest, weightsDigests, manifestDigest, program: stageProbeDigests[0] };
@@ -107,7 +115,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
     skipped,
     workload: jobWorkload({
       ...loaded,
-      loadBlock: withoutSkipped(loadBlock, skipped.has, loaded.reader.rowBytes),
+      loadBlock: withoutSkipped(checked.loadBlock, skipped.has, loaded.reader.rowBytes),
       runToken: welcome.runToken,
       link,
       context,
@@ -148,18 +156,21 @@ function openFeatures(
   link: CommsLink,
   loaded: LoadedModel,
   options: TrainerOptions &
-    Pick<StoreOptions, 'origin' | 'otherBytes'> & { readonly context: JobContext; readonly isSkipped: IsSkipped },
+    Pick<StoreOptions, 'origin' | 'otherBytes'> &
+    Record<'isSkipped' | 'isUnchecked', IsSkipped> & { readonly context: JobContext },
 ) {
-  const { context, featureBytes, hasCoordinatorCache, isSkipped, log } = options;
+  const { context, featureBytes, hasCoordinatorCache, isSkipped, isUnchecked, log } = options;
   const served = hasCoordinatorCache && context.sharedFolder === undefined ? undefined : link.features;
   const counts = noFeatureCounts();
   const onProblem = (message: string): void => link.send({ cacheProblem: { message } });
   const store = openFeatureStore({ ...options, memoryBytes: featureBytes, counts, served, onProblem });
   const [{ engineClass }, { board, interruptible: wait }] = [loaded.engine, link];
+  const presign = loaded.reader.opensFiles && hasRemoteData(context.job) ? link.presign : undefined;
+  const samples = { isSkipped, isUnchecked, presign };
   return {
     store,
     counts,
-    features: stageFeatures({ ...loaded, context, engineClass, store, counts, board, wait, isSkipped, log }),
+    features: stageFeatures({ ...loaded, context, engineClass, store, counts, board, wait, ...samples, log }),
   };
 }
 

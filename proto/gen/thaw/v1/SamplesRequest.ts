@@ -8,6 +8,7 @@ export interface SamplesRequest {
   'rows'?: (number)[];
   'offset'?: (number | string | Long);
   'wantsBytes'?: (boolean);
+  'end'?: (number | string | Long);
 }
 
 export interface SamplesRequest__Output {
@@ -16,4 +17,5 @@ export interface SamplesRequest__Output {
   'rows': (number)[];
   'offset': (number);
   'wantsBytes': (boolean);
+  'end': (number);
 }

@@ -17,6 +17,8 @@ export interface WantedSamples {
   readonly offset?: number;
   /** Whether a sample in a bucket or on a web server is sent as bytes instead of a URL. */
   readonly wantsBytes?: boolean;
+  /** The offset at which such a sample is cut off. */
+  readonly end?: number | undefined;
 }
 
 export interface SampleReceiver {
@@ -49,9 +51,9 @@ export function fetchSamples(client: SamplesClient, wanted: WantedSamples, retry
 }
 
 async function fetchFrom(client: SamplesClient, wanted: WantedSamples, progress: Progress): Promise<void> {
-  const { dataDigest, set, receivers, wantsBytes = false } = wanted;
+  const { dataDigest, set, receivers, wantsBytes = false, end = 0 } = wanted;
   const rows = receivers.slice(progress.ended).map(({ row }) => row);
-  const call = client.fetch({ dataDigest, set, rows, offset: progress.offset, wantsBytes });
+  const call = client.fetch({ dataDigest, set, rows, offset: progress.offset, wantsBytes, end });
   try {
     for await (const { parts } of call as AsyncIterable<SamplesChunk__Output>) {
       for (const part of parts) await take(part, wanted, progress);

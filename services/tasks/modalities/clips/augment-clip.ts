@@ -41,6 +41,7 @@ export function augmentedClip(
   const frameBytes = clip.length / totalFrames(settings);
   const frameAugmentations = augment.filter((one) => one.kind !== 'moment' && one.kind !== 'crop');
   const { steps } = sampleView(frameAugmentations, stream, null);
+  if (steps.length === 0) return clip;
   const frames = new Uint8Array(clip.length);
   for (let start = 0; start < clip.length; start += frameBytes) {
     frames.set(applyAugmentations(clip.subarray(start, start + frameBytes), steps, settings), start);

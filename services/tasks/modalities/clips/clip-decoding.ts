@@ -57,6 +57,11 @@ export class ClipDecoding {
     return header?.aspectRatio ?? null;
   }
 
+  /** Like aspectRatio(), for results that must not depend on a transient error. A header without a frame size gives 1. */
+  async requireAspectRatio(video: Content): Promise<number> {
+    return (await this.#header(video)).aspectRatio ?? 1;
+  }
+
   async #measure(video: Content): Promise<FileSeconds> {
     if (isFrameFolder(video)) return frameVideoSeconds((await listFrames(video)).length);
     const stated = (await isStreamRecording(video)) ? null : statedSeconds(await this.#header(video));

@@ -8,7 +8,10 @@ import type { ClipSampling } from './sampling.ts';
 export type ClipFrames = FrameGeometry & ClipSampling & Pick<Sample, 'concealsDamage'>;
 
 /** The size and crop of the decoded frames. */
-export interface FrameGeometry extends ImageGeometry, ClipPart {}
+export interface FrameGeometry extends ImageGeometry, ClipPart {
+  /** Set for an encoder's input: whole frames in planar YUV 4:2:0, in the video's own color space. Both sides must be even. */
+  readonly isYuv?: true;
+}
 
 /** The temporal and spatial crop of a clip. The default is whole frames, centered in time. */
 export interface ClipPart extends Framing {

@@ -3,9 +3,11 @@
 // that misses the start time, and any clip batched with a video that is corrupt or changes its resolution.
 
 import { groupBy } from '@thaw/common/data/group-by.ts';
-import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
+import { type DecodingShell, outputTarget } from '../ffmpeg/decoding-shell.ts';
 import { inputLogsOf, loggedTimestamps, logOptions, videoStreamsOf, videosMax } from '../ffmpeg/ffmpeg-cli.ts';
 import { contentKey } from '../read-content.ts';
+import type { FrameGeometry } from './clip-frames.ts';
+import { frameBytesOf, pixelsOut } from './frame-size.ts';
 import { type HdrTransfer, hdrTransferIn } from './hdr-to-srgb.ts';
 import { endOf, gapSecondsMax } from './sampling.ts';
 import {
@@ -13,18 +15,21 @@ import {
   frameFilters,
   holdsEarlierFrame,
   isFlawless,
-  pixelsOut,
   seekedEarlyEnough,
   seekOptions,
   trimFilters,
 } from './seek.ts';
 import { dropFrameOptions } from './unneeded-frames.ts';
 
-/** The frames of a clip, as RGB bytes. */
+/** The frames of a clip, in the requested pixel format. */
 export interface ClipPixels {
   readonly pixels: Buffer;
   /** The HDR transfer function; null for SDR video. */
   readonly transfer: HdrTransfer | null;
+  /** ffmpeg's description of the video stream. */
+  readonly stream: string;
+  /** Set if the video ended too early, and the clip was sampled up to this time instead. */
+  readonly earlyEnd?: number;
 }
 
 /** Wall-clock timeout for a batch. */
@@ -45,9 +50,7 @@ const [spansMax, largeInputsMax] = [128, 4];
 
 /** Chooses the spans of the next run: all that wait for the first video, and those of further small videos. */
 export function nextClipBatch(waiting: readonly BatchedSpan[], shells: number): BatchedSpan[] {
-  const { height, width } = (waiting[0] as BatchedSpan).wanted;
-  const sameSize = waiting.filter(({ wanted }) => wanted.height === height && wanted.width === width);
-  const videos = [...groupBy(sameSize, ({ video }) => contentKey(video)).values()];
+  const videos = [...groupBy(waiting, ({ video }) => contentKey(video)).values()];
   const [first = [], ...others] = videos.slice(0, Math.ceil(videos.length / shells));
   const isLarge = (spans: readonly BatchedSpan[]): boolean => spans.some((span) => span.isLarge);
   if (isLarge(first)) return inputsOf(first).slice(0, largeInputsMax).flat().slice(0, spansMax);
@@ -90,12 +93,19 @@ export async function decodeClipBatch(
       ...seekOptions(first > 0 ? first : null, input),
     ]),
   );
-  const filters = ['-filter_complex_threads', '1', '-filter_complex', filterGraph(inputs, requests)];
-  const options = [...logOptions, ...inputOptions.flat(), ...filters, '-map', '[clips]', '-fps_mode', 'passthrough'];
-  const decoded = await shell.run([...options, ...pixelsOut], { seconds: batchTimeoutSeconds });
+  const formats = [...groupBy(requests, ({ wanted }) => `${wanted.height} ${wanted.width} ${wanted.isYuv}`).values()];
+  const graph = filterGraph(inputs, requests, formats);
+  const outputOptions = formats.flatMap(([first], i) => [
+    ...['-map', `[clips${i}]`, '-fps_mode', 'passthrough'],
+    ...pixelsOut((first as ClipRequest).wanted, outputTarget(i)),
+  ]);
+  const filters = ['-y', '-filter_complex_threads', '1', '-filter_complex', graph];
+  const options = [...logOptions, ...inputOptions.flat(), ...filters, ...outputOptions];
+  const decoded = await shell.run(options, { seconds: batchTimeoutSeconds });
+  if (!isFlawless(decoded)) return [];
   const { output, stderr } = decoded;
-  const ends = endsOf(requests.map(({ span, wanted }) => span.frames * wanted.height * wanted.width * 3));
-  if (!isFlawless(decoded) || output.length !== ends.at(-1)) return [];
+  const outputs = await Promise.all(formats.map((_, i) => (i === 0 ? output : shell.readOutput(i))));
+  const pixelsOf = new Map(formats.flatMap((spans, i) => splitOutput(outputs[i] as Buffer, spans)));
   const headers = inputLogsOf(stderr);
   const seeks = starts.map(({ span }) => span.first > 0);
   return requests.map((request, id) => {
@@ -108,16 +118,20 @@ export async function decodeClipBatch(
     const isOnTime = span.first <= 0 || seekedEarlyEnough(span, timestamps);
     if (!isOnTime || !(hasOwnTimestamps || continuousFormats.test(header))) return null;
     if (holdsEarlierFrame(span, timestamps) || (transfer === null && possiblyHdr.test(stream))) return null;
-    const pixels = output.subarray(ends[id - 1] ?? 0, ends[id]);
-    return isMissing(pixels.subarray(-3 * wanted.height * wanted.width)) ? null : { pixels, transfer };
+    const pixels = pixelsOf.get(request);
+    return !pixels || mayBeMissing(pixels.subarray(-frameBytesOf(wanted)), wanted)
+      ? null
+      : { pixels, transfer, stream };
   });
 }
 
 /** Marker color for missing frames. Padding with it keeps every clip at a known offset in the output. */
 const missingFrameColor = '0x010203';
 
-/** Splits each input among its spans, and concatenates the spans in the order of `requests`. */
-function filterGraph(inputs: readonly (readonly ClipRequest[])[], requests: readonly ClipRequest[]): string {
+type SpanGroups = readonly (readonly ClipRequest[])[];
+
+/** Splits each input among its spans, and concatenates the spans of each frame format to one output. */
+function filterGraph(inputs: SpanGroups, requests: readonly ClipRequest[], formats: SpanGroups): string {
   const splits = inputs.map((spans, input) => {
     const outputs = spans.map((request) => `[video${requests.indexOf(request)}]`);
     return `[${input}:V:0]split=${spans.length}${outputs.join('')}`;
@@ -127,20 +141,26 @@ function filterGraph(inputs: readonly (readonly ClipRequest[])[], requests: read
     const padFilters = `tpad=stop=${span.frames}:color=${missingFrameColor},trim=end_frame=${span.frames}`;
     return `[video${id}]${frames},${padFilters},setsar=1[clip${id}]`;
   });
-  const concat = `${requests.map((_, id) => `[clip${id}]`).join('')}concat=n=${requests.length}[clips]`;
-  return [...splits, ...chains, concat].join(';');
+  const concats = formats.map((spans, i) => {
+    const clips = spans.map((request) => `[clip${requests.indexOf(request)}]`);
+    return `${clips.join('')}concat=n=${spans.length}[clips${i}]`;
+  });
+  return [...splits, ...chains, ...concats].join(';');
 }
 
-/** Returns whether every pixel of a frame has the marker color. */
-function isMissing(frame: Buffer): boolean {
+/** Returns whether every pixel of a frame has the marker color. In YUV, any uniform brightness counts as the marker. */
+function mayBeMissing(frame: Buffer, { isYuv, height, width }: FrameGeometry): boolean {
+  if (isYuv) return frame.subarray(0, height * width).every((byte) => byte === frame[0]);
   return frame.every((byte, i) => byte === 1 + (i % 3));
 }
 
-/** Returns the end offsets of consecutive parts (a cumulative sum). */
-function endsOf(lengths: readonly number[]): number[] {
+/** Pairs each span with its frames. Returns nothing if the output has another length than all spans together. */
+function splitOutput(output: Buffer, spans: readonly ClipRequest[]): [ClipRequest, Buffer][] {
   let end = 0;
-  return lengths.map((length) => {
-    end += length;
-    return end;
+  const parts = spans.map((request): [ClipRequest, Buffer] => {
+    const start = end;
+    end += request.span.frames * frameBytesOf(request.wanted);
+    return [request, output.subarray(start, end)];
   });
+  return end === output.length ? parts : [];
 }

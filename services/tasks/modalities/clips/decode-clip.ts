@@ -7,12 +7,14 @@ import { ffmpegVersion } from '@thaw/common/environment/ffmpeg-program.ts';
 import { BadSample, TooFewFrames } from '@thaw/common/errors/bad-sample.ts';
 import { knownFile, sniffedBytes } from '@thaw/common/text/known-files.ts';
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
+import { videoStreamsOf } from '../ffmpeg/ffmpeg-cli.ts';
 import type { Content } from '../modality.ts';
 import { withReader } from '../read-content.ts';
 import { type ClipDecoding, clipDecoding } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';
 import type { ClipPixels } from './decode-batch.ts';
 import { decodePackets, type SpanFrames } from './decode-packets.ts';
+import { frameBytesOf } from './frame-size.ts';
 import { hdrToSrgb, hdrTransferOf } from './hdr-to-srgb.ts';
 import { sampleTimes, spansOf } from './sampling.ts';
 import { type ClipSpan, decodeFramesAt } from './seek.ts';
@@ -34,12 +36,17 @@ export interface ClipTimeRange extends Partial<TimeRange> {
  * Decodes a video, or a time range of it, to [segments x frames, height, width, 3] RGB bytes. Throws BadSample, or SetupMissing
  * without ffmpeg.
  */
-export async function decodeClip(
+export async function decodeClip(...args: Parameters<typeof decodeFrames>): Promise<Uint8Array> {
+  return (await decodeFrames(...args)).pixels;
+}
+
+/** Like decodeClip(), for either pixel format. YUV frames are not tone-mapped, so they keep their transfer function. */
+export async function decodeFrames(
   content: Content,
   timeRange: ClipTimeRange,
   wanted: ClipFrames,
   decoding: ClipDecoding = clipDecoding,
-): Promise<Uint8Array> {
+): Promise<ClipPixels> {
   const { video, bytes, isStream } = await decoding.open(content);
   if (bytes === 0) throw new BadSample('the file is empty');
   try {
@@ -78,7 +85,7 @@ async function fileSecondsFor(
 async function decodeBatched(
   { video, timeRange, wanted, decoding }: Clip,
   isLarge: boolean,
-): Promise<Uint8Array | null> {
+): Promise<ClipPixels | null> {
   const last = timeRange.end ?? timeRange.fileSeconds;
   if (typeof last !== 'number') return null;
   const found = await Promise.all(
@@ -86,8 +93,9 @@ async function decodeBatched(
       decoding.clips.submit({ video, wanted, span: { ...span, stream: 0 }, isLarge }),
     ),
   );
-  const clip = found.every((one) => one !== null) && (await catchTooFewFrames(async () => joined(found, wanted)));
-  return clip instanceof Uint8Array ? clip : null;
+  if (!found.every((one) => one !== null)) return null;
+  const clip = await catchTooFewFrames(async () => joined(found, wanted));
+  return clip instanceof TooFewFrames ? null : clip;
 }
 
 /** Identifies a file that is not a video, such as a web page saved instead of it. Returns null for an unknown type. */
@@ -105,7 +113,7 @@ function isSmall(bytes: number, seconds: FileSeconds | undefined): boolean {
   return bytes <= smallBytes || (typeof seconds === 'number' && bytes <= seconds * smallBytesPerSecond);
 }
 
-async function decodeSingle(shell: DecodingShell, clip: Clip): Promise<Uint8Array> {
+async function decodeSingle(shell: DecodingShell, clip: Clip): Promise<ClipPixels> {
   await shell.setInputs(clip.video);
   const found = await catchTooFewFrames(() => clipOf(shell, clip, 0));
   if (!(found instanceof TooFewFrames)) return found;
@@ -131,11 +139,11 @@ async function catchTooFewFrames<T>(decode: () => Promise<T>): Promise<T | TooFe
 }
 
 /** Decodes the clip from the video stream with the given index. */
-async function clipOf(shell: DecodingShell, clip: Clip, stream: number): Promise<Uint8Array> {
+async function clipOf(shell: DecodingShell, clip: Clip, stream: number): Promise<ClipPixels> {
   const { video, timeRange, wanted, decoding, canSeek } = clip;
   const { start = 0, end, fileSeconds } = timeRange;
   const scan = () => decoding.timelines.of(video, stream, shell);
-  const clipIn = async (range: Partial<TimeRange>, seconds: number): Promise<Uint8Array> => {
+  const clipIn = async (range: Partial<TimeRange>, seconds: number): Promise<ClipPixels> => {
     const parts: ClipPixels[] = [];
     for (const frameSpan of spansOf(range, seconds, wanted)) {
       const request = { video, wanted, span: { ...frameSpan, stream }, concealsDamage: wanted.concealsDamage };
@@ -148,14 +156,15 @@ async function clipOf(shell: DecodingShell, clip: Clip, stream: number): Promise
   if (end !== undefined && !wanted.sampling) return clipIn(timeRange, end);
   const seconds = end ?? (typeof fileSeconds === 'number' ? fileSeconds : scannedSeconds(await scan()));
   const found = seconds === 'unreadable' ? null : await catchTooFewFrames(() => clipIn(timeRange, seconds));
-  if (found instanceof Uint8Array) return found;
+  if (found && !(found instanceof TooFewFrames)) return found;
   // The audio or a time range may outlast the video.
   const timeline = await scan();
   requireWhole(timeline);
   if (timeline.packets.length < 2) throw new TooFewFrames('the video has a single frame');
   const last = decodedSeconds(timeline);
   if (wanted.sampling && last <= start) throw noFrameAt(start);
-  return clipIn({ start }, Math.min(last, end ?? last));
+  const earlyEnd = Math.min(last, end ?? last);
+  return { ...(await clipIn({ start }, earlyEnd)), earlyEnd };
 }
 
 function noFrameAt(second: number): TooFewFrames {
@@ -163,30 +172,32 @@ function noFrameAt(second: number): TooFewFrames {
 }
 
 /** Checks the decoder's output for a span. Throws BadSample. */
-function pixelsOf({ output, stderr }: SpanFrames, { height, width }: ClipFrames, span: ClipSpan): ClipPixels {
+function pixelsOf({ output, stderr }: SpanFrames, wanted: ClipFrames, span: ClipSpan): ClipPixels {
   const second = Math.max(0, span.first);
   if (output.length === 0) throw noFrameAt(second);
-  const frames = output.length / (height * width * 3);
+  const frames = output.length / frameBytesOf(wanted);
   if (!span.isTrimmed && frames < span.frames) throw noFrameAt(sampleTimes(span)[Math.floor(frames)] as number);
-  return { pixels: output, transfer: hdrTransferOf(stderr) };
+  return { pixels: output, transfer: hdrTransferOf(stderr), stream: videoStreamsOf(stderr)[span.stream] ?? '' };
 }
 
 /** Builds a clip from the frames of its spans. Throws BadSample. */
-function joined(parts: readonly ClipPixels[], wanted: ClipFrames): Uint8Array {
+function joined(parts: readonly ClipPixels[], wanted: ClipFrames): ClipPixels {
+  const concat = (): Buffer => Buffer.concat(parts.map(({ pixels }) => pixels));
+  const first = parts[0] as ClipPixels;
+  if (wanted.isYuv) return { ...first, pixels: concat() };
   for (const { pixels, transfer } of parts) if (transfer !== null) hdrToSrgb(pixels, transfer);
-  const frames = Buffer.concat(parts.map(({ pixels }) => pixels));
-  return wanted.sampling ? frames : loopToLength(frames, wanted);
+  return { ...first, pixels: wanted.sampling ? concat() : loopToLength(concat(), wanted), transfer: null };
 }
 
 /** Loops a short clip to the requested length. Throws BadSample if it has too few frames. */
-function loopToLength(found: Buffer, { frames, height, width, framesPerSecond }: ClipFrames): Uint8Array {
+function loopToLength(found: Buffer, { frames, height, width, framesPerSecond }: ClipFrames): Buffer {
   const frameBytes = height * width * 3;
   const available = Math.floor(found.length / frameBytes);
   if (available === frames) return found;
   if (available < frameFractionMin * frames) {
     throw new TooFewFrames(`the video is too short: ${available} of ${frames} frames at ${framesPerSecond} fps`);
   }
-  const clip = new Uint8Array(frames * frameBytes);
+  const clip = Buffer.alloc(frames * frameBytes);
   for (let at = 0; at < clip.length; at += available * frameBytes) {
     clip.set(found.subarray(0, Math.min(available * frameBytes, clip.length - at)), at);
   }

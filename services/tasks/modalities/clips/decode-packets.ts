@@ -9,11 +9,11 @@ import type { Decoded, DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { decodingLogOf, explainFailure, loggedTimestamps, logOptions, skippedSlice } from '../ffmpeg/ffmpeg-cli.ts';
 import type { Content } from '../modality.ts';
 import { withReader } from '../read-content.ts';
-import { resizeFilters } from './frame-size.ts';
+import { frameBytesOf, pixelsOut, resizeFilters } from './frame-size.ts';
 import type { Packet } from './packet-scan.ts';
 import { type PacketWindow, windowInput } from './packet-window.ts';
 import { type FrameSpan, originOf, sampleTimes } from './sampling.ts';
-import { type ClipRequest, gapMax, pixelsOut } from './seek.ts';
+import { type ClipRequest, gapMax } from './seek.ts';
 import { endSeconds, type Timeline, timeOf } from './timeline.ts';
 import { unneededCondition } from './unneeded-frames.ts';
 import { requireWhole } from './video-duration.ts';
@@ -131,10 +131,10 @@ async function decodeWindow(shell: DecodingShell, plan: Plan, window: PacketWind
   // After a change of resolution, autoscaling would add a second scaler.
   const outputOptions = ['-noautoscale', '-map', `0:V:${span.stream}`, '-filter_threads', '1', '-vf', filters];
   const decoded = await shell.run(
-    [...logOptions, ...options, ...outputOptions, '-fps_mode', 'passthrough', ...pixelsOut],
+    [...logOptions, ...options, ...outputOptions, '-fps_mode', 'passthrough', ...pixelsOut(wanted)],
     { stderrBytes: logBytesMax },
   );
-  const logged = loggedTimestamps(decoded.stderr).slice(0, decoded.output.length / frameBytesOf(plan));
+  const logged = loggedTimestamps(decoded.stderr).slice(0, decoded.output.length / frameBytesOf(plan.wanted));
   return { ...decoded, times: logged.map((time) => time + offset), error: errorOf(plan, window, decoded) };
 }
 
@@ -181,13 +181,9 @@ function spanFrames(plan: Plan, run: WindowRun, firstPacket: number): Buffer | n
   const isFromStart = timeline.packets.findIndex(({ isKey }) => isKey) >= firstPacket;
   const [needed, decoded] = [times[chosen[0] as number] as number, run.times[0]];
   if (decoded === undefined || (decoded > needed + margin && !isFromStart)) return null;
-  const frameBytes = frameBytesOf(plan);
+  const frameBytes = frameBytesOf(plan.wanted);
   const frames = chooseFrames(run.times, span, endSeconds(timeline));
   return Buffer.concat(frames.map((frame) => run.output.subarray(frame * frameBytes, (frame + 1) * frameBytes)));
-}
-
-function frameBytesOf({ wanted }: Plan): number {
-  return wanted.height * wanted.width * 3;
 }
 
 /**

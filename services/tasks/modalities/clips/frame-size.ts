@@ -5,12 +5,15 @@ import type { ClipWindow, FrameGeometry } from './clip-frames.ts';
 
 /** Scaler flags that give bitwise identical output on every CPU. */
 const scaling = 'flags=bicubic+accurate_rnd+bitexact';
+/** Equal input and output settings leave YUV values as they are. RGB becomes full-range BT.601. */
+const yuvScaling = `${scaling}:in_range=pc:out_range=pc:in_color_matrix=bt601:out_color_matrix=bt601:out_chroma_loc=left`;
 
 export const frameResizing =
   'Frames are resized with antialiased bicubic interpolation (ffmpeg `scale` with `flags=bicubic`).';
 
 export function resizeFilters({ window, ...geometry }: FrameGeometry): string[] {
   const { height, width, resize, cropFraction = 1, crop } = geometry;
+  if (geometry.isYuv) return [`scale=${width}:${height}:${yuvScaling}`, 'format=yuv420p'];
   if (window)
     return [cropFilter(window), ...resizeFilters({ ...geometry, resize: window.isRelative ? resize : 'squash' })];
   switch (resize) {
@@ -26,6 +29,15 @@ export function resizeFilters({ window, ...geometry }: FrameGeometry): string[] 
       ];
     }
   }
+}
+
+export function frameBytesOf({ height, width, isYuv }: FrameGeometry): number {
+  return height * width * (isYuv ? 1.5 : 3);
+}
+
+/** Returns the options that write raw frames. */
+export function pixelsOut({ isYuv }: Pick<FrameGeometry, 'isYuv'>, target = 'pipe:1'): string[] {
+  return ['-f', 'rawvideo', '-pix_fmt', isYuv ? 'yuv420p' : 'rgb24', target];
 }
 
 /** Returns options that offset the crop along the longer side. A frame scaled to more than `height` is portrait. */

@@ -1,4 +1,4 @@
-// Reads the index of an MP4 file (ISO/IEC 14496-12): the duration of its video, and the coded frames of an H.264 track.
+// Reads the index of an MP4 file (ISO/IEC 14496-12): the duration of its video, and the coded frames of its track.
 // A malformed index throws a RangeError.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
@@ -137,14 +137,24 @@ function editsOf(movie: Buffer, track: Buffer): Edit[] {
 
 /** Returns the file's video track, or null if there are several, the codec is not H.264, or the layout is unusual. */
 export function videoTrack(movie: Buffer): Track | null {
+  const found = codedFrames(movie, ['avc1', 'avc3']);
+  if (!found) return null;
+  const lengthBytes = ((boxIn(found.description.subarray(descriptionStart), 'avcC')[4] as number) & 3) + 1;
+  return { lengthBytes, frames: found.frames };
+}
+
+/** Like videoTrack(), for any of these sample entry types. */
+export function codedFrames(
+  movie: Buffer,
+  codecs: readonly string[],
+): (Pick<Track, 'frames'> & { readonly description: Buffer }) | null {
   const track = onlyVideo(movie);
   if (!track || boxesIn(movie, 'mvex').length > 0) return null;
   const table = boxIn(track, 'mdia', 'minf', 'stbl');
   const descriptions = boxIn(table, 'stsd').subarray(8);
-  const [description, ...others] = [...boxesIn(descriptions, 'avc1'), ...boxesIn(descriptions, 'avc3')];
+  const [description, ...others] = codecs.flatMap((codec) => boxesIn(descriptions, codec));
   const [shown, ...cuts] = editsOf(movie, track).filter(({ start }) => start >= 0);
   if (!description || others.length > 0 || cuts.length > 0 || !boxesIn(table, 'stss')[0]) return null;
-  const lengthBytes = ((boxIn(description.subarray(descriptionStart), 'avcC')[4] as number) & 3) + 1;
   const scale = ticksPerSecond(boxIn(track, 'mdia', 'mdhd'));
   const keyframes = new Set(parseTable(boxIn(table, 'stss'), 1).flat());
   const [nextDuration, nextOffset] = [runLengthReader(table, 'stts'), runLengthReader(table, 'ctts')];
@@ -161,7 +171,7 @@ export function videoTrack(movie: Buffer): Track | null {
     Number.POSITIVE_INFINITY,
   );
   const shift = shown ? delayOf(movie, track) - fileDelayOf(movie) - firstShown : 0;
-  return { lengthBytes, frames: frames.map((frame) => ({ ...frame, seconds: frame.seconds + shift })) };
+  return { description, frames: frames.map((frame) => ({ ...frame, seconds: frame.seconds + shift })) };
 }
 
 /** Parses a table box: a version, a row count, and rows of `columns` integers. */

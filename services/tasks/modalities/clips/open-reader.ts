@@ -6,6 +6,7 @@ import type { Content, ResolvedSamples, RowReader } from '../modality.ts';
 import { augmentedClip, type ClipAugmentation, sampleClipCrop } from './augment-clip.ts';
 import { clipConcurrency, clipDecoding } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';
+import { clipCopies } from './copies/clip-copies.ts';
 import { type ClipTimeRange, clipDecoder, decodeClip } from './decode-clip.ts';
 import { type ClipSampling, totalFrames } from './sampling.ts';
 import { type ClipSettings, clipRules } from './settings.ts';
@@ -33,6 +34,7 @@ export function openClipReader({ settings, augment }: ResolvedClips): RowReader 
     rowBytes: totalFrames(settings) * height * width * 3,
     ...readerOptions,
     ...durationOptions(settings),
+    copies: clipCopies(settings, augment),
     async read({ bytes, timeRange: sampleRange, fileSeconds, framing, concealsDamage }, randomStream) {
       const timeRange = { ...sampleRange, fileSeconds };
       if (randomStream === null || augment.length === 0)

@@ -17,7 +17,7 @@ import {
 } from '../ffmpeg/ffmpeg-cli.ts';
 import type { Content } from '../modality.ts';
 import type { FrameGeometry } from './clip-frames.ts';
-import { resizeFilters } from './frame-size.ts';
+import { pixelsOut, resizeFilters } from './frame-size.ts';
 import { type FrameSpan, originOf } from './sampling.ts';
 import { dropFrameOptions } from './unneeded-frames.ts';
 
@@ -96,7 +96,7 @@ async function decodeFramesFrom(shell: DecodingShell, clip: ClipRequest, from: n
     shell.run([
       ...[...logOptions, ...input, ...seekOptions(from)],
       ...['-map', `0:V:${span.stream}`, '-filter_threads', '1', '-vf', frameFilters(wanted, span, trimChain)],
-      ...['-frames:v', String(span.frames), ...pixelsOut],
+      ...['-frames:v', String(span.frames), ...pixelsOut(wanted)],
     ]);
   const decoded = await run(dropOptions, trimFilters(span));
   // Without the trim, the fps filter uses the last frame before the start time.
@@ -132,5 +132,3 @@ export function frameFilters(wanted: FrameGeometry, span: ClipSpan, trimChain: r
   const sample = [`fps=${span.framesPerSecond}:start_time=0${ending}`, `trim=end_frame=${span.frames}`];
   return ['settb=AVTB', logFirstTimestamp(id), ...trimChain, shift, ...sample, ...resizeFilters(wanted)].join(',');
 }
-
-export const pixelsOut = ['-f', 'rawvideo', '-pix_fmt', 'rgb24', 'pipe:1'];

@@ -74,6 +74,11 @@ const lacksThreads = /Resource temporarily unavailable|pthread_create/;
 const lacksMemory = /Cannot allocate memory|[Oo]ut of memory|get_buffer\(\) failed/;
 const isCrash = (status: number): boolean => status === statuses.segmentation || status === statuses.abort;
 
+/** Where ffmpeg must write a run's output number `index`. run() returns the first one, and readOutput() the others. */
+export function outputTarget(index: number): string {
+  return index === 0 ? 'pipe:1' : `output${index}`;
+}
+
 export class DecodingShell {
   readonly #folder: string;
   readonly #limits: DecodingLimits;
@@ -151,6 +156,11 @@ export class DecodingShell {
     if (lacksMemory.test(stderr) || isCrash(status)) await this.#requireMemory();
     this.#requireDecoder(status, stderr);
     return { output, succeeded: status === 0, stderr };
+  }
+
+  /** Reads a further output of the latest run, which must have succeeded. */
+  readOutput(index: number): Promise<Buffer> {
+    return this.#read(outputTarget(index));
   }
 
   /** Returns the script's exit status. */

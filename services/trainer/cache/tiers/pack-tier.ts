@@ -277,7 +277,7 @@ export class PackTier<Store extends PackStore = PackStore> {
   #open(level: Level): OpenLevel {
     const known = this.#levels.get(level.key);
     if (known) return known;
-    const index = new LevelIndex(this.#options.origin);
+    const index = new LevelIndex(level.isCopy ? null : this.#options.origin);
     const opened: OpenLevel = {
       level,
       index,

@@ -6,6 +6,7 @@ import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { hasPretrainedPrefix, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
+import { defersTestSet, hasRemoteData } from '@thaw/job/remote-data.ts';
 import { fitsOnValidation } from '@thaw/job/total-test-views.ts';
 import {
   type BlockLayout,
@@ -61,7 +62,7 @@ export async function jobExtractor(
       ? samplePositions({ manifest, data: job.data, seed: job.train.seed }, blockSize)
       : undefined,
     fileOf: ({ set, index }) => fileNameOf(columnsOf(manifest, set), index),
-    fileSamplesMax: /^(s3|https?):/.test(job.data.source) ? refs.length : localFileShareMax * refs.length,
+    fileSamplesMax: hasRemoteData(job) ? refs.length : localFileShareMax * refs.length,
   });
   await features.beginSharing(inStoringOrder(refs));
   // Each run has its own order, so that concurrent runs on the same data find each other's chunks in the store.
@@ -105,7 +106,9 @@ export function passRefs(work: FillWork): SampleRef[] {
   const cuts = widestCuts(graph, job.stages.slice(0, directive.stage + 1));
   if (!hasPretrainedPrefix(cuts, directive.stage)) return [];
   const rows = Uint32Array.from([...shards.keys()].flatMap((shard) => cachedRows(work, [shard])));
-  const refs = [...viewRefs(work, rows).flat(), ...evaluationRefs(context)];
+  const isDeferred = defersTestSet(job);
+  const evaluated = evaluationRefs(context).filter(({ set }) => set !== 'test' || !isDeferred);
+  const refs = [...viewRefs(work, rows).flat(), ...evaluated];
   // A block has texts of one length.
   const lengthOf = lengthsIn(context);
   return lengthOf ? refs.sort((a, b) => lengthOf(a) - lengthOf(b)) : refs;

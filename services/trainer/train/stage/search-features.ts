@@ -8,9 +8,10 @@ import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import { storesFeatures } from '@thaw/graph/stored-features.ts';
 import { chosenModel } from '@thaw/job/chosen-model.ts';
 import type { FeatureSourceOptions, Route } from '../../cache/feature-options.ts';
-import { type FeatureSource, featureSource } from '../../cache/feature-source.ts';
+import type { FeatureSource } from '../../cache/feature-source.ts';
 import type { Level } from '../../cache/level.ts';
 import type { EngineModel, PrefixPass, PrefixProgram } from '../../engine/engine.ts';
+import type { StageInput } from './stage-input.ts';
 import type { JobModel } from './stage-model.ts';
 
 export interface SearchFeatures {
@@ -20,7 +21,10 @@ export interface SearchFeatures {
   at(depth: number): FeatureSource;
 }
 
-export interface SearchOptions extends JobModel, Omit<FeatureSourceOptions, 'level' | 'boundaryFloats' | 'routes'> {
+export interface SearchOptions
+  extends JobModel,
+    Omit<FeatureSourceOptions, 'level' | 'boundaryFloats' | 'routes' | 'loadBlock'> {
+  readonly input: StageInput;
   readonly levelOf: (graph: Graph, partition: Partition) => Level;
 }
 
@@ -33,16 +37,17 @@ interface Depth {
 }
 
 export function searchFeatures(options: SearchOptions): SearchFeatures {
-  const { context, store, blockSize, levelOf, inputLevel } = options;
+  const { context, store, blockSize, levelOf, input } = options;
   const depths = (context.job.model.search?.cuts ?? []).map((cut): Depth => {
     const graph = withoutAdapters(chosenModel(context, { cut, pooling: 'mean' }).graph);
     const stored = boundaryAt(graph, graph.layers.find(storesFeatures)?.path as string);
     return { cut, model: options.model.onGraph(graph), stored, level: levelOf(graph, stored) };
   });
-  store.retain([...depths.map(({ level }) => level), ...(inputLevel ? [inputLevel] : [])]);
+  store.retain([...depths.map(({ level }) => level), ...input.levels]);
   const sourceOf = (deepest: Depth, ...shallower: Depth[]): FeatureSource =>
-    featureSource({
+    input.openSource({
       ...options,
+      loadBlock: input.loadBlock,
       level: deepest.level,
       boundaryFloats: deepest.stored.boundaryFloats,
       routes: [routeThrough(deepest, shallower, blockSize)],

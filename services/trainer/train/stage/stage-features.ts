@@ -17,19 +17,19 @@ import { beforeStoredFeatures } from '@thaw/graph/stages/partition.ts';
 import { precisionOf, rowBytesOf } from '@thaw/graph/stored-features.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
-import type { RowReader } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { hasFixedPositions, samplePositions } from '../../cache/block-positions.ts';
 import { choiceText } from '../../cache/discover-rows.ts';
 import { addMemoryHits, type FeatureChoice } from '../../cache/feature-counts.ts';
 import type { FeatureSourceOptions } from '../../cache/feature-options.ts';
 import { type FeatureSource, featureSource, type RowFeatureSource } from '../../cache/feature-source.ts';
-import { cachedInput, inputLevelName, type LoadBlock } from '../../cache/input-level.ts';
+import type { LoadBlock } from '../../cache/input-level.ts';
 import type { Level, SampleRef } from '../../cache/level.ts';
-import { inputKey, prefixKey, weightDigests } from '../../cache/prefix-key.ts';
+import { prefixKey, weightDigests } from '../../cache/prefix-key.ts';
 import { windowsIn } from '../../cache/sample-windows.ts';
 import { featuresOfWindows } from '../../cache/window-features.ts';
-import { noneSkipped, withoutSkipped } from '../../data/skipped-samples.ts';
+import { type PresignOptions, presigningAhead } from '../../data/presign-ahead.ts';
+import { type IsSkipped, noneSkipped, withoutSkipped } from '../../data/skipped-samples.ts';
 import { lengthsIn } from '../../data/text-lengths.ts';
 import { disposeAll } from '../../engine/device/device.ts';
 import type { EngineClass, EngineModel, StageProgram } from '../../engine/engine.ts';
@@ -41,15 +41,19 @@ import { bucketSources } from './bucket-sources.ts';
 import { type LevelOf, routesTo } from './feature-routes.ts';
 import type { JobContext } from './job-context.ts';
 import { type SearchFeatures, searchFeatures } from './search-features.ts';
+import { type StageInputOptions, stageInput } from './stage-input.ts';
 
 export interface FeatureOptions extends Pick<FeatureSourceOptions, 'store' | 'counts' | 'isSkipped' | 'board'> {
   readonly context: JobContext;
   readonly model: EngineModel;
   readonly engineClass: EngineClass;
-  readonly reader: Pick<RowReader, 'key' | 'rowBytes'>;
+  readonly reader: StageInputOptions['reader'];
   /** Reads a block of samples in the model's input layout. */
   readonly loadBlock: LoadBlock;
   readonly log: Pick<Logger, 'info'>;
+  readonly presign?: PresignOptions['presign'];
+  /** The samples that the determinism check could not download. */
+  readonly isUnchecked?: IsSkipped;
   /** Absent in a process whose work is never superseded. */
   readonly wait?: FeatureSourceOptions['wait'];
 }
@@ -108,17 +112,11 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
   const windows = windowing ? windowsIn(context.manifest, windowing) : null;
   const preprocessing = windowing?.settings ?? job.model.preprocessing;
   const blockSize = blockSizeOf(graph);
-  const input: Level = {
-    key: inputKey(reader.key, engineClass),
-    name: inputLevelName,
-    rowBytes: reader.rowBytes,
-  };
   const samples = { manifest: context.manifest, data: job.data, seed: job.train.seed };
   const positionsIn = (size: number) => (hasFixedPositions(engineClass) ? samplePositions(samples, size) : undefined);
   const positionOf = positionsIn(blockSize);
   const lengthOf = lengthsIn(context);
-  const { loadBlock, ...inputRows } = cachedInput({ ...options, level: input, blockSize });
-  const readBefore = probeSamples(context);
+  const readBefore = probeSamples(context).filter((ref) => !options.isUnchecked?.(ref));
 
   /** Returns a level for each boundary, keyed by the current weights. */
   const levelsAt = (modelGraph: Graph, wanted: readonly Partition[]): LevelOf[] => {
@@ -140,14 +138,15 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
   return {
     openSearch(callbacks) {
       const levelOf = (of: Graph, partition: Partition): Level => (levelsAt(of, [partition])[0] as LevelOf).level;
-      const inputLevel = needsInputAgain(widestCuts(graph, job.stages), 0) ? input : null;
+      const input = stageInput({ ...options, blockSize }, job.stages);
+      const inputLevel = needsInputAgain(widestCuts(graph, job.stages), 0) ? input.pixels : null;
       return searchFeatures({
         ...options,
         ...callbacks,
         blockSize,
         positionOf,
         readBefore,
-        loadBlock,
+        input,
         levelOf,
         inputLevel,
       });
@@ -156,6 +155,8 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
       const { graph } = model;
       const cuts = widestCuts(position.graph ?? graph, position.stages);
       const { known, toCome } = relatedBoundaries({ job, graph }, cuts, position.index, program.partition);
+      const input = stageInput({ ...options, blockSize }, position.stages.slice(position.index));
+      const { loadBlock } = input;
       const cachesInput = needsInputAgain(cuts, position.index);
       const levels = levelsAt(graph, known);
       const [previousTaskLevel] =
@@ -171,10 +172,10 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
         lengthOf &&
         bucketSources(shared, { partition: program.partition, levels, toCome, lengthOf, positionsIn });
       const retained = [...levels, ...(previousTaskLevel ? [previousTaskLevel] : [])].map((one) => one.level);
-      store.retain([...retained, ...(buckets?.levels ?? []), input]);
+      store.retain([...retained, ...(buckets?.levels ?? []), ...input.levels]);
       const { device } = model;
       const takesSamples = Boolean(device) && !level && !windows;
-      const rows = featureSource({
+      const cached = input.openSource({
         ...shared,
         blockSize,
         // Without frozen layers nothing is computed, so positions do not matter.
@@ -182,9 +183,11 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
         level,
         boundaryFloats: program.partition.boundaryFloats,
         routes: opened.routes,
-        inputLevel: cachesInput ? input : null,
-        sampleRows: takesSamples ? { ...inputRows, rowBytes: reader.rowBytes } : undefined,
+        inputLevel: cachesInput ? input.pixels : null,
+        sampleRows: takesSamples ? { ...input, rowBytes: reader.rowBytes } : undefined,
       });
+      const needsFile = (ref: SampleRef): boolean => !(level && store.tierOf(level, ref)) && input.needsFile(ref);
+      const rows = presigningAhead(cached, { manifest: context.manifest, presign: options.presign, needsFile });
       // The previous task's features always start from the samples, because the stage's boundaries belong to another
       // graph.
       const previousTaskSource = (one: StageProgram): FeatureSource =>

@@ -1,7 +1,7 @@
 // The data of a member's epoch. The feature cache is filled when a stage starts, as a phase of its own. Later, the other
 // members would wait for that, so rows are cached as the steps read them.
 
-import { viewOf } from '@thaw/common/data/epoch-order.ts';
+import { plainView, viewOf } from '@thaw/common/data/epoch-order.ts';
 import { assignParts, evaluationPartCount, evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
@@ -98,6 +98,7 @@ export function viewRefs(work: FillWork, rows: Uint32Array): SampleRef[][] {
   const { context, directive, runtime } = work;
   const [refsOf, newIn] = [trainRefs(context), rowsNewIn(context)];
   const { views = context.job.data.views } = runtime.stage;
+  if (runtime.stage.readsCopies) return [refsOf(rows, plainView)];
   if (views === 'fresh') return [];
   return Array.from({ length: views === 'plain' ? 1 : Math.min(remainingEpochs(work), views) }, (_, i) => {
     const view = viewOf(directive.epoch + i, views);

@@ -1,0 +1,99 @@
+// The CPU time per clip of a GPU trainer's data path with compact copies, versus `defaults: 5` without them: in the
+// extraction pass, and in a LoRA epoch from the store to the batch that is uploaded. The videos are local files.
+
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { plainView } from '@thaw/common/data/epoch-order.ts';
+import { shardTrainSet } from '@thaw/common/data/shards.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { prepareJob } from '@thaw/plan/prepare-job.ts';
+import { packBlocks } from '@thaw/trainer/cache/block-positions.ts';
+import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
+import type { Level, SampleRef } from '@thaw/trainer/cache/level.ts';
+import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
+import { openJobLoader } from '@thaw/trainer/train/stage/load-job-model.ts';
+import { stageInput } from '@thaw/trainer/train/stage/stage-input.ts';
+import pMap from 'p-map';
+import { cacheDirectory } from '../../services/setup/locations.mjs';
+import { type BenchmarkOptions, inFolder, type Print, UsageError } from '../harness/benchmark.ts';
+import { spreadOf } from '../harness/statistics.ts';
+import { cpuSeconds } from './cpu-seconds.ts';
+
+export interface CopiesResult extends Record<'passSeconds' | 'epochSeconds' | 'storedBytes', number> {
+  readonly defaults: number;
+}
+
+export async function readVideos(datasets: BenchmarkOptions['datasets']): Promise<Buffer[]> {
+  const [folder] = datasets ?? [];
+  if (!folder) throw new UsageError('--datasets must name a folder of MP4 videos');
+  return Promise.all((await readdir(folder)).sort().map((name) => readFile(path.join(folder, name))));
+}
+
+export function benchCopies({ datasets, passes = 5 }: BenchmarkOptions, print: Print): Promise<CopiesResult[]> {
+  return inFolder(async (folder) => {
+    for (const [i, video] of (await readVideos(datasets)).entries()) {
+      for (const split of ['train', 'valid', 'test']) {
+        await mkdir(path.join(folder, 'clips', split, `class${i % 2}`), { recursive: true });
+        // The suffix keeps the splits free of duplicates.
+        await writeFile(path.join(folder, 'clips', split, `class${i % 2}`, `${i}.mp4`), [video, split]);
+      }
+    }
+    const paths = [await openDataPath(folder, 5), await openDataPath(folder, 6)];
+    const runs: CopiesResult[] = [];
+    for (let pass = 0; pass < passes; pass++) for (const measure of paths) runs.push(await measure(pass));
+    return runs.slice(0, paths.length).map((first) => {
+      const median = (field: keyof CopiesResult): number =>
+        spreadOf(runs.filter(({ defaults }) => defaults === first.defaults).map((run) => run[field])).median;
+      const result = { ...first, passSeconds: median('passSeconds'), epochSeconds: median('epochSeconds') };
+      print(JSON.stringify(result));
+      return result;
+    });
+  });
+}
+
+/** Returns a function that measures one pass and one epoch, on an empty store. */
+async function openDataPath(folder: string, defaults: number): Promise<(epoch: number) => Promise<CopiesResult>> {
+  const spec = {
+    task: 'videoClassification',
+    defaults,
+    model: { source: 'hf:facebook/vjepa2-vitl-fpc64-256', input: { size: 224 } },
+    data: { source: 'file:clips', shards: 1 },
+    train: { schedule: { preset: 'lp-lora' } },
+    trainers: { gpus: 1 },
+  };
+  const prepared = await prepareJob({
+    jobText: JSON.stringify(spec),
+    fileName: 'job.yaml',
+    baseDir: folder,
+    cacheDirectory: cacheDirectory(process.env),
+  });
+  const context = { ...prepared, source: prepared.weights, shards: shardTrainSet(prepared.manifest, 1) };
+  const loader = await openJobLoader(context, { onBad: console.error });
+  const blockSize = blockSizeOf(prepared.graph);
+  const refsOf = (view: number) =>
+    Array.from({ length: prepared.plan.samples.train }, (_, index): SampleRef => ({ set: 'train', index, view }));
+  const batch = new Uint8Array(loader.reader.rowBytes);
+  return async (epoch) => {
+    const [counts, cache] = [noFeatureCounts(), path.join(folder, `cache-${defaults}-${epoch}`)];
+    const store = openFeatureStore({ context, memoryBytes: 0, cacheDirectory: cache, counts, log: console });
+    const timed = async (stage: number, refs: readonly SampleRef[]): Promise<number> => {
+      const options = { ...loader, store, counts, blockSize, engineClass: { cpuFeatures: '' } };
+      const { levels, loadRows, releaseRow } = stageInput(options, prepared.job.stages.slice(stage));
+      const level = levels[0] as Level;
+      if (level.isCopy) await store.reserve([{ level, refs: refsOf(plainView) }], [], 'sharing');
+      const load = async (block: readonly SampleRef[]): Promise<void> => {
+        for (const row of await loadRows(block, [])) {
+          batch.set(row as Uint8Array);
+          releaseRow(row);
+        }
+      };
+      const before = cpuSeconds();
+      await pMap(packBlocks(refs, { blockSize }), load, { concurrency: 2 });
+      await store.flush();
+      return (cpuSeconds() - before) / refs.length;
+    };
+    const [passSeconds, epochSeconds] = [await timed(0, refsOf(plainView)), await timed(1, refsOf(epoch))];
+    const storedBytes = (store.tiers[0]?.bytesWritten ?? 0) / prepared.plan.samples.train;
+    return { defaults, passSeconds, epochSeconds, storedBytes };
+  };
+}

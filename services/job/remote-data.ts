@@ -1,0 +1,23 @@
+// Facts about where a job's samples are.
+
+import type { ResolvedJob } from './resolved-job.ts';
+
+export function hasRemoteData({ data }: ResolvedJob): boolean {
+  return /^(s3|https?):/.test(data.source);
+}
+
+/**
+ * Whether the extraction pass leaves out the test set. A last stage on compact copies is tested on the originals, which
+ * would be downloaded twice for features that only a rollback reads.
+ */
+export function defersTestSet(job: ResolvedJob): boolean {
+  return hasRemoteData(job) && job.stages.at(-1)?.readsCopies === true;
+}
+
+/**
+ * Whether long recordings may be downloaded in parts. A web server may ignore byte ranges, and center sampling may decode
+ * from a file's start.
+ */
+export function readsRecordingParts({ data, model }: ResolvedJob): boolean {
+  return data.source.startsWith('s3:') && 'sampling' in model.preprocessing;
+}

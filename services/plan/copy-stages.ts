@@ -1,0 +1,47 @@
+// Chooses the stages of a video job that read compact copies, and sizes the copies (ADR 45). The choice affects the
+// weights, so it depends only on the job. Pure.
+
+import { packBytes } from '@thaw/common/features/pack.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { prefixComputes, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
+import { rankedCount } from '@thaw/graph/stages/ranked.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { ClipAugmentation } from '@thaw/tasks/modalities/clips/augment-clip.ts';
+import { type CopyFormat, copyFormat } from '@thaw/tasks/modalities/clips/copies/copy-layout.ts';
+import type { ClipSettings } from '@thaw/tasks/modalities/clips/settings.ts';
+import type { PreparedJob } from './prepared-job.ts';
+
+/** Every stage that starts from pixels reads copies. */
+export function withCopyStages(job: ResolvedJob, graph: Graph): ResolvedJob {
+  if (!formatOf(job)) return job;
+  const hasPrefix = widestCuts(graph, job.stages).map(({ partition }) => prefixComputes(partition));
+  const stages = job.stages.map((stage, index) => {
+    const mayGetPrefix = rankedCount(stage.select) !== null && !stage.boundary;
+    return hasPrefix[index] || mayGetPrefix ? stage : { ...stage, readsCopies: true as const };
+  });
+  return { ...job, stages };
+}
+
+/** Null unless a stage reads copies. */
+export function jobCopyFormat(job: ResolvedJob): CopyFormat | null {
+  return job.stages.some(({ readsCopies }) => readsCopies) ? formatOf(job) : null;
+}
+
+export interface CopySizes {
+  readonly bytesPerSample: number;
+  /** The copies of the training and validation sets. */
+  readonly cacheBytes: number;
+}
+
+/** Zero for a job without copies. */
+export function copySizes({ job, plan: { samples } }: Pick<PreparedJob, 'job' | 'plan'>): CopySizes {
+  const rowBytes = jobCopyFormat(job)?.bytes ?? 0;
+  return {
+    bytesPerSample: rowBytes,
+    cacheBytes: rowBytes && (samples.train + samples.validation) * packBytes({ rowBytes }, 1),
+  };
+}
+
+function formatOf({ model, data }: ResolvedJob): CopyFormat | null {
+  return copyFormat(model.preprocessing as ClipSettings, data.augment as readonly ClipAugmentation[]);
+}

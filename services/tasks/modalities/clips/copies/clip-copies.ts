@@ -1,0 +1,59 @@
+// Makes compact copies of clips, and reads augmented views from them (ADR 45).
+
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
+import type { Sample, SampleCopies } from '../../modality.ts';
+import { augmentedClip, type ClipAugmentation, sampleClipCrop } from '../augment-clip.ts';
+import { clipDecoding } from '../clip-decoding.ts';
+import { type ClipTimeRange, clipDecoder, decodeFrames } from '../decode-clip.ts';
+import { type ClipSettings, clipRules } from '../settings.ts';
+import { colorSpaceOf } from './color-space.ts';
+import { decodeCopy, encodeCopy } from './copy-codec.ts';
+import { type CopyFormat, copyFormat, middleFrames, shiftedFrames, storedSize } from './copy-layout.ts';
+
+/** Version of the copies' layout and encoding, for cache keys. */
+const copyRules = 'copies 1';
+
+export function clipCopies(settings: ClipSettings, augment: readonly ClipAugmentation[]): SampleCopies | undefined {
+  const format = copyFormat(settings, augment);
+  if (!format) return undefined;
+  return {
+    key: JSON.stringify([copyRules, clipRules, clipDecoder, format]),
+    rowBytes: format.bytes,
+    prepare: (sample) => prepareCopy(sample, format),
+    async read(copy, stream) {
+      if (stream === null) return decodeCopy(copy, settings);
+      const clip = await decodeCopy(copy, { ...settings, ...sampleClipCrop({ augment, stream }) });
+      return augmentedClip(clip, { settings, augment, stream });
+    },
+  };
+}
+
+async function prepareCopy({ bytes, timeRange }: Sample, format: CopyFormat): Promise<() => Promise<Uint8Array>> {
+  const { video } = await clipDecoding.open(bytes);
+  const end = format.hasShifts ? (timeRange?.end ?? (await clipDecoding.videoSeconds(video))) : null;
+  // Squashing does not depend on the aspect ratio, which takes an ffmpeg run to find.
+  const aspectRatio = format.resize === 'squash' ? 1 : await clipDecoding.requireAspectRatio(video);
+  const start = timeRange?.start ?? 0;
+
+  /** Without `shiftedUntil`, there is only the middle view. */
+  const decode = async (range: ClipTimeRange = {}, shiftedUntil?: number) => {
+    const { sampling, grid } =
+      shiftedUntil === undefined ? middleFrames(format.clip) : shiftedFrames(format.clip, shiftedUntil - start);
+    const stored = { ...storedSize(format, aspectRatio), ...sampling, resize: 'squash', isYuv: true } as const;
+    return { ...(await decodeFrames(bytes, range, stored)), grid, stored };
+  };
+  const decodeShifted = async (statedEnd: number) => {
+    const frames = await decode(timeRange, statedEnd);
+    // The layout for a longer video would give the views another frame rate.
+    return frames.earlyEnd === undefined ? frames : decode({ start, end: frames.earlyEnd }, frames.earlyEnd);
+  };
+  /** Damage outside the middle view does not make a sample bad. */
+  const orMiddle = (thrown: unknown) => (thrown instanceof BadSample ? decode(timeRange) : Promise.reject(thrown));
+
+  return async () => {
+    const decoding = typeof end === 'number' ? decodeShifted(end).catch(orMiddle) : decode(timeRange);
+    const { pixels, stored, grid, stream, transfer } = await decoding;
+    const header = { grid, aspectRatio, colors: colorSpaceOf(stream), transfer };
+    return encodeCopy({ header, pixels, stored, bytes: format.bytes });
+  };
+}

@@ -1,0 +1,131 @@
+// Encodes frames as a compact copy, and decodes views of it. A copy is a line of JSON, a raw H.264 stream, and zeros up
+// to its format's size. The same frames give the same bytes, whatever the CPU's vector instructions.
+
+import { BadSample } from '@thaw/common/errors/bad-sample.ts';
+import type { DecodingShell } from '../../ffmpeg/decoding-shell.ts';
+import { decodingShells } from '../../ffmpeg/decoding-shells.ts';
+import { bitexactOptions, firstErrorOf, inputPlaceholder, logOptions, strictOptions } from '../../ffmpeg/ffmpeg-cli.ts';
+import { RequestBatcher } from '../../ffmpeg/request-batcher.ts';
+import type { ClipFrames } from '../clip-frames.ts';
+import { frameBytesOf, pixelsOut, resizeFilters } from '../frame-size.ts';
+import { type HdrTransfer, hdrToSrgb } from '../hdr-to-srgb.ts';
+import { totalFrames } from '../sampling.ts';
+import { type ColorSpace, colorFilters } from './color-space.ts';
+import { type ViewGrid, viewAt } from './copy-layout.ts';
+
+export interface CopyHeader {
+  readonly grid: ViewGrid;
+  /** The video's display aspect ratio. */
+  readonly aspectRatio: number;
+  readonly colors: ColorSpace;
+  readonly transfer: HdrTransfer | null;
+}
+
+export interface CopyContent {
+  readonly header: CopyHeader;
+  /** YUV frames, as `stored` describes them. */
+  readonly pixels: Uint8Array;
+  readonly stored: ClipFrames;
+  readonly bytes: number;
+}
+
+/** The nominal frame rate, which only scales the bit rate. */
+const frameRate = 25;
+/** The rate control may spend this share of a copy's bytes ahead of time, such as on the first frame. */
+const bufferShare = 0.15;
+/** The rate control can overshoot on noise. Each attempt aims at a smaller share of the room. */
+const targetShares = [1, 0.8, 0.5, 0.2];
+
+export function encodeCopy({ header, pixels, stored, bytes }: CopyContent): Promise<Uint8Array> {
+  const copy = Buffer.alloc(bytes);
+  const start = copy.write(`${JSON.stringify(header)}\n`);
+  return decodingShells.use(async (shell) => {
+    await shell.setInputs(pixels);
+    for (const share of targetShares) {
+      const stream = await runOnCopies(shell, encoderOptions(stored, share * (bytes - start)));
+      if (stream.length > bytes - start) continue;
+      copy.set(stream, start);
+      return copy;
+    }
+    throw new Error(`the clip's frames do not fit in a copy of ${bytes} bytes`);
+  });
+}
+
+function encoderOptions(stored: ClipFrames, bytes: number): string[] {
+  const kilobits = (8 * bytes) / 1000;
+  const rate = Math.ceil(((1 - bufferShare) * kilobits * frameRate) / totalFrames(stored));
+  const limits = `vbv-maxrate=${rate}:vbv-bufsize=${Math.ceil(bufferShare * kilobits)}`;
+  return [
+    ...['-f', 'rawvideo', '-s', `${stored.width}x${stored.height}`, '-r', String(frameRate), ...inputPlaceholder()],
+    ...['-filter_threads', '1', ...bitexactOptions, '-c:v', 'libx264', '-preset', 'ultrafast', '-crf', '2'],
+    ...['-x264-params', `${limits}:8x8dct=1:keyint=infinite:cpu-independent=1`],
+    // The SEI unit only lists the encoder's settings.
+    ...['-bsf:v', 'filter_units=remove_types=6', '-f', 'h264', 'pipe:1'],
+  ];
+}
+
+interface View {
+  readonly header: CopyHeader;
+  readonly stream: Uint8Array;
+  readonly wanted: ClipFrames;
+}
+
+/** Starting ffmpeg takes half as long as decoding a view, so a few views share a run. */
+const runViewsMax = 4;
+
+const batcher = new RequestBatcher<View, Buffer>(decodingShells, decodeViews, (waiting) => {
+  const { height, width } = (waiting[0] as View).wanted;
+  return waiting.filter(({ wanted }) => wanted.height === height && wanted.width === width).slice(0, runViewsMax);
+});
+
+/** Returns a view as [frames, height, width, 3] RGB bytes. */
+export async function decodeCopy(copy: Uint8Array, wanted: ClipFrames): Promise<Uint8Array> {
+  const start = copy.indexOf(0x0a) + 1;
+  const header = JSON.parse(new TextDecoder().decode(copy.subarray(0, start))) as CopyHeader;
+  // H.264 allows any number of zeros after a frame.
+  const view = { header, stream: copy.subarray(start), wanted };
+  const decodeAlone = async (shell: DecodingShell) => (await decodeViews(shell, [view]))[0] as Buffer;
+  const pixels = (await batcher.submit(view)) ?? (await decodingShells.use(decodeAlone));
+  if (header.transfer !== null) hdrToSrgb(pixels, header.transfer);
+  return pixels;
+}
+
+async function decodeViews(shell: DecodingShell, views: readonly View[]): Promise<Buffer[]> {
+  await shell.setInputs(...views.map(({ stream }) => stream));
+  const chains = views.map((view, i) => `[${i}:v]${viewFilters(view).join(',')}[view${i}]`);
+  const concat = `${views.map((_, i) => `[view${i}]`).join('')}concat=n=${views.length},setpts=N/TB`;
+  const output = await runOnCopies(shell, [
+    ...views.flatMap((_, i) => [...strictOptions, '-probesize', '32', '-f', 'h264', ...inputPlaceholder(i)]),
+    ...['-filter_complex_threads', '1', '-filter_complex', [...chains, concat].join(';')],
+    ...['-threads', '1', '-fps_mode', 'passthrough', ...pixelsOut({})],
+  ]);
+  let end = 0;
+  const clips = views.map(({ wanted }) => {
+    const start = end;
+    end += totalFrames(wanted) * frameBytesOf(wanted);
+    return output.subarray(start, end);
+  });
+  if (end !== output.length) throw new Error(`decoded ${output.length} bytes from compact copies; expected ${end}`);
+  return clips;
+}
+
+function viewFilters({ header: { grid, aspectRatio, colors }, wanted }: View): string[] {
+  const { first, last, period } = viewAt(grid, wanted.frames, wanted.moment);
+  return [
+    `select='between(mod(n,${period}),${first},${last})*not(mod(mod(n,${period})-${first},${grid.stride}))'`,
+    ...colorFilters(colors),
+    `setdar=${aspectRatio}:max=10000`,
+    ...resizeFilters(wanted),
+    'setsar=1',
+  ];
+}
+
+/** The input is Thaw's own, so a failure or a timeout is the machine's fault, and must not pass for a bad sample. */
+async function runOnCopies(shell: DecodingShell, options: readonly string[]): Promise<Buffer> {
+  const failure = (reason: string) => new Error(`ffmpeg failed on a compact copy: ${reason}`);
+  const { succeeded, output, stderr } = await shell.run([...logOptions, ...options]).catch((thrown: unknown) => {
+    throw thrown instanceof BadSample ? failure(thrown.message) : thrown;
+  });
+  if (!succeeded) throw failure(firstErrorOf(stderr));
+  return output;
+}

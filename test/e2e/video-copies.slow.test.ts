@@ -1,0 +1,109 @@
+// The LoRA stage on compact copies of videos in a bucket: a two-block V-JEPA 2 on CPUs, and one host per trainer.
+
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdtemp, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Report } from '@thaw/results/report.ts';
+import type { HostedJob } from '../../bench/large-video/hosts.ts';
+import { type Disturbance, type Run, type RunOptions, runJob, type Setup } from '../../bench/large-video/scenarios.ts';
+import { writeClipModel } from '../support/fixtures/clip-models.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
+import { skipWithoutEngine } from '../support/needed-parts.ts';
+import { ownCache } from '../support/own-cache.ts';
+
+const folder = await temporaryFolder({ after });
+const model = { source: `file:${folder}/model`, input: { frames: 4, size: 24, sampling: 'uniform', segments: 1 } };
+const [clips, trainClips, testClips] = [112, 96, 8];
+const splitOf = (clip: number): string => (clip < trainClips ? 'train' : clip < clips - testClips ? 'valid' : 'test');
+const keyOf = (clip: number): string => `clips/${splitOf(clip)}/class${clip % 4}/${clip}.mp4`;
+const setup: Setup = { folder, model, clips, keyOf, classes: 4, clipBytes: 3e5, latencyMilliseconds: 20 };
+/** The determinism check decodes the clips of one shard. Verifying another job's features decodes up to a block. */
+const [checkedClips, blockSize] = [24, 32];
+const headSteps = (2 * trainClips) / 8;
+const noCache = { cache: { memory: '0', disk: '0' } };
+const jobWith = (train: object = {}) => ({
+  defaults: 6,
+  data: { source: 's3://data/clips', shards: 4 },
+  train: { microBatch: 2, localSteps: 2, schedule: { preset: 'lp-lora', epochs: 2 }, ...train },
+  output: { calibrate: 'none' },
+});
+
+async function runWith(options: Partial<RunOptions>): Promise<Run> {
+  const workspace = await ownCache(await mkdtemp(path.join(folder, 'workspace-')));
+  return runJob(setup, { replicas: 1, fields: jobWith(), workspace, ...options });
+}
+
+const decodedClips = ({ measured }: Run): number => Math.round(measured.trainerDecodesPerClip * clips);
+
+/** A rolled-back stage leaves no trace in the weights, so the losses of all epochs are compared too. */
+async function outcomeOf({ out, events }: Run) {
+  const { weightsDigest, badSamples }: Report = JSON.parse(await readFile(path.join(out, 'report.json'), 'utf8'));
+  const losses = events.flatMap((event) => (event.kind === 'epochEvaluated' ? [event.validation.loss] : []));
+  assert.equal(losses.length, 4);
+  return { weightsDigest, badSamples, losses };
+}
+
+const untilLoraStep = (job: HostedJob) => job.until(({ progress }) => (progress?.step ?? 0) > headSteps);
+/** A decoder may have exited already, which `kill` tolerates. */
+const signal = (job: HostedJob, host: string, name: string) =>
+  spawnSync('sh', ['-c', `kill -${name} ${job.host(host).pids.join(' ')}`]);
+
+/** Replaces the first trainer with two others. It is stopped, so that the stage does not end while they start. */
+async function scaleAndKill(job: HostedJob): Promise<void> {
+  signal(job, 'trainer-0', 'STOP');
+  await job.scale(2);
+  await job.replaceTrainer();
+}
+
+describe('a LoRA stage on compact copies', { skip: await skipWithoutEngine() }, () => {
+  let stored: Run;
+
+  before(async () => {
+    await writeClipModel(path.join(folder, 'model'), 'V-JEPA 2');
+    stored = await runWith({ trainers: noCache });
+  });
+
+  it('decodes each video once', () => assert.equal(decodedClips(stored), clips + checkedClips));
+
+  it('reuses the copies of an earlier job, and makes them if that stored only features', async () => {
+    const again = await runWith({ workspace: stored.workspace, fields: jobWith({ seed: 7 }), trainers: noCache });
+    assert.ok(decodedClips(again) <= checkedClips + blockSize + testClips, `${decodedClips(again)}`);
+    const { workspace } = await runWith({ fields: jobWith({ schedule: { preset: 'linear-probe', epochs: 2 } }) });
+    const later = await runWith({ workspace, trainers: noCache });
+    assert.ok(decodedClips(later) <= clips + checkedClips + blockSize, `${decodedClips(later)}`);
+    assert.deepEqual(await outcomeOf(later), await outcomeOf(stored));
+  });
+
+  it('has the same result without a store, and continues while the coordinator is down', async () => {
+    const disturb: Disturbance = async (job, { counts }) => {
+      await untilLoraStep(job);
+      signal(job, 'coordinator', 'KILL');
+      const [expected, deadline] = [(await job.decodes('trainer')) + 32, job.seconds + 60];
+      while ((await job.decodes('trainer')) < expected && job.seconds < deadline) await delay(100);
+      assert.ok(job.seconds < deadline, JSON.stringify(counts));
+      await job.restartCoordinator();
+    };
+    const run = await runWith({ storeBytes: 0, trainers: { cache: { memory: '256Ki', disk: '0' } }, disturb });
+    assert.ok(decodedClips(run) > 2.5 * clips, `${decodedClips(run)}`);
+    assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
+  });
+
+  it('has the same result with some copies, through scaling and a kill', async () => {
+    const disturb: Disturbance = (job) => untilLoraStep(job).then(() => scaleAndKill(job));
+    const run = await runWith({ storeBytes: 8e5, trainers: { cache: { memory: '0', disk: '200Ki' } }, disturb });
+    assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
+  });
+
+  it('trains on the copies of archived videos, also on new trainers', async () => {
+    const disturb: Disturbance = async (job, bucket) => {
+      await untilLoraStep(job);
+      bucket.faults = { archived: Array.from({ length: clips - testClips }, (_, clip) => keyOf(clip)) };
+      await scaleAndKill(job);
+    };
+    const run = await runWith({ trainers: { cache: { shared: 's3://data/features' } }, disturb });
+    assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
+  });
+});
