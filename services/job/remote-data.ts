@@ -7,7 +7,7 @@ export function hasRemoteData({ data }: ResolvedJob): boolean {
 }
 
 /**
- * Whether the extraction pass leaves out the test set. A last stage on compact copies is tested on the originals, which
+ * Whether the extraction pass leaves out most of the test set. A last stage on compact copies is tested on the originals, which
  * would be downloaded twice for features that only a rollback reads.
  */
 export function defersTestSet(job: ResolvedJob): boolean {

@@ -13,12 +13,13 @@ import type { PreparedJob } from './prepared-job.ts';
 
 /** Every stage that starts from pixels reads copies. */
 export function withCopyStages(job: ResolvedJob, graph: Graph): ResolvedJob {
-  if (!formatOf(job)) return job;
+  // Whether a ranked stage starts from pixels may be known only at run time.
+  const isOpen = job.stages.some(({ select, boundary }) => rankedCount(select) !== null && !boundary);
+  if (isOpen || !formatOf(job)) return job;
   const hasPrefix = widestCuts(graph, job.stages).map(({ partition }) => prefixComputes(partition));
-  const stages = job.stages.map((stage, index) => {
-    const mayGetPrefix = rankedCount(stage.select) !== null && !stage.boundary;
-    return hasPrefix[index] || mayGetPrefix ? stage : { ...stage, readsCopies: true as const };
-  });
+  const stages = job.stages.map((stage, index) =>
+    hasPrefix[index] ? stage : { ...stage, readsCopies: true as const },
+  );
   return { ...job, stages };
 }
 

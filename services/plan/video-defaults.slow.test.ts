@@ -12,6 +12,7 @@ import type { ClipSettings } from '@thaw/tasks/modalities/clips/settings.ts';
 import { clipModelNames, writeClipModel } from '../../test/support/fixtures/clip-models.ts';
 import { writeFlashClips } from '../../test/support/fixtures/flash-clips.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { copySizes } from './copy-stages.ts';
 import { workspaceStoreBytes } from './feature-space.ts';
 import { epochInput } from './gpu-epoch-input.ts';
 import { gpuJobTime } from './gpu-job-time.ts';
@@ -86,7 +87,7 @@ it('the first stage of a large job has the settings and the cache of the head-on
   const [both, probe] = [await prepare(20_000), await prepare(20_000, ['train.schedule.preset=linear-probe'])];
   assert.deepEqual(both.job.stages[0], { ...probe.job.stages[0], views: 'plain', skipsAdapters: true });
   assert.deepEqual(both.stages[0]?.partition, probe.stages[0]?.partition);
-  assert.deepEqual(featureLevelBytes(both), featureLevelBytes(probe));
+  assert.deepEqual(featureLevelBytes(both), [...featureLevelBytes(probe), copySizes(both).cacheBytes]);
   assert.ok(both.graph.layers.some(({ kind }) => kind === 'AttentivePooling'));
 });
 

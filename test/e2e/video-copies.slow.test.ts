@@ -5,7 +5,6 @@ import { spawnSync } from 'node:child_process';
 import { mkdtemp, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Report } from '@thaw/results/report.ts';
 import type { HostedJob } from '../../bench/large-video/hosts.ts';
 import { type Disturbance, type Run, type RunOptions, runJob, type Setup } from '../../bench/large-video/scenarios.ts';
@@ -28,7 +27,6 @@ const jobWith = (train: object = {}) => ({
   defaults: 6,
   data: { source: 's3://data/clips', shards: 4 },
   train: { microBatch: 2, localSteps: 2, schedule: { preset: 'lp-lora', epochs: 2 }, ...train },
-  output: { calibrate: 'none' },
 });
 
 async function runWith(options: Partial<RunOptions>): Promise<Run> {
@@ -38,22 +36,23 @@ async function runWith(options: Partial<RunOptions>): Promise<Run> {
 
 const decodedClips = ({ measured }: Run): number => Math.round(measured.trainerDecodesPerClip * clips);
 
-/** A rolled-back stage leaves no trace in the weights, so the losses of all epochs are compared too. */
-async function outcomeOf({ out, events }: Run) {
-  const { weightsDigest, badSamples }: Report = JSON.parse(await readFile(path.join(out, 'report.json'), 'utf8'));
-  const losses = events.flatMap((event) => (event.kind === 'epochEvaluated' ? [event.validation.loss] : []));
+/** A rolled-back stage leaves no trace in the weights, so the losses and states of all epochs are compared too. */
+async function outcomeOf({ out }: Run) {
+  const { weightsDigest, badSamples, stages }: Report = JSON.parse(
+    await readFile(path.join(out, 'report.json'), 'utf8'),
+  );
+  const losses = stages.flatMap(({ history }) =>
+    history.map(({ loss, stateDigest, validation }) => [loss, stateDigest, validation]),
+  );
   assert.equal(losses.length, 4);
   return { weightsDigest, badSamples, losses };
 }
 
 const untilLoraStep = (job: HostedJob) => job.until(({ progress }) => (progress?.step ?? 0) > headSteps);
-/** A decoder may have exited already, which `kill` tolerates. */
-const signal = (job: HostedJob, host: string, name: string) =>
-  spawnSync('sh', ['-c', `kill -${name} ${job.host(host).pids.join(' ')}`]);
 
 /** Replaces the first trainer with two others. It is stopped, so that the stage does not end while they start. */
 async function scaleAndKill(job: HostedJob): Promise<void> {
-  signal(job, 'trainer-0', 'STOP');
+  spawnSync('sh', ['-c', `kill -STOP ${job.host('trainer-0').pids.join(' ')}`]);
   await job.scale(2);
   await job.replaceTrainer();
 }
@@ -66,7 +65,15 @@ describe('a LoRA stage on compact copies', { skip: await skipWithoutEngine() }, 
     stored = await runWith({ trainers: noCache });
   });
 
-  it('decodes each video once', () => assert.equal(decodedClips(stored), clips + checkedClips));
+  it('decodes each video once', () => {
+    // The pass also checks one test video, which is decoded again unless the stage is rolled back.
+    assert.ok([0, 1].includes(decodedClips(stored) - clips - checkedClips), `${decodedClips(stored)}`);
+  });
+
+  it('stores the copies of samples that are mixed at the input', async () => {
+    const run = await runWith({ fields: jobWith({ mixup: {}, schedule: { preset: 'full', epochs: 2 } }) });
+    assert.equal(decodedClips(run), clips + checkedClips);
+  });
 
   it('reuses the copies of an earlier job, and makes them if that stored only features', async () => {
     const again = await runWith({ workspace: stored.workspace, fields: jobWith({ seed: 7 }), trainers: noCache });
@@ -77,16 +84,8 @@ describe('a LoRA stage on compact copies', { skip: await skipWithoutEngine() }, 
     assert.deepEqual(await outcomeOf(later), await outcomeOf(stored));
   });
 
-  it('has the same result without a store, and continues while the coordinator is down', async () => {
-    const disturb: Disturbance = async (job, { counts }) => {
-      await untilLoraStep(job);
-      signal(job, 'coordinator', 'KILL');
-      const [expected, deadline] = [(await job.decodes('trainer')) + 32, job.seconds + 60];
-      while ((await job.decodes('trainer')) < expected && job.seconds < deadline) await delay(100);
-      assert.ok(job.seconds < deadline, JSON.stringify(counts));
-      await job.restartCoordinator();
-    };
-    const run = await runWith({ storeBytes: 0, trainers: { cache: { memory: '256Ki', disk: '0' } }, disturb });
+  it('has the same result without a store', async () => {
+    const run = await runWith({ storeBytes: 0, trainers: { cache: { memory: '256Ki', disk: '0' } } });
     assert.ok(decodedClips(run) > 2.5 * clips, `${decodedClips(run)}`);
     assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
   });

@@ -37,7 +37,7 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
     const isCoordinator = query === undefined;
     asked.push(`${isCoordinator ? 'coordinator' : 'trainer'} ${name}`);
     const [, start, end] = /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? '') ?? [];
-    if (tar) {
+    if (tar && (isCoordinator || treats === 'well')) {
       if (!isCoordinator) rangeBytes.push(Number(end) + 1 - Number(start));
       const range = `bytes ${start}-${end}/${tar.length}`;
       response
@@ -104,7 +104,12 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
     assert.deepEqual(texts, named);
     return texts;
   };
-  return { faults, asked, rangeBytes, counted, said, readAll, samples: paths.length };
+  const readPart = async (row: number, part: { offset: number; bytes: number }): Promise<string> => {
+    const chunks: Uint8Array[] = [];
+    await fetch({ dataDigest: data.manifest.digest, set: 'train', row, part, write: (chunk) => chunks.push(chunk) });
+    return String(Buffer.concat(chunks));
+  };
+  return { readPart, faults, asked, rangeBytes, counted, said, readAll, samples: paths.length };
 }
 
 test('a trainer downloads samples directly from the data server, not through the coordinator', async (context) => {
@@ -146,3 +151,14 @@ test('a trainer downloads all samples through the coordinator despite an outage 
   await readAll();
   assert.equal(faults.breaks, -1);
 });
+
+for (const [route, treats] of [
+  ['directly', 'well'],
+  ['through the coordinator', 'not at all'],
+] as const) {
+  test(`a trainer fetches a part of a tar archive's sample ${route}`, async (context) => {
+    const tar = tarFile(Object.fromEntries(names.map((name) => [name, contentOf(name)])));
+    const { readAll, readPart } = await served(context, treats, tar);
+    assert.equal(await readPart(3, { offset: 1, bytes: 4 }), (await readAll())[3]?.slice(1, 5));
+  });
+}

@@ -11,6 +11,8 @@ import type { ResultFile } from '../../../bench/harness/result-file.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
 import type { ForgettingResult } from '../../../bench/images/forgetting.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
+import type { CopiesResult } from '../../../bench/video/copies.ts';
+import type { CopyAccuracyResult } from '../../../bench/video/copy-accuracy.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
 import { caseName, percent, rowsByGroup, seconds, twoDecimals } from './cells.ts';
 import { compiledHostsTable, precisionTable, rooflineTable } from './compile-tables.ts';
@@ -48,6 +50,19 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   precision: precisionTable,
   'compiled-hosts': compiledHostsTable,
   'large-video': largeVideoTable,
+  copies: each<CopiesResult>(['per clip', 'CPU time in extraction', 'in a LoRA epoch', 'stored'], (one) => [
+    one.defaults < 6 ? 'originals (`defaults: 5`)' : 'compact copies',
+    ...[one.passSeconds, one.epochSeconds].map((time) => `${Math.round(1000 * time)} ms`),
+    `${Math.round(one.storedBytes / 1000)} kB`,
+  ]),
+  'copy-accuracy': each<CopyAccuracyResult>(
+    ['dataset', 'clips', 'originals', 'trained on copies', 'bilinear resizing'],
+    ({ dataset, clips, originals, copies, bilinear }) => [
+      dataset,
+      clips,
+      ...[originals, copies, bilinear].map((share) => `${(100 * share).toFixed(1)}%`),
+    ],
+  ),
   monitoring: monitoringTable,
   'multi-gpu': multiGpuTable,
   'local-steps': localStepsTable,

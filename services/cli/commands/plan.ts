@@ -163,7 +163,7 @@ async function withDecodeSeconds(world: World, prepared: PreparedJob, { measure 
 
 async function measured(world: World, prepared: PreparedJob): Promise<MeasuredTimes> {
   const { job, graph, weights, manifest, dataRoot, remote } = prepared;
-  const readSeconds = remote && (decodeSecondsOf(prepared) ?? 0);
+  const readSeconds = remote && (prepared.copySeconds?.making ?? decodeSecondsOf(prepared) ?? 0);
   await ensureEngine(job.trainers, world.env);
   const measuring = 'measuring: timing a few samples in each stage';
   return announceIfSlow(world, measuring, () =>

@@ -20,6 +20,8 @@ export interface CachedCopies extends CachedInput {
   readonly level: Level;
   /** Reads originals, and makes the missing copies that the cache has room for in the same decoder run. */
   readonly loadOriginals: LoadBlock;
+  /** Like `loadBlock`, for filling the cache: a missing copy does not count as a cache miss. */
+  readonly fillBlock: LoadBlock;
 }
 
 export interface CopyLevelOptions extends Omit<InputLevelOptions, 'blockSize'> {
@@ -57,11 +59,17 @@ export function cachedCopies({ level, store, counts, rowBytes, loadBlock }: Copy
     return loadAndStore(refs, following.filter(needsFile), uses);
   };
 
+  const countingMisses: LoadBlock = (refs, following) => {
+    counts.misses += refs.filter((ref) => usesCopy(ref) && isAbsent(ref)).length;
+    return fromCopies(refs, following);
+  };
+
   return {
     level,
     needsFile,
-    loadBlock: fromCopies,
-    loadRows: async (refs, following) => rowsOfBlock(await fromCopies(refs, following), rowBytes),
+    fillBlock: fromCopies,
+    loadBlock: countingMisses,
+    loadRows: async (refs, following) => rowsOfBlock(await countingMisses(refs, following), rowBytes),
     releaseRow,
     loadOriginals: (refs, following) =>
       loadAndStore(

@@ -41,9 +41,9 @@ export function makingCopies(options: FeatureSourceOptions, copies: CachedCopies
 type CopyOptions = FeatureSourceOptions & { readonly inputLevel: CachedCopies['level'] };
 
 /** Loading a sample is what caches its copy, so the route never runs. */
-function ofCopies(options: FeatureSourceOptions, { level, loadBlock }: CachedCopies): CopyOptions {
+function ofCopies(options: FeatureSourceOptions, { level, fillBlock }: CachedCopies): CopyOptions {
   const routes = options.routes.slice(-1).map((route) => ({ ...route, passes: [] }));
-  return { ...options, level: null, inputLevel: level, positionOf: undefined, routes, loadBlock };
+  return { ...options, level: null, inputLevel: level, positionOf: undefined, routes, loadBlock: fillBlock };
 }
 
 function copyFiller(options: CopyOptions): CacheFiller {

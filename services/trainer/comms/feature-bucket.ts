@@ -27,9 +27,9 @@ export function featureBucket(coordinator: ServedPacks, bucket: BucketClient): P
   };
   const listings = new Map<string, readonly string[]>();
   const renewals = new Map<string, number>();
+  const presigning = new Set<string>();
   /** Renews a level's URLs at half their lifetime, so that reading continues while the coordinator is down. */
   const presignAhead = async (level: string): Promise<void> => {
-    if (performance.now() < (renewals.get(level) ?? 0)) return;
     const due = performance.now() + urlReuseMilliseconds / 2;
     renewals.set(level, due);
     for (const name of listings.get(level) ?? []) {
@@ -44,15 +44,19 @@ export function featureBucket(coordinator: ServedPacks, bucket: BucketClient): P
     async list(level) {
       const names = await coordinator.list(level);
       listings.set(level.key, names.slice(0, presignedPacksMax));
-      renewals.delete(level.key);
+      if (!presigning.has(level.key)) renewals.delete(level.key);
       return names;
     },
     reserve: coordinator.reserve,
     read(level, ranges) {
       const areIndexes = ranges.every(({ offset }) => offset === 0);
       if (areIndexes) return coordinator.read(level, ranges);
-      // A read requests any URL that is missing.
-      presignAhead(level.key).catch(() => undefined);
+      if (!presigning.has(level.key) && performance.now() >= (renewals.get(level.key) ?? 0)) {
+        presigning.add(level.key);
+        // After an error, a read requests any URL that is missing.
+        const end = () => presigning.delete(level.key);
+        presignAhead(level.key).then(end, end);
+      }
       return Promise.all(ranges.map((range) => readRange(level, range)));
     },
     async write({ key }, { name, bytes }) {

@@ -7,6 +7,7 @@ import type { SamplesHandlers } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import { serveHttp } from '../../../test/support/loopback-server.ts';
 import { coordinatorWith } from '../testing/loopback-coordinator.ts';
 import { bucketClient } from './bucket-client.ts';
+import { presignedSamples } from './presigned-samples.ts';
 import { sampleFetcher } from './sample-fetcher.ts';
 
 const stamp = 'a'.repeat(32);
@@ -41,7 +42,9 @@ async function samplesAt(context: TestContext, places: readonly SampleAddress[])
   const { deadline, timing } = instantRetries();
   deadline.retrySeconds = 10;
   const bucket = bucketClient(deadline, timing);
+  const presigned = presignedSamples(client, () => ({}));
   const fetch = sampleFetcher({
+    presigned,
     client,
     bucket,
     retryWindow: () => ({}),
@@ -55,7 +58,7 @@ async function samplesAt(context: TestContext, places: readonly SampleAddress[])
       ({ code }) => code,
     );
   };
-  return { read: (...rows: number[]) => Promise.all(rows.map(readOne)), unreachable, asked };
+  return { read: (...rows: number[]) => Promise.all(rows.map(readOne)), unreachable, asked, presigned };
 }
 
 test('a sample is downloaded from its URL, or through the coordinator if the URL is gone, replaced or expired', async (context) => {
@@ -102,4 +105,13 @@ test('a trainer that has had no answer from a previously working server for 20 s
   assert.deepEqual([await read(0), await read(1)], [['abcdef'], ['BucketUnavailable']]);
   now += 20_001;
   assert.deepEqual(await read(1), ['coordinator 1']);
+});
+
+test('a presigned sample is downloaded without a call to the coordinator, until its URL is old', async (context) => {
+  const { read, asked, presigned } = await samplesAt(context, [{}, {}]);
+  await presigned.presign({ dataDigest: 'data', set: 'train', rows: [0, 1] });
+  assert.deepEqual([await read(0, 1), asked], [['abcdef', 'abcdef'], ['addresses 0,1']]);
+  const later = performance.now() + 3_600_000;
+  context.mock.method(performance, 'now', () => later);
+  assert.equal(presigned.find({ set: 'train', row: 0 }), undefined);
 });

@@ -51,6 +51,7 @@ export async function servedJob(prepared: PreparedJob, folder: string): Promise<
       natsUrl: '',
       dataRoot,
       stageGpuBytes: [],
+      checkDigests: [],
       sharedFolder: '',
       jobDigest: job,
       graphDigest: graph,

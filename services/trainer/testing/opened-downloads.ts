@@ -35,7 +35,7 @@ export async function openedDownloads(host: DownloadingHost) {
     scratchBytes,
   } = host;
   const log = { info() {}, warn: assert.fail } as never;
-  const job = { task, trainers: { cache: { diskBytes } } } as JobContext['job'];
+  const job = { task, data: { source: 'file:data' }, trainers: { cache: { diskBytes } } } as JobContext['job'];
   let downloads: SampleDownloads | undefined;
   const opened = await openSamples({
     context: { job, manifest, dataRoot: folder },

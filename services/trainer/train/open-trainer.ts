@@ -88,7 +88,9 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const collectives = link.startCollectives(2, welcome).map((port) => collectiveClient(port));
   const [collective, stateCollective] = collectives as [Collective, Collective];
   const { cacheDirectory, log } = options;
-  const origin = originOf([probe.digest, runtimeDigest], cache);
+  // The coordinator admits a trainer with an incomplete check only if it has the job's engine class and library versions.
+  const adoptsCheck = unchecked.samples.key !== '' && welcome.checkDigests.length > 0 && hasCopies;
+  const origin = originOf(adoptsCheck ? welcome.checkDigests : [probe.digest, runtimeDigest], cache);
   const checked = { ...loaded, loadBlock: unchecked.afterChecks(loaded.loadBlock) };
   const { features, store, counts } = openFeatures(link, checked, {
     ...options,

@@ -18,6 +18,7 @@ export interface Welcome {
   'sharedFolder'?: (string);
   'stageGpuBytes'?: (number | string | Long)[];
   'compilation'?: (_thaw_v1_CompileChoice | null);
+  'checkDigests'?: (string)[];
   '_compilation'?: "compilation";
 }
 
@@ -36,5 +37,6 @@ export interface Welcome__Output {
   'sharedFolder': (string);
   'stageGpuBytes': (number)[];
   'compilation'?: (_thaw_v1_CompileChoice__Output | null);
+  'checkDigests': (string)[];
   '_compilation'?: "compilation";
 }

@@ -3,7 +3,7 @@
 import type { Welcome } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { JobState } from '../state/state.ts';
 
-export function welcomeMessage({ uid, term, runToken, plan, compilation }: JobState, natsUrl: string): Welcome {
+export function welcomeMessage({ uid, term, runToken, plan, compilation, engine }: JobState, natsUrl: string): Welcome {
   const { artifacts } = plan;
   return {
     uid,
@@ -11,6 +11,7 @@ export function welcomeMessage({ uid, term, runToken, plan, compilation }: JobSt
     term,
     runToken,
     natsUrl,
+    ...(engine && !plan.allowsEngineChange && { checkDigests: [engine.probeDigest, engine.runtimeDigest ?? ''] }),
     jobDigest: artifacts.job,
     graphDigest: artifacts.graph,
     previousGraphDigest: artifacts.previousGraph ?? '',

@@ -62,6 +62,11 @@ export class ClipDecoding {
     return (await this.#header(video)).aspectRatio ?? 1;
   }
 
+  /** The same for videoSeconds(). */
+  async requireVideoSeconds(video: Content): Promise<FileSeconds> {
+    return (await indexedSeconds(video)) ?? this.#measure(video);
+  }
+
   async #measure(video: Content): Promise<FileSeconds> {
     if (isFrameFolder(video)) return frameVideoSeconds((await listFrames(video)).length);
     const stated = (await isStreamRecording(video)) ? null : statedSeconds(await this.#header(video));

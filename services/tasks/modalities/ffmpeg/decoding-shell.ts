@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { FileRange } from '@thaw/common/data/sample-file.ts';
-import { BadSample } from '@thaw/common/errors/bad-sample.ts';
+import { BadSample, DecoderTimeout } from '@thaw/common/errors/bad-sample.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Content } from '../modality.ts';
@@ -182,7 +182,7 @@ export class DecodingShell {
         else this.#pipes[0].write('\n');
       });
       if (status !== null) return status;
-      throw hasTimedOut ? new BadSample(`the decoder timed out after ${seconds} s`) : shellExited();
+      throw hasTimedOut ? new DecoderTimeout(`the decoder timed out after ${seconds} s`) : shellExited();
     } finally {
       clearTimeout(timer);
       this.#hold(false);
@@ -244,7 +244,7 @@ export class DecodingShell {
       throw new Error(`ffmpeg exited with status ${status}: ${firstErrorOf(stderr) || stderr.trim()}`);
     }
     if (status === statuses.interrupted) {
-      throw new BadSample(`decoding takes more than ${this.#limits.cpuSeconds} s of CPU time`);
+      throw new DecoderTimeout(`decoding takes more than ${this.#limits.cpuSeconds} s of CPU time`);
     }
     if (isCrash(status)) throw new BadSample('the decoder crashed');
   }

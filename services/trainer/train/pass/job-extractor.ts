@@ -33,6 +33,9 @@ export interface ExtractorWork extends FillWork, Pick<LoadedModel, 'engine' | 'b
 /** A local file is divided among chunks if it has more than this fraction of all samples. */
 const localFileShareMax = 1 / 32;
 
+/** This share of a deferred test set exceeds the default limit on bad samples, so an unreadable set fails the job early. */
+const checkedTestStride = 12;
+
 interface PassSamples {
   readonly chunks: number;
   readonly refs: readonly SampleRef[];
@@ -107,7 +110,9 @@ export function passRefs(work: FillWork): SampleRef[] {
   if (!hasPretrainedPrefix(cuts, directive.stage)) return [];
   const rows = Uint32Array.from([...shards.keys()].flatMap((shard) => cachedRows(work, [shard])));
   const isDeferred = defersTestSet(job);
-  const evaluated = evaluationRefs(context).filter(({ set }) => set !== 'test' || !isDeferred);
+  const evaluated = evaluationRefs(context).filter(
+    ({ set, index }) => set !== 'test' || !isDeferred || index % checkedTestStride === 0,
+  );
   const refs = [...viewRefs(work, rows).flat(), ...evaluated];
   // A block has texts of one length.
   const lengthOf = lengthsIn(context);

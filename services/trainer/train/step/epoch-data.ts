@@ -85,6 +85,10 @@ function purposeOf({ directive, generation }: FillWork): FillPurpose {
 
 /** The training samples of some shards that the epoch reads from the cache. Those of its remaining steps come first. */
 export function cachedRows(work: FillWork, shards: readonly number[]): number[] {
+  const { job, shards: rowsOfShards } = work.context;
+  // Mixed inputs have no cached features, but they are read from copies too.
+  if (work.runtime.stage.readsCopies && (job.train.mixup || job.train.cutmix))
+    return shards.flatMap((shard) => [...(rowsOfShards[shard] ?? [])]);
   const { epochFirstStep, firstStep, lastStep } = work.directive;
   const batches = epochBatches(work, shards);
   const steps = Array.from({ length: lastStep - epochFirstStep + 1 }, (_, i) => epochFirstStep + i);

@@ -1,6 +1,6 @@
 // Makes compact copies of clips, and reads augmented views from them (ADR 45).
 
-import { BadSample } from '@thaw/common/errors/bad-sample.ts';
+import { BadSample, DecoderTimeout } from '@thaw/common/errors/bad-sample.ts';
 import type { Sample, SampleCopies } from '../../modality.ts';
 import { augmentedClip, type ClipAugmentation, sampleClipCrop } from '../augment-clip.ts';
 import { clipDecoding } from '../clip-decoding.ts';
@@ -30,7 +30,7 @@ export function clipCopies(settings: ClipSettings, augment: readonly ClipAugment
 
 async function prepareCopy({ bytes, timeRange }: Sample, format: CopyFormat): Promise<() => Promise<Uint8Array>> {
   const { video } = await clipDecoding.open(bytes);
-  const end = format.hasShifts ? (timeRange?.end ?? (await clipDecoding.videoSeconds(video))) : null;
+  const end = format.hasShifts ? (timeRange?.end ?? (await clipDecoding.requireVideoSeconds(video))) : null;
   // Squashing does not depend on the aspect ratio, which takes an ffmpeg run to find.
   const aspectRatio = format.resize === 'squash' ? 1 : await clipDecoding.requireAspectRatio(video);
   const start = timeRange?.start ?? 0;
@@ -47,8 +47,9 @@ async function prepareCopy({ bytes, timeRange }: Sample, format: CopyFormat): Pr
     // The layout for a longer video would give the views another frame rate.
     return frames.earlyEnd === undefined ? frames : decode({ start, end: frames.earlyEnd }, frames.earlyEnd);
   };
-  /** Damage outside the middle view does not make a sample bad. */
-  const orMiddle = (thrown: unknown) => (thrown instanceof BadSample ? decode(timeRange) : Promise.reject(thrown));
+  /** Damage outside the middle view does not make a sample bad. A slow machine must not change the copy, though. */
+  const orMiddle = (thrown: unknown) =>
+    thrown instanceof BadSample && !(thrown instanceof DecoderTimeout) ? decode(timeRange) : Promise.reject(thrown);
 
   return async () => {
     const decoding = typeof end === 'number' ? decodeShifted(end).catch(orMiddle) : decode(timeRange);
