@@ -252,3 +252,34 @@ function expected(reference: readonly ShownFrame[], start: number): string[] {
     return (shown.findLast(isBefore) ?? shown[0])?.pixels ?? '';
   });
 }
+
+test('a clip that starts within the first frames of an AVI file with B-frames is not gray', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'a.avi');
+  await ffmpeg([
+    '-f',
+    'lavfi',
+    '-i',
+    'smptebars=s=64x48:d=2',
+    '-c:v',
+    'mpeg4',
+    '-q:v',
+    '2',
+    '-bf',
+    '2',
+    '-g',
+    '99',
+    file,
+  ]);
+  for (const clip of [wanted, { ...wanted, sampling: 'dense', segments: 1 }] as const) {
+    const firstFrameAt = async (start: number) =>
+      (await decodeClip(file, { start, end: start + 0.64 }, clip)).subarray(0, frameBytes);
+    const expected = await firstFrameAt(0);
+    for (const start of [0.03, 0.05, 0.07, 0.1, 0.14]) {
+      const found = await firstFrameAt(start);
+      assert.ok(
+        found.every((byte, i) => Math.abs(byte - (expected[i] as number)) < 16),
+        `at ${start} s`,
+      );
+    }
+  }
+});

@@ -50,6 +50,7 @@ export async function decodeFramesAt(shell: DecodingShell, clip: ClipRequest): P
     const from = clip.span.first - preroll;
     if (from <= 0) break;
     const decoded = await decodeFramesFrom(shell, clip, from);
+    if (failedSeek.test(decoded.stderr)) continue;
     if (!isFlawless(decoded)) return null;
     if (decoded.output.length > 0 && seekedEarlyEnough(clip.span, loggedTimestamps(decoded.stderr))) return decoded;
   }
@@ -63,10 +64,15 @@ export async function decodeFramesAt(shell: DecodingShell, clip: ClipRequest): P
  */
 const flaws = /\] (concealing \d+ DC|Reconfiguring filter graph|Changing video frame properties)/;
 
+/** A seek to just after the start can fail. ffmpeg has then discarded the first keyframe, and may output gray frames. */
+const failedSeek = /\] could not seek to position/;
+
 /** Returns whether a run's frames can be trusted. */
 export function isFlawless({ succeeded, stderr }: Decoded): boolean {
   const log = decodingLogOf(stderr);
-  return succeeded && !flaws.test(log) && !skippedSlice.test(log) && !demuxerError.test(stderr);
+  return (
+    succeeded && !flaws.test(log) && !skippedSlice.test(log) && !demuxerError.test(stderr) && !failedSeek.test(stderr)
+  );
 }
 
 /**

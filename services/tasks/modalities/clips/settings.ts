@@ -10,10 +10,9 @@ import { type ClipSampling, samplingText } from './sampling.ts';
 
 /**
  * Version of the clip decoding rules. It is part of cache keys, so changing the string invalidates cached clips.
- * Version 3 differs from 2 only for raw streams, discontinuous timestamps, changes of resolution and damaged files. A
- * cache key cannot tell those from other videos.
+ * Versions differ only for unusual or damaged files, but a cache key cannot tell those from other videos.
  */
-export const clipRules = 'clips 3';
+export const clipRules = 'clips 4';
 
 export type ClipSettings = ImageSettings & ClipSampling;
 
