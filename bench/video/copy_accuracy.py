@@ -10,7 +10,6 @@ from transformers import AutoModel
 MEAN, STD = torch.tensor([0.485, 0.456, 0.406]).view(3, 1, 1), torch.tensor([0.229, 0.224, 0.225]).view(3, 1, 1)
 options = json.load(open(sys.argv[1]))
 frames, size, labels = options['frames'], options['size'], np.array(options['labels'])
-torch.set_num_threads(1)
 model = AutoModel.from_pretrained('facebook/vjepa2-vitl-fpc64-256').eval()
 model.encoder.layer = model.encoder.layer[:16]
 for layer in model.encoder.layer:

@@ -4,27 +4,32 @@
 import type { ClipWindow, FrameGeometry } from './clip-frames.ts';
 
 /** Scaler flags that give bitwise identical output on every CPU. */
-const scaling = 'flags=bicubic+accurate_rnd+bitexact';
+const bicubic = 'flags=bicubic+accurate_rnd+bitexact';
+/** For frames that were resized before. A second bicubic pass would remove a tenth of their fine detail. */
+export const sharpScaling = 'param0=4:flags=lanczos+accurate_rnd+bitexact';
 /** Equal input and output settings leave YUV values as they are. RGB becomes full-range BT.601. */
-const yuvScaling = `${scaling}:in_range=pc:out_range=pc:in_color_matrix=bt601:out_color_matrix=bt601:out_chroma_loc=left`;
+const yuvScaling = `${bicubic}:in_range=pc:out_range=pc:in_color_matrix=bt601:out_color_matrix=bt601:out_chroma_loc=left`;
 
 export const frameResizing =
   'Frames are resized with antialiased bicubic interpolation (ffmpeg `scale` with `flags=bicubic`).';
 
-export function resizeFilters({ window, ...geometry }: FrameGeometry): string[] {
+export function resizeFilters({ window, ...geometry }: FrameGeometry, scaling = bicubic): string[] {
   const { height, width, resize, cropFraction = 1, crop } = geometry;
   if (geometry.isYuv) return [`scale=${width}:${height}:${yuvScaling}`, 'format=yuv420p'];
   if (window)
-    return [cropFilter(window), ...resizeFilters({ ...geometry, resize: window.isRelative ? resize : 'squash' })];
+    return [
+      cropFilter(window),
+      ...resizeFilters({ ...geometry, resize: window.isRelative ? resize : 'squash' }, scaling),
+    ];
   switch (resize) {
     case 'squash':
       return [`scale=${width}:${height}:${scaling}`];
     case 'pad':
-      return [fitFilter('min', { height, width }), `pad=${width}:${height}:(ow-iw)/2:(oh-ih)/2`];
+      return [fitFilter('min', { height, width }, scaling), `pad=${width}:${height}:(ow-iw)/2:(oh-ih)/2`];
     case 'crop': {
       const larger = { height: Math.floor(height / cropFraction), width: Math.floor(width / cropFraction) };
       return [
-        fitFilter('max', larger),
+        fitFilter('max', larger, scaling),
         `crop=${width}:${height}${crop === undefined ? '' : cropOffset(crop, larger.height)}`,
       ];
     }
@@ -57,6 +62,7 @@ function cropFilter({ area, aspect, left, top, isRelative }: ClipWindow): string
 function fitFilter(
   limit: 'min' | 'max',
   { height, width }: { readonly height: number; readonly width: number },
+  scaling: string,
 ): string {
   const [widthTerm, heightTerm] = [
     `${limit}(${width},round(${height}*dar))`,

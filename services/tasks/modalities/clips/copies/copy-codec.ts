@@ -7,7 +7,7 @@ import { decodingShells } from '../../ffmpeg/decoding-shells.ts';
 import { bitexactOptions, firstErrorOf, inputPlaceholder, logOptions, strictOptions } from '../../ffmpeg/ffmpeg-cli.ts';
 import { RequestBatcher } from '../../ffmpeg/request-batcher.ts';
 import type { ClipFrames } from '../clip-frames.ts';
-import { frameBytesOf, pixelsOut, resizeFilters } from '../frame-size.ts';
+import { frameBytesOf, pixelsOut, resizeFilters, sharpScaling } from '../frame-size.ts';
 import { type HdrTransfer, hdrToSrgb } from '../hdr-to-srgb.ts';
 import { totalFrames } from '../sampling.ts';
 import { type ColorSpace, colorFilters } from './color-space.ts';
@@ -35,6 +35,8 @@ const frameRate = 25;
 const bufferShare = 0.15;
 /** The rate control can overshoot on noise. Each attempt aims at a smaller share of the room. */
 const targetShares = [1, 0.8, 0.5, 0.2];
+/** A backbone's features react to faint texture in flat areas, which the preset would discard first. */
+const textureSettings = '8x8dct=1:aq-mode=1:aq-strength=1.4:dct-decimate=0:fast-pskip=0';
 
 export function encodeCopy({ header, pixels, stored, bytes }: CopyContent): Promise<Uint8Array> {
   const copy = Buffer.alloc(bytes);
@@ -58,7 +60,7 @@ function encoderOptions(stored: ClipFrames, bytes: number): string[] {
   return [
     ...['-f', 'rawvideo', '-s', `${stored.width}x${stored.height}`, '-r', String(frameRate), ...inputPlaceholder()],
     ...['-filter_threads', '1', ...bitexactOptions, '-c:v', 'libx264', '-preset', 'ultrafast', '-crf', '2'],
-    ...['-x264-params', `${limits}:8x8dct=1:keyint=infinite:cpu-independent=1`],
+    ...['-x264-params', `${limits}:${textureSettings}:keyint=infinite:cpu-independent=1`],
     // The SEI unit only lists the encoder's settings.
     ...['-bsf:v', 'filter_units=remove_types=6', '-f', 'h264', 'pipe:1'],
   ];
@@ -115,7 +117,7 @@ function viewFilters({ header: { grid, aspectRatio, colors }, wanted }: View): s
     `select='between(mod(n,${period}),${first},${last})*not(mod(mod(n,${period})-${first},${grid.stride}))'`,
     ...colorFilters(colors),
     `setdar=${aspectRatio}:max=10000`,
-    ...resizeFilters(wanted),
+    ...resizeFilters(wanted, sharpScaling),
     'setsar=1',
   ];
 }

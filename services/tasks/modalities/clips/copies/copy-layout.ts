@@ -17,8 +17,6 @@ export interface CopyFormat extends Pick<ClipSettings, 'height' | 'width' | 'res
   readonly bytes: number;
 }
 
-/** A small frame has more detail per pixel, so a frame's bytes grow with its side instead of its area. */
-const frameBytesPerSide = 44;
 /** The keyframe and the shifts of a short clip get the bytes of this many more frames. */
 const spareFrames = 8;
 /** A copy for center crops keeps the frame's shape, up to this aspect ratio, and gets more bytes for that. */
@@ -33,7 +31,7 @@ export function copyFormat(settings: ClipSettings, augment: readonly ClipAugment
   // The average random crop is not upscaled, and neither is the center crop.
   const zoom = Math.max(Math.sqrt(2 / (areaMin + areaMax)), resize === 'crop' ? 1 / cropFraction : 1);
   const zoomed = (side: number): number => roundUp(side * Math.min(zoom, zoomMax), zoom > 1 ? macroblock : 2);
-  const frameBytes = frameBytesPerSide * Math.sqrt(height * width) * (resize === 'crop' ? wideFrameFactor : 1);
+  const frameBytes = frameBudget(height * width) * (resize === 'crop' ? wideFrameFactor : 1);
   return {
     height: zoomed(height),
     width: zoomed(width),
@@ -45,6 +43,12 @@ export function copyFormat(settings: ClipSettings, augment: readonly ClipAugment
     hasShifts: augment.some(({ kind }) => kind === 'moment'),
     bytes: Math.round(frameBytes * (totalFrames(settings) + spareFrames)),
   };
+}
+
+/** A small frame has more detail per pixel, so it gets the bytes of one of 224 x 224, as far as it can use them. */
+function frameBudget(pixels: number): number {
+  const [bytesPerSide, sideMin, headerBytes] = [44, 224, 256];
+  return Math.min(bytesPerSide * Math.max(sideMin, Math.sqrt(pixels)), pixels + headerBytes);
 }
 
 /** The size at which a copy stores whole frames of this display aspect ratio. */
