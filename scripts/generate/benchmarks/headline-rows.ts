@@ -21,7 +21,7 @@ interface Results {
 export function headlineRows({ largeVideo, roofline, goodput, quality, timeToResult }: Results): Row[] {
   const on = (count: number) =>
     found(largeVideo, ({ name, hosts }) => name === 'default job, speedup' && hosts === count);
-  const { busy } = found(largeVideo, ({ name }) => name === 'compiled, decoding replayed');
+  const { busy } = found(largeVideo, ({ name }) => name === 'compiled, copies of real videos');
   const stepOf = (wanted: string): string =>
     `${Math.round(found(roofline, ({ model, method }) => model.startsWith('V-JEPA') && method === wanted).step.milliseconds)} ms`;
   const faults = found(goodput, () => true);
@@ -46,7 +46,7 @@ export function headlineRows({ largeVideo, roofline, goodput, quality, timeToRes
       stepOf('fusedAttention'),
       `${stepOf('torch')} (eager PyTorch)`,
     ],
-    ['Staged job: utilization of that GPU in the LoRA stage, without decoding', percent(Number(busy?.stage)), ''],
+    ['Staged job: utilization of that GPU in the LoRA stage on 720p videos, scaled to 8 cores', percent(Number(busy?.stage)), ''],
     [
       `Head only: mean test accuracy on ${small.length} small video datasets`,
       `${percentage(meanOf(thaw))}%`,
