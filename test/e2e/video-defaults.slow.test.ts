@@ -63,7 +63,7 @@ it('a run that is killed in the head stage resumes to the same weights with an e
   assert.deepEqual([head, weightsDigest], [alone?.head, alone?.weightsDigest]);
 });
 
-it('a LoRA stage without a gain caches nothing, and leaves the model of the head-only job', async () => {
+it('a LoRA stage without a gain caches only copies, and leaves the model of the head-only job', async () => {
   const cache = await ownCache(path.join(cwd, 'cache'));
   const run = async (out: string, field: string) => {
     await thawOutput(['run', 'job.yaml', '--trainers', '1', '--out', out, '--set', field], {
@@ -79,8 +79,8 @@ it('a LoRA stage without a gain caches nothing, and leaves the model of the head
   const staged = await run('staged', 'output.metric=accuracy');
   assert.deepEqual([staged.stages[1]?.epochs, staged.stages[1]?.rolledBack], [2, { toEpoch: 2 }]);
   assert.deepEqual([staged.weightsDigest, staged.featureCache?.computed], [probe.weightsDigest, 0]);
-  // The search has stored its 40 clips at both depths.
-  assert.equal(await cachedRows(), 48 + 40);
+  // The search has stored its 40 clips at both depths, and the same clips have copies.
+  assert.equal(await cachedRows(), 48 + 40 + 40);
   const again = await run('again', 'output.metric=accuracy');
   assert.deepEqual(
     [again.stepsReused, again.head, again.weightsDigest],
