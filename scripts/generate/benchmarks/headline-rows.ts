@@ -46,7 +46,11 @@ export function headlineRows({ largeVideo, roofline, goodput, quality, timeToRes
       stepOf('fusedAttention'),
       `${stepOf('torch')} (eager PyTorch)`,
     ],
-    ['Staged job: utilization of that GPU in the LoRA stage on 720p videos, scaled to 8 cores', percent(Number(busy?.stage)), ''],
+    [
+      'Staged job: utilization of that GPU in the LoRA stage on 720p videos, scaled to 8 cores',
+      percent(Number(busy?.stage)),
+      '',
+    ],
     [
       `Head only: mean test accuracy on ${small.length} small video datasets`,
       `${percentage(meanOf(thaw))}%`,
