@@ -17,7 +17,7 @@ import type { CopySeconds, PreparedJob, PreparedStage } from './prepared-job.ts'
  * sampling costs time per frame. The other samplings also pay for each second of video between their frames.
  */
 const clipSeconds = { perCenterFrame: 0.055 / 16, perFrame: 0.0006, perVideoSecond: 0.0065 } as const;
-/** What a compact copy adds to decoding, and the time to read a view of it. Both grow with the decoded clip's bytes. */
+/** Rough, unfitted CPU costs of making and reading a compact copy. `thaw plan` measures them on the job's videos instead. */
 const copySeconds = { decodeFactor: 1.2, encodingPerByte: 12e-9, readingPerByte: 8e-9, perRun: 0.01 } as const;
 /** The assumed duration of a uniform segment, and the assumed fraction of its segment that a dense clip covers. */
 const [uniformSegmentSeconds, denseCoverage] = [10, 0.5];

@@ -87,7 +87,7 @@ export function cacheFiller(target: Level, queue: ReadAhead, options: FeatureSou
       if (purpose === 'reading' && !refs.some(isMissing)) return;
       await reserveFor(refs, purpose === 'reading' ? purpose : 'training');
       const isSmall = target.rowBytes < streamedRowBytesMin;
-      // Steps on compact copies leave the network idle, and a full disk lets them continue while the store is down.
+      // Compact copies are prefetched to the local disk, so that training continues while the store is down.
       const isInBackground = target.isCopy ? purpose !== 'reading' : isSmall && purpose === 'joining';
       if (isInBackground) store.copyInBackground(target, store.promotable(target, refs));
       if (purpose === 'joining') return;

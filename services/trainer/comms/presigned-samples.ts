@@ -19,7 +19,7 @@ export interface PresignedSamples {
   find(sample: { readonly set: string; readonly row: number }): SampleAddress__Output | undefined;
 }
 
-/** A GPU with eight cores takes about seven minutes to decode this many videos of 720p. */
+/** Decoding this many videos takes a trainer minutes, which covers a restart of the coordinator. */
 export const presignedSamplesMax = 4096;
 const callRowsMax = 64;
 

@@ -20,7 +20,7 @@ export function colorSpaceOf(stream: string): ColorSpace {
   return { matrix, range, hasFullChroma: format.includes('444') };
 }
 
-/** Filters that make a copy's frames pass for those of its video. */
+/** Returns filters that restore the source video's color metadata and chroma format. */
 export function colorFilters({ matrix, range, hasFullChroma }: ColorSpace): string[] {
   const upsampling = [
     `scale=flags=bicubic+accurate_rnd+bitexact:out_range=${range}:out_color_matrix=${matrix}`,

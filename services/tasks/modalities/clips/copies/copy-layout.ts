@@ -45,7 +45,7 @@ export function copyFormat(settings: ClipSettings, augment: readonly ClipAugment
   };
 }
 
-/** A small frame has more detail per pixel, so it gets the bytes of one of 224 x 224, as far as it can use them. */
+/** Returns the bytes per frame. Smaller frames get the budget of 224 x 224, up to about one byte per pixel. */
 function frameBudget(pixels: number): number {
   const [bytesPerSide, sideMin, headerBytes] = [44, 224, 256];
   return Math.min(bytesPerSide * Math.max(sideMin, Math.sqrt(pixels)), pixels + headerBytes);
