@@ -20,6 +20,8 @@ export interface DecodingLimits {
   /** Wall-clock limit per run, for a deadlocked decoder. */
   readonly seconds: number;
   readonly memoryBytes: number;
+  /** Lowers the decoder's CPU priority, as for `nice`. */
+  readonly niceness?: number;
 }
 
 export interface Decoded {
@@ -45,7 +47,8 @@ const stderrLengthMax = 65_536;
 /**
  * The shell script. For each input line it sources the file `run` and prints the exit status. ffmpeg receives the
  * videos as file descriptors and may open nothing else. ffmpeg passes every frame through a pipeline of threads; batch
- * scheduling (`chrt`) stops them from preempting each other, which saves 10% of CPU time.
+ * scheduling (`chrt`) stops them from preempting each other, which saves 10% of CPU time. Outside a container, Linux
+ * schedules sessions before processes, so the niceness is also set on the shell's autogroup.
  *
  * The parent process never writes to descriptor 3, which therefore ends only when that process does, even by SIGKILL.
  * A background job waits for that, deletes the folder and kills the process group. The loop cannot do so itself while
@@ -53,6 +56,7 @@ const stderrLengthMax = 65_536;
  */
 const program = `trap '' HUP
 chrt -b -p 0 $$ >/dev/null 2>&1
+[ "$5" = 0 ] || { renice -n "$5" -p $$; echo "$5" >/proc/$$/autogroup; } >/dev/null 2>&1
 cd "$2" || exit 1
 (read -r _ <&3; cd /; rm -rf "$2" || rm -rf "$2"; kill -s KILL 0) >/dev/null &
 exec 3<&-
@@ -93,8 +97,8 @@ export class DecodingShell {
   private constructor(ffmpeg: string, folder: string, limits: DecodingLimits) {
     this.#folder = folder;
     this.#limits = limits;
-    const { cpuSeconds, memoryBytes } = limits;
-    const scriptArguments = [ffmpeg, folder, String(cpuSeconds), String(Math.floor(memoryBytes / 1024))];
+    const { cpuSeconds, memoryBytes, niceness = 0 } = limits;
+    const scriptArguments = [ffmpeg, folder, ...[cpuSeconds, Math.floor(memoryBytes / 1024), niceness].map(String)];
     // The shell leads its own process group, so its children are killed with it and Ctrl-C reaches only the command.
     this.#shell = spawn('/bin/sh', ['-c', program, 'thaw-decoding', ...scriptArguments], {
       stdio: ['pipe', 'pipe', 'ignore', 'pipe'],

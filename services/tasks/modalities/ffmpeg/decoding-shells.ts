@@ -16,6 +16,8 @@ export const decodingLimits: DecodingLimits = {
   seconds: 600,
   // Enough for ffmpeg itself and twenty 8K frames.
   memoryBytes: 3 * 2 ** 30,
+  // A GPU idles whenever the threads that launch its kernels wait for a core, whereas decoding runs ahead.
+  niceness: workerData?.decoders === undefined ? 0 : 10,
 };
 
 export class DecodingShells {
