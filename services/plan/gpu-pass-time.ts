@@ -150,7 +150,7 @@ function downloadsOf({ job, manifest, plan }: PreparedJob): Record<'fileBytes' |
     for (let row = 0; row < paths.length; row++) {
       const [file, bytes] = [`${offsets?.[row]} ${paths.at(row)}`, byteLengths[row] ?? 0];
       const isRepeated = timeRanges && !plan.windows && files.has(file);
-      if (isRepeated && !(readsParts && /\.(mp4|m4v|mov)$/i.test(file))) repeatedBytes += bytes;
+      if (isRepeated && !(readsParts && /\.(mp4|m4v|mov|mkv|webm)$/i.test(file))) repeatedBytes += bytes;
       files.set(file, bytes);
     }
   }

@@ -29,6 +29,8 @@ const encoders = {
   'H.264 with the index at the end': x264,
   'H.264 with open GOPs': `${x264} -x264-params open-gop=1:b-adapt=0 -movflags +faststart`,
   'H.264 with intra refresh': `${x264} -intra-refresh 1`,
+  'H.264 in Matroska': `${x264} -x264-params open-gop=1 -c:a aac -f matroska`,
+  'VP9 in WebM': '-c:v libvpx-vp9 -deadline realtime -cpu-used 8 -lossless 1 -g 20 -cues_to_front 1 -f webm',
   HEVC: '-c:v libx265 -preset ultrafast -x265-params qp=10:keyint=20:log-level=none',
 };
 
@@ -46,7 +48,7 @@ for (const [name, encoder] of Object.entries(encoders)) {
       server.share = 0;
       await ((await open(file)) as FetchRange)(range);
       assert.ok(server.share < 0.3, `${server.share}`);
-      for (const moment of [0, 1]) {
+      for (const moment of [0, 0.5, 1]) {
         const wanted = {
           height: 32,
           width: 32,
@@ -55,6 +57,8 @@ for (const [name, encoder] of Object.entries(encoders)) {
           frames: 2,
           segments: 1,
           moment,
+          // This forces a packet scan, which passes over the missing parts.
+          concealsDamage: moment === 0.5,
         } as const;
         assert.deepEqual(await decodeClip(file, range, wanted), await decodeClip(whole, range, wanted));
       }
@@ -74,9 +78,11 @@ test('overlapping ranges download each byte once, and a failed part is downloade
   assert.deepEqual(await readFile(`${whole}.parts`), await readFile(whole));
 });
 
-test('other containers and fragmented files are not downloaded in parts', async () => {
+test('streams and fragmented files are not downloaded in parts', async () => {
   for (const [name, encoder] of [
-    ['a.mkv', x264],
+    ['live.mkv', `${x264} -live 1`],
+    ['late.mkv', `${x264} -output_ts_offset 30`],
+    ['a.ts', x264],
     ['fragments.mp4', `${x264} -movflags +frag_keyframe`],
   ] as const) {
     const { whole, open } = await aRecording(name, `${encoder} -t 5`);

@@ -56,6 +56,6 @@ export async function partialRecording(file: string, fileBytes: number, fetch: F
     // The header of the next box follows.
     await ensure({ offset, bytes: bytes + 64 });
     return withReader(file, (read) => read(offset, bytes));
-  });
+  }, fileBytes);
   return partsOf && (async (range) => void (await Promise.all(partsOf(range).map(ensure))));
 }

@@ -45,7 +45,7 @@ export function requireWhole({ header, truncation }: Timeline): void {
     throw new BadSample(`the file is truncated: copy it again (${truncation})`);
 }
 
-const sniffedBytes = 1024;
+export const sniffedBytes = 1024;
 /** The packet sizes of MPEG-TS, of its Blu-ray and camcorder variant, and with error correction. */
 const transportPacketBytes = [188, 192, 204];
 const syncByte = 0x47;
@@ -57,7 +57,11 @@ const [matroskaMagic, matroskaDuration] = ['1a45dfa3', Buffer.from('4489', 'hex'
  */
 export async function isStreamRecording(video: Content): Promise<boolean> {
   // A file that cannot be read is reported when it is decoded.
-  const head = await withReader(video, (read) => read(0, sniffedBytes)).catch(() => Buffer.alloc(0));
+  return isStreamHead(await withReader(video, (read) => read(0, sniffedBytes)).catch(() => Buffer.alloc(0)));
+}
+
+/** The same for a file's first `sniffedBytes`. */
+export function isStreamHead(head: Buffer): boolean {
   const [magic, text] = [head.toString('hex', 0, 4), head.toString('latin1', 0, 8)];
   if (/^(RIFF|.{4}(ftyp|styp|moov|mdat|free|wide))/s.test(text)) return false;
   if (magic === matroskaMagic) return !head.includes(matroskaDuration);
