@@ -2,6 +2,7 @@ import type * as grpc from '@grpc/grpc-js';
 import type { MessageTypeDefinition } from '@grpc/proto-loader';
 
 import type { CancelJobRequest as _thaw_v1_CancelJobRequest, CancelJobRequest__Output as _thaw_v1_CancelJobRequest__Output } from './thaw/v1/CancelJobRequest.ts';
+import type { EarlierJobStatus as _thaw_v1_EarlierJobStatus, EarlierJobStatus__Output as _thaw_v1_EarlierJobStatus__Output } from './thaw/v1/EarlierJobStatus.ts';
 import type { GetJobRequest as _thaw_v1_GetJobRequest, GetJobRequest__Output as _thaw_v1_GetJobRequest__Output } from './thaw/v1/GetJobRequest.ts';
 import type { IdleTrainers as _thaw_v1_IdleTrainers, IdleTrainers__Output as _thaw_v1_IdleTrainers__Output } from './thaw/v1/IdleTrainers.ts';
 import type { JobOutlook as _thaw_v1_JobOutlook, JobOutlook__Output as _thaw_v1_JobOutlook__Output } from './thaw/v1/JobOutlook.ts';
@@ -30,6 +31,7 @@ export interface ProtoGrpcType {
   thaw: {
     v1: {
       CancelJobRequest: MessageTypeDefinition<_thaw_v1_CancelJobRequest, _thaw_v1_CancelJobRequest__Output>
+      EarlierJobStatus: MessageTypeDefinition<_thaw_v1_EarlierJobStatus, _thaw_v1_EarlierJobStatus__Output>
       GetJobRequest: MessageTypeDefinition<_thaw_v1_GetJobRequest, _thaw_v1_GetJobRequest__Output>
       IdleTrainers: MessageTypeDefinition<_thaw_v1_IdleTrainers, _thaw_v1_IdleTrainers__Output>
       JobOutlook: MessageTypeDefinition<_thaw_v1_JobOutlook, _thaw_v1_JobOutlook__Output>

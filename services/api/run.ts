@@ -30,14 +30,14 @@ export function run(job: Job, options: RunOptions = {}): AsyncGenerator<RunEvent
   return withJobFile(job, options.cwd, (file) => eventsOf([file], options));
 }
 
-export interface ResumeOptions extends Omit<RunOptions, 'out' | 'overwrite' | 'set'> {
+export interface ResumeOptions extends Omit<RunOptions, 'out' | 'overwrite'> {
   /** Skips the remaining training and exports the best epoch so far. */
   readonly finish?: boolean;
   /** Continues on other hardware, even if the run is then not reproducible. */
   readonly allowEngineChange?: boolean;
 }
 
-/** Resumes the stopped run in the output folder `out`. */
+/** Resumes the stopped run in the output folder `out`. `set` corrects its learning rates, epochs and the like. */
 export function resume(out: string, { finish, allowEngineChange, ...options }: ResumeOptions = {}) {
   const flags = [...(finish ? ['--finish'] : []), ...(allowEngineChange ? ['--allow-engine-change'] : [])];
   return eventsOf(['--resume', out, ...flags], options);

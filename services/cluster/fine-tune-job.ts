@@ -28,6 +28,7 @@ export const conditionTypes = [
   'Failed',
   'Running',
   'Suspended',
+  'Resumed',
   'Resizing',
   'Degraded',
   'SlowExchange',

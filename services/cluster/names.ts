@@ -48,6 +48,8 @@ export const annotations = {
   pause: 'thaw.dev/pause',
   /** Set to `true` on a FineTuneJob that may resume on an engine with different results. */
   allowEngineChange: 'thaw.dev/allow-engine-change',
+  /** Set to `true` on a FineTuneJob that starts over instead of continuing an earlier job with its name. */
+  overwrite: 'thaw.dev/overwrite',
   /** Set on a sweep trial: its hyperparameter values, for display. */
   settings: 'thaw.dev/settings',
   /** Set on a job's Deployments: the fingerprint of the operator key (`operatorKeyName`) behind its credentials. */

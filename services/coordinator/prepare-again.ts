@@ -5,25 +5,33 @@ import { earlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ChangedSample } from '@thaw/datasets/changed-sample.ts';
 import { isRemoteData } from '@thaw/datasets/remote/remote-files.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
+import { valueAt } from '@thaw/job/problems.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import type { SavedJob } from './output/saved-job.ts';
-import { openStoredDataset, openUnlistedDataset, type ResumeOptions } from './resumed-dataset.ts';
+import { isSameJob, type SavedJob } from './output/saved-job.ts';
+import { openStoredDataset, openUnlistedDataset, type ResumeOptions, requireSameSamples } from './resumed-dataset.ts';
 
 /**
  * Prepares the job again. Throws what prepareJob() throws, or OutputConflict if a sample has changed. Whether it is
  * still the same job is checked by requireSameJob().
  */
 export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promise<PreparedJob> {
-  const { resolved, modelCommit: commit, jobDigest, dataDigest, defaults = 1 } = saved;
+  const { resolved, modelCommit: commit, dataDigest, defaults = 1 } = saved;
+  const [before, now] = [saved, given].map(
+    ({ jobText, fileName, set }) => parseJobFile(jobText, fileName, set).job.spec,
+  );
+  // A field that the user has removed from the job file gets its default, not its earlier value.
+  const isRemoved = (...field: string[]) => valueAt(before, field) !== undefined && valueAt(now, field) === undefined;
+  const hasFewerInputs = Object.keys(before?.model.input ?? {}).some((key) => isRemoved('model', 'input', key));
   const options: ResumeOptions = {
     ...given,
-    defaults,
+    ...(!isRemoved('defaults') && { defaults }),
     overrides: {
       ...given.overrides,
-      views: resolved.data.views,
-      preprocessing: resolved.model.preprocessing,
-      microBatch: resolved.train.microBatch,
+      views: isRemoved('data', 'views') ? undefined : resolved.data.views,
+      preprocessing: hasFewerInputs ? undefined : resolved.model.preprocessing,
+      microBatch: isRemoved('train', 'microBatch') ? undefined : resolved.train.microBatch,
       layerDecays: resolved.stages.map(({ layerDecay }) => layerDecay),
     },
     // The wasm engine is always available, even if TensorFlow has been installed since.
@@ -32,13 +40,14 @@ export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promi
   };
   const unlisted = options.isFailover ? await openUnlistedDataset(options, saved) : null;
   const takenOver = unlisted && (await prepareJob({ ...options, stored: unlisted }));
-  if (takenOver?.jobDigest === jobDigest) return takenOver;
+  if (takenOver && isSameJob(saved, takenOver)) return takenOver;
   // Reading the dataset again shows whether it has changed, which the user needs to know.
   const attempt = await prepareJob(options).catch((thrown: unknown) => ({ thrown }));
   const isRemote = isRemoteData(resolved.data.source);
   if ('thrown' in attempt && isRemote && isAccessError(attempt.thrown)) throw attempt.thrown;
   const current = 'thrown' in attempt ? null : attempt;
-  if (current?.jobDigest === jobDigest) return current;
+  if (current && isSameJob(saved, current)) return current;
+  if (current && given.isImplicit) await requireSameSamples(current, saved, given.out);
   let withSameData = current?.manifest.digest === dataDigest ? current : undefined;
   const opened = withSameData ? null : await openStoredDataset(options, saved, current);
   // No earlier rules can restore an object, and trying them would list the bucket each time.
@@ -48,7 +57,7 @@ export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promi
   for (const dataRules of stored ? [undefined, ...earlierRules] : earlierRules) {
     // If the older rules reject the dataset, it has changed anyway.
     const earlier = await prepareJob({ ...options, stored, dataRules }).catch(() => null);
-    if (earlier?.jobDigest === jobDigest) {
+    if (earlier && isSameJob(saved, earlier)) {
       for (const warning of stored?.data.warnings ?? []) options.warn?.(warning);
       return { ...earlier, unavailable: stored?.unavailable };
     }

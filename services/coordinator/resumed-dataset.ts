@@ -2,9 +2,11 @@
 // in a bucket that have changed become bad samples, within the job's limit.
 
 import { isDeepStrictEqual } from 'node:util';
-import { type BadSampleLimit, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
+import { type BadSampleLimit, badSampleLimitOf, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
+import { digestOf } from '@thaw/common/data/digest.ts';
 import { groupBy } from '@thaw/common/data/group-by.ts';
-import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
+import { columnsOf, type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type ChangedSample, firstChangedSample } from '@thaw/datasets/changed-sample.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
@@ -33,6 +35,8 @@ export interface ResumeOptions extends PrepareOptions {
   readonly warn?: ((message: string) => void) | undefined;
   /** True if the run is still going, and only its coordinator is new. */
   readonly isFailover?: boolean;
+  /** True if the user has only submitted a job with the run's name, and may mean a new run. */
+  readonly isImplicit?: boolean;
 }
 
 const field = 'spec.data.source';
@@ -52,7 +56,8 @@ export async function openStoredDataset(
   // A run of an earlier release has only a manifest. The current summary would describe another reading.
   const fallback = { missing: [], ...(current && datasetOf(current)), reading: { unused: [] } };
   const facts: SavedDataset = (await readSavedDataset(options.out)) ?? fallback;
-  const stored = { manifest, facts, source, limit: saved.resolved.data };
+  const limit = badSampleLimitOf(parseJobFile(options.jobText, options.fileName, options.set).job.spec.data);
+  const stored = { manifest, facts, source, limit };
   const samples = facts.remote ? await remoteSamples(stored, current, options) : await localSamples(stored, options);
   if (!samples || 'change' in samples) return samples;
   const { unavailable = [], ...readable } = samples;
@@ -73,6 +78,28 @@ export async function openUnlistedDataset(options: ResumeOptions, saved: SavedJo
   return (
     manifest && storedDataset(saved, facts, { manifest, root, remote: filesOf(openRoot(root, options), hasEtags) }, [])
   );
+}
+
+/**
+ * Throws OutputConflict if the dataset is another one, or has been relabeled. Samples that were added or removed do not
+ * count, because a large bucket rarely stays the same for the duration of a job.
+ */
+export async function requireSameSamples({ job, manifest }: PreparedJob, saved: SavedJob, out: string): Promise<void> {
+  if (manifest.digest === saved.dataDigest) return;
+  const { source } = saved.resolved.data;
+  if (job.data.source !== source) throw new ThawError('OutputConflict', `the dataset is no longer ${source}`);
+  const before = new Map(labelsIn((await findManifest(out, saved.dataDigest)) ?? manifest));
+  for (const [id, label] of labelsIn(manifest))
+    if ((before.get(id) ?? label) !== label) throw new ThawError('OutputConflict', `the label of ${id} has changed`);
+}
+
+function* labelsIn({ sets, classes }: DataManifest): Generator<[id: string, label: string | number]> {
+  for (const { ids, labels, regions } of splitNames.map((split) => sets[split])) {
+    for (let row = 0; row < ids.length; row++) {
+      const [label = 0, annotations] = [labels[row], regions?.at(row)];
+      yield [ids.at(row) as string, annotations ? digestOf(annotations) : (classes[label] ?? label)];
+    }
+  }
 }
 
 type Samples = Pick<IndexedDataset, 'manifest' | 'root' | 'remote'> & Pick<PreparedJob, 'unavailable'>;

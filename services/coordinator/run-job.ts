@@ -15,6 +15,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { searchInBackground } from '@thaw/datasets/near-duplicates/background-search.ts';
+import type { SettingChange } from '@thaw/job/corrections.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
 import { sharedFeatureFolder } from '@thaw/plan/feature-space.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -47,6 +48,9 @@ import { blobMetrics, callMetrics, sampleMetrics } from './metrics/traffic-metri
 import { resultExporter } from './output/export-result.ts';
 import { removeExport } from './output/output-folder.ts';
 import { removeRunAddress, writeRunAddress } from './output/run-address.ts';
+import { applyCorrections } from './resume/apply-corrections.ts';
+import { recoveredState } from './resume/recover-state.ts';
+import type { RunHistory } from './resume/run-history.ts';
 import { Coordinator, type FirstEvent, type Inherited } from './runtime/coordinator.ts';
 import type { CoordinatorPorts, LoadedCheckpoint } from './runtime/ports.ts';
 import { createSeenSamples } from './runtime/seen-samples.ts';
@@ -89,6 +93,10 @@ export interface RunOptions {
   readonly coordinatorId: string;
   /** When true, resumes the run that the output folder and its broker hold, with new trainers. */
   readonly resume: boolean;
+  /** The resumed run's events and checkpoints, which replace a job state that the broker does not have. */
+  readonly history?: RunHistory | undefined;
+  /** The settings that this and earlier resumes have changed, oldest first. */
+  readonly changes?: readonly SettingChange[] | undefined;
   /** When true, takes over a run and its trainers from a dead or stalled coordinator. */
   readonly takeOver: boolean;
   /** Number of trainer slots on this machine. Absent if only the job limits the number of trainers. */
@@ -184,7 +192,11 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
       patienceMilliseconds,
       isFull: () => isDiskFull(options.out),
     });
-    const stored = await store.take(initialState(plan, { uid, runToken, coordinatorId, term: 1 }));
+    const initial = initialState(plan, { uid, runToken, coordinatorId, term: 1 });
+    const recovered = options.history ? recoveredState(initial, options.history) : initial;
+    const claimed = await store.take(recovered);
+    // A coordinator that could not take the job over has left an empty state.
+    const stored = claimed.eventSequence === 0 && recovered !== initial ? recovered : claimed;
     await options.taken();
     const stream = await openEventStream(broker, uid, resultFiles(options.out).events);
     if (stored.eventSequence === 0 && stream.written > 0) throw stateLost(options.out, stream.written);
@@ -229,19 +241,19 @@ async function startState(
   const { allowsEngineChange: _, ...storedPlan } = stored.plan;
   const permission = plan.allowsEngineChange && { allowsEngineChange: plan.allowsEngineChange };
   const taken: JobState = { ...stored, plan: { ...storedPlan, ...permission } };
-  const { runToken, resume, takeOver } = options;
+  const { runToken, resume, takeOver, changes = [] } = options;
   // A run that logged no event has nothing to resume, so it starts with the current plan.
   if (taken.eventSequence === 0 || !(resume || takeOver)) {
     const firstEvent: FirstEvent = { kind: 'started' };
     return { taken: { ...taken, plan, runToken }, firstEvent, before: { badSamples: [], lines: [] } };
   }
   if (!takeOver) {
-    const firstEvent = await resumed(taken, { plan, runToken, blobs, unavailable });
+    const firstEvent = await resumed(taken, { plan, runToken, blobs, unavailable, changes });
     return { taken, firstEvent, before: { badSamples: firstEvent.badSamples, lines: [] } };
   }
   if (isLostWithProcess(taken)) {
     const asIs = { plan: { ...taken.plan, replicas: taken.wanted }, runToken: taken.runToken, blobs, unavailable };
-    const firstEvent = await resumed(taken, asIs);
+    const firstEvent = await resumed(taken, { ...asIs, changes });
     return { taken, firstEvent, before: { badSamples: firstEvent.badSamples, lines } };
   }
   // A job that has succeeded has no states left.
@@ -260,20 +272,35 @@ async function startState(
 function stateLost(out: string, written: number): ThawError {
   const { events, broker } = resultFiles(out);
   const found = `${events} has ${written} events, but the broker's files in ${broker} contain no job state`;
-  return new ThawError('OutputConflict', `${found}; the run cannot be resumed, so restart it with --overwrite`);
+  return new ThawError(
+    'OutputConflict',
+    `${found}; resume the run, or on Kubernetes delete the job and apply it again`,
+  );
+}
+
+interface ResumeContext extends Omit<StartContext, 'options' | 'lines'> {
+  readonly runToken: string;
+  readonly changes: readonly SettingChange[];
 }
 
 async function resumed(
   taken: JobState,
-  { plan, runToken, blobs, unavailable }: Omit<StartContext, 'options' | 'lines'> & { readonly runToken: string },
+  { plan, runToken, blobs, unavailable, changes }: ResumeContext,
 ): Promise<Extract<FirstEvent, { readonly kind: 'restored' }>> {
-  const found = await loadCheckpoint({ plan, restorePoints: taken.restorePoints }, blobs);
+  const newest = await loadCheckpoint({ plan, restorePoints: taken.restorePoints }, blobs);
+  const found = await applyCorrections(taken, newest, { plan, changes, blobs });
   // Some of these samples were encountered after the checkpoint and will be encountered again.
   const knownBadSamples = found.checkpoint ? [...found.badSamples, ...taken.badSamples.listed] : [];
   const seen = createSeenSamples(knownBadSamples);
   seen.firstSeen(unavailable, (found.checkpoint?.step ?? 0) + 1);
   const badSamples = seen.all();
-  return { kind: 'restored', plan, runToken, isSameProcess: false, ...found, badSamples };
+  return { kind: 'restored', runToken, isSameProcess: false, ...found, plan: withResumeStep(found), badSamples };
+}
+
+/** Completes the status of a job that continues an earlier one. */
+function withResumeStep({ plan, checkpoint }: LoadedCheckpoint & { readonly plan: JobPlan }): JobPlan {
+  if (!plan.earlierJob?.isResumed || plan.earlierJob.step !== undefined) return plan;
+  return { ...plan, earlierJob: { ...plan.earlierJob, step: checkpoint?.step ?? 0 } };
 }
 
 /** Finds the checkpoint to resume from and removes all leftover blobs. */

@@ -195,8 +195,13 @@ describe('a coordinator', () => {
     assert.deepEqual([uid, term, plan.isToFinish, await readdir(blobs)], ['resumed', 2, true, artifacts]);
     assert.deepEqual(await eventsOf('resumed'), ['jobStarted', 'jobCancelled', 'jobResumed', 'jobCancelled']);
     await writeJobMarker(out, { ...(await requireJobMarker(out)), uid: 'unknown' });
-    await assert.rejects(start('resumed', again).ended, { code: 'OutputConflict', message: /4 events.*no job state/ });
+    await assert.rejects(start('resumed', { takeOver: true, given: null }).ended, {
+      code: 'OutputConflict',
+      message: /4 events.*no job state/,
+    });
     assert.deepEqual(await markOf('resumed'), ['unknown', 'Failed', null]);
+    const recovered = await start('resumed', again).cancel();
+    assert.deepEqual([recovered.term, recovered.resumed.times], [3, 2]);
   });
 
   it('that has been replaced does not overwrite the run status in the output folder', async () => {

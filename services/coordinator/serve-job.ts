@@ -1,17 +1,18 @@
 // A job's lifecycle: prepares it, claims the output folder, runs it and records the outcome. A resumed run uses the job
-// file in its output folder. Another file may be given, but must describe the same job.
+// file in its output folder. Another file may be given, but must describe the same job, apart from corrections.
 
 import { readFile } from 'node:fs/promises';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { isRemoteData } from '@thaw/datasets/remote/remote-files.ts';
+import { lowerRateSettings } from '@thaw/job/corrections.ts';
 import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
 import { engineTimes } from '@thaw/plan/engine-times.ts';
 import { cacheWarning } from '@thaw/plan/feature-space.ts';
 import { stageSecondsByTrainers } from '@thaw/plan/gpu-step-time.ts';
-import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
+import type { PrepareOptions } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { unfreezingCost, unfreezingText } from '@thaw/plan/unfreezing-cost.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
@@ -22,18 +23,22 @@ import { jobFolder, withMovedHint } from './output/job-folder.ts';
 import { openToken } from './output/job-token.ts';
 import { claimOutput, reclaimOutput, removeStates, requireJobMarker, writeJobMarker } from './output/output-folder.ts';
 import { saveDataset } from './output/saved-dataset.ts';
-import { type JobText, readSavedJob, requireSameJob, type SavedJob, writeSavedJob } from './output/saved-job.ts';
-import { prepareAgain } from './prepare-again.ts';
+import { type JobText, readSavedJob, type SavedJob, writeSavedJob } from './output/saved-job.ts';
 import { concludeRun } from './repeat/conclude-run.ts';
-import { servedDefaults, withServed } from './repeat/served-model.ts';
+import { withServed } from './repeat/served-model.ts';
+import { prepareRun, type RunPreparation } from './resume/prepare-run.ts';
+import { shownBestEpoch } from './resume/run-history.ts';
 import { type NatsUrls, type RunOptions, runJob, type ShutdownHandle } from './run-job.ts';
 import { bucketWaitStatus } from './runtime/bucket-wait.ts';
 
 export interface ServeOptions
   extends Omit<PrepareOptions, keyof JobText>,
+    Pick<RunPreparation, 'earlierJob'>,
     Omit<RunOptions, 'started' | 'taken' | 'log' | 'natsUrls' | 'uid' | 'replaced'> {
   /** The job file, or null to use that of the resumed run. */
   readonly given: JobText | null;
+  /** Replaces the overrides of the resumed run's job file. */
+  readonly set?: readonly string[];
   /** Generates the uid of a new run. */
   readonly newUid: () => string;
   /** Opens the log, once the output folder belongs to the job: nothing may be written there before. */
@@ -63,28 +68,34 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   let shutdown: ShutdownHandle = early;
   options.onShutdownHandle({ stop: (reason) => shutdown.stop(reason), cancel: (reason) => shutdown.cancel(reason) });
   const savedJob = resume || takeOver ? await readSavedJob(out) : null;
-  const text = options.given ?? (savedJob && { ...savedJob, baseDir: jobFolder(savedJob, out) });
+  const text =
+    options.given ??
+    (savedJob && { ...savedJob, ...(options.set && { set: options.set }), baseDir: jobFolder(savedJob, out) });
   invariant(text !== null, 'a new run must have a job file');
   const { s3, onListed, deadline, endPreparation } = watchedPreparation(options, text, savedJob);
   const given = { ...options, ...text, s3, onListed, isFailover: takeOver && !(await wasSuspended(out)) };
-  const preparing = savedJob ? prepareAgain(given, savedJob) : prepareJob({ ...given, ...(await servedDefaults(out)) });
-  const withServedModel = preparing.then((alone) => withServed(alone, out));
-  const prepared = await Promise.race([withServedModel, early.requested]).catch((thrown: unknown) => {
+  const {
+    prepared: alone,
+    history,
+    changes,
+  } = await Promise.race([prepareRun(given, savedJob), early.requested]).catch((thrown: unknown) => {
     throw savedJob && !options.given ? withMovedHint(thrown, out) : thrown;
   });
+  const prepared = await withServed(alone, out);
   // A job that is running must not fail for a permission that it has lost since. Its trainers report that.
   const checking = prepared.sharedBucket && !takeOver ? checkPackBucket(prepared.sharedBucket) : undefined;
   const readOnly = await Promise.race([checking, early.requested]);
   endPreparation();
-  if (savedJob) requireSameJob(savedJob, prepared);
   const warning = readOnly ?? cacheWarning(prepared, { ...options, isWorkspace: options.dismissed !== undefined });
-  const plan = planWithOptions(prepared, { ...options, cacheWarning: warning });
+  const plan = planWithOptions(prepared, text, { ...options, history, cacheWarning: warning });
+  const isContinued = plan.earlierJob?.isResumed === true;
   const { uid, ...claimed } = await claim(options, prepared);
-  if (!savedJob || hasNewDataAccess(savedJob, prepared)) await writeSavedJob(out, text, prepared);
+  // A restarted coordinator reads the saved job file, which must therefore follow corrections and moved datasets.
+  if (!takeOver) await writeSavedJob(out, text, prepared, changes);
   await saveDataset(out, prepared);
   const token = await openToken(out, options.token);
   const log = options.openLog();
-  let isOurs = !takeOver;
+  let isOurs = !takeOver && !isContinued;
   const mark = async (pid: number | null, state: string): Promise<void> => {
     await writeJobMarker(out, { uid, ...claimed, pid, state });
     if (pid === null) await concludeRun(out, { job: prepared.job, hasSucceeded: state === 'Succeeded', log });
@@ -99,6 +110,9 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
     token,
     log,
     bucketDeadline: deadline,
+    resume: resume || isContinued,
+    history,
+    changes,
     started(runHandle: ShutdownHandle): void {
       early.check();
       shutdown = runHandle;
@@ -173,11 +187,6 @@ function reportWait({ waiting, warn }: ServeOptions, problem: string | null): vo
   else warn?.(bucketWaitStatus(problem).message);
 }
 
-/** A restarted coordinator reads the saved job file, which must therefore follow a dataset that has moved. */
-function hasNewDataAccess({ resolved }: SavedJob, { job }: PreparedJob): boolean {
-  return resolved.data.source !== job.data.source || resolved.bucket?.retrySeconds !== job.bucket?.retrySeconds;
-}
-
 /** On a cluster, the coordinator that resumes a suspended job also starts by taking it over. */
 async function wasSuspended(out: string): Promise<boolean> {
   const events = await readFile(resultFiles(out).events, 'utf8').catch(() => '');
@@ -185,10 +194,11 @@ async function wasSuspended(out: string): Promise<boolean> {
   return lastOf('jobSuspended') > lastOf('jobResumed');
 }
 
-function planWithOptions(prepared: PreparedJob, options: ServeOptions): PreparedJob['plan'] {
+function planWithOptions(prepared: PreparedJob, text: JobText, options: ServeOptions): PreparedJob['plan'] {
   const { job, plan } = prepared;
   const { pause, finish, allowEngineChange, useAllTrainers } = options;
   const unfreezing = unfreezingCost(prepared);
+  const shown = finish && options.history ? shownBestEpoch(options.history) : undefined;
   return {
     ...plan,
     ...(unfreezing && { costNote: unfreezingText(unfreezing) }),
@@ -199,13 +209,15 @@ function planWithOptions(prepared: PreparedJob, options: ServeOptions): Prepared
     ...(!plan.usualTimes && { engineTimes: engineTimes(prepared) }),
     ...(useAllTrainers && { usesAllTrainers: true }),
     ...(pause && { pause }),
+    lowerRates: lowerRateSettings(parseJobFile(text.jobText, text.fileName, text.set).job.spec, job),
+    ...(shown !== undefined && { shownBestEpoch: shown }),
     ...(finish && { isToFinish: true }),
     ...(allowEngineChange && { allowsEngineChange: true }),
   };
 }
 
 /** Claims the output folder. A run that is resumed or taken over keeps everything there, its uid too. */
-async function claim(options: ServeOptions, { job, jobDigest }: PreparedJob) {
+async function claim(options: ServeOptions, { job, jobDigest, plan }: PreparedJob) {
   const { out, resume, takeOver, launched, overwrite, newUid } = options;
   if (resume || takeOver) {
     // Without a launcher (on Kubernetes), compare-and-set on the job's JetStream key decides which coordinator owns it.
@@ -213,7 +225,8 @@ async function claim(options: ServeOptions, { job, jobDigest }: PreparedJob) {
     return { uid, name, jobDigest };
   }
   const claimed = { uid: newUid(), name: job.name, jobDigest };
-  await claimOutput(out, { ...claimed, overwrite });
+  // The marker keeps an earlier job's uid until its state is in the broker, so that a restart continues that job again.
+  if (!plan.earlierJob?.isResumed) await claimOutput(out, { ...claimed, overwrite });
   return claimed;
 }
 

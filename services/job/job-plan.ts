@@ -10,6 +10,7 @@ import type { HeadSearch } from '@thaw/graph/head-search/candidates.ts';
 import type { OutputScale } from '@thaw/graph/output-spec.ts';
 import type { AdvanceRule } from '@thaw/schedule/resolved-stage.ts';
 import type { ThroughputUnit } from '@thaw/tasks/modalities/modality.ts';
+import type { Correction } from './corrections.ts';
 
 export interface JobPlan extends BadSampleLimit {
   readonly name: string;
@@ -92,10 +93,26 @@ export interface JobPlan extends BadSampleLimit {
   readonly repeat?: RepeatPlan;
   /** Where this run pauses, to be resumed later; absent if it runs to completion. */
   readonly pause?: PausePoint;
-  /** Set by `--finish`: the run only tests and exports the best epoch that an earlier run stored. */
+  /** Set by `--finish`: the run ends where it has stopped. */
   readonly isToFinish?: true;
+  /** With `--finish`: the last epoch that was shown as the best. It is repeated if the checkpoint precedes it. */
+  readonly shownBestEpoch?: number;
+  /** The settings that resumes have changed, oldest first. */
+  readonly corrections?: readonly Correction[];
+  /** For each stage, the setting to advise if it diverges, as `FIELD=VALUE`. */
+  readonly lowerRates?: readonly string[];
+  /** On a cluster: what became of an earlier job with the same name. */
+  readonly earlierJob?: EarlierJob;
   /** Set by `--allow-engine-change`: the run may continue on an engine with different results. */
   readonly allowsEngineChange?: true;
+}
+
+export interface EarlierJob {
+  readonly isResumed: boolean;
+  /** The step after which it was resumed, once its checkpoint has been read. */
+  readonly step?: number;
+  /** Why it was not resumed, or the warnings of its resume. */
+  readonly notes: readonly string[];
 }
 
 export interface HeadSearchPlan extends HeadSearch {

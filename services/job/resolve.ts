@@ -9,6 +9,7 @@ import { type TestViews, viewCount } from '@thaw/tasks/modalities/test-views.ts'
 import { resolveClassWeights, trainingClasses } from '@thaw/tasks/objectives/classification/class-weights.ts';
 import { isLowerBetter, labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { z } from 'zod';
+import { respectingTrained, type TrainedSoFar } from './corrections.ts';
 import { hasFirstDefaults, hasFourthDefaults } from './defaults-version.ts';
 import { fineTuningBatch, hasFineTuningStage } from './fine-tuning-stage.ts';
 import { epochStepsMin, fitPreset } from './fit-preset.ts';
@@ -49,6 +50,7 @@ export interface Overrides {
    * rounds differently, and that would change the job digest.
    */
   readonly layerDecays?: readonly number[] | undefined;
+  readonly trained?: TrainedSoFar | undefined;
 }
 
 /** Resolves a job. Throws JobInvalid for threads that the engine does not have. */
@@ -82,7 +84,7 @@ export function resolveJob(parsed: ParsedJob, facts: JobFacts, overrides: Overri
       l2: spec.train.l2,
       onNonFinite: spec.train.onNonFinite,
     },
-    stages,
+    stages: overrides.trained ? respectingTrained(stages, overrides.trained) : stages,
     trainers: resolveTrainers(parsed, facts, overrides),
     output: {
       uri: spec.output.uri ?? `file:out/${metadata.name}`,

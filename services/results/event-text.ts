@@ -12,6 +12,7 @@ import {
   shortText,
 } from '@thaw/common/text/number-text.ts';
 import { compileModeNames, fallbackWarning } from '@thaw/job/compilation.ts';
+import { correctionText } from '@thaw/job/corrections.ts';
 import type { ClassifierMetrics, Metrics, Retention, RolledBack } from '@thaw/tasks/evaluation/measurements.ts';
 import { idleText, slowExchangeText } from './advice-text.ts';
 import { chosenHeadText } from './head-text.ts';
@@ -226,7 +227,7 @@ function rollbackText({ toEpoch }: RolledBack, run: ObservedRun): string {
 type Resumed = Extract<JobEvent, { readonly kind: 'jobResumed' }>;
 
 function resumedText(
-  { step, stepsRedone, trainers, epochInStage, stages, damaged = [] }: Resumed,
+  { step, stepsRedone, trainers, epochInStage, stages, damaged = [], corrections = [] }: Resumed,
   run: ObservedRun,
 ): string {
   const stage = stages.at(-1);
@@ -237,7 +238,8 @@ function resumedText(
   // Before the first checkpoint, most of the work is feature extraction, and cached features survive a stop.
   const note = stage ? '' : '; cached features are reused';
   const warnings = damaged.map((sentence) => `. warning: ${sentence}`).join('');
-  return `resumed ${where}, ${plural(trainers, 'trainer')}${redone}${note}${warnings}`;
+  const changes = corrections.map((one) => `; ${correctionText(one)}`).join('');
+  return `resumed ${where}, ${plural(trainers, 'trainer')}${redone}${note}${changes}${warnings}`;
 }
 
 type Tested = Extract<JobEvent, { readonly kind: 'tested' }>;

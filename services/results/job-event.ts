@@ -4,6 +4,7 @@ import type { ClassSizes } from '@thaw/common/data/class-counts.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { CompileChoice } from '@thaw/job/compilation.ts';
+import type { Correction } from '@thaw/job/corrections.ts';
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type {
   BadSamples,
@@ -89,6 +90,8 @@ export type LogEntry =
       readonly step: number;
       /** Why newer checkpoints are unusable, one sentence each. */
       readonly damaged?: readonly string[];
+      /** The settings that this resume changes. */
+      readonly corrections?: readonly Correction[];
     }
   /** Another coordinator took over because the previous one exited or stalled. Trainers continue. */
   | { readonly kind: 'coordinatorReplaced'; readonly term: number }

@@ -6,6 +6,7 @@ import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { Loss } from '@thaw/graph/output-spec.ts';
 import type { CompileChoice } from '@thaw/job/compilation.ts';
+import type { Correction } from '@thaw/job/corrections.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts';
 import type {
@@ -60,6 +61,8 @@ export interface Report {
   readonly probeDigest: string;
   /** Set if the run was resumed on an engine with different results, so that its weights are not reproducible. */
   readonly engineChange?: EngineChange;
+  /** The settings that were changed when the run was resumed. The job file alone does not reproduce such a run. */
+  readonly corrections?: readonly Correction[];
   /** The result of the compilation check; absent if the job does not compile. */
   readonly compilation?: CompileChoice;
   /** Warnings shown before training, one sentence each; absent if there were none. */

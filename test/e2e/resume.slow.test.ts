@@ -118,14 +118,16 @@ describe('a resumed run', { skip: await skipWithoutEngine() }, () => {
     await until(thaw, () => eventsOf(thaw.stdout()).find(isInLaterStage));
     thaw.kill('SIGINT');
     assert.match((await thaw.ended).said, /--finish .*best epoch/);
+    const shown = eventsOf(thaw.stdout()).findLast(({ kind, best }) => kind === 'epochEvaluated' && best);
 
     const finished = await (await start('--resume', half, '--finish')).ended;
     assert.equal(finished.status, 0, finished.said);
-    assert.ok(!eventsOf(finished.stdout).some(({ kind }) => kind === 'epochTrained'));
+    const resumedAt = eventsOf(finished.stdout).find(({ kind }) => kind === 'jobResumed')?.step;
+    assert.ok(!eventsOf(finished.stdout).some(({ kind, step }) => kind === 'epochTrained' && step !== resumedAt));
     const { stages, test } = await reportIn(half);
     // If Ctrl-C arrives before the second stage completes an epoch, the report ends with the first stage.
     assert.equal(stages.at(-1)?.ended, stages.length === 1 ? 'all 27 steps are done' : 'finished early on request');
-    assert.equal(test.epoch, stages.at(-1)?.best.epoch);
+    assert.deepEqual([test.epoch, stages.at(-1)?.best.epoch], [shown?.epoch, shown?.epoch]);
     const { stdout } = await runThaw(['predict', half, 'images/square/001.png', '--json'], { cwd: folder });
     assert.match(stdout, /"label":"/);
   });

@@ -2,6 +2,7 @@
 // some YAML scalars differently.
 
 import { type FineTuneJob, terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations } from '@thaw/cluster/names.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
 import { type ClusterObject, type ObjectRef, readObject, sweepResource } from './cluster-job.ts';
@@ -9,7 +10,7 @@ import { type ClusterObject, type ObjectRef, readObject, sweepResource } from '.
 export interface ApplyOptions {
   /** Overrides trainers.replicas of the job file. */
   readonly trainers?: number | undefined;
-  /** Whether a finished job of the same name may be replaced. Its output is kept. */
+  /** Whether the job starts over if one with its name has ended. Its output is kept. */
   readonly overwrite: boolean;
 }
 
@@ -29,14 +30,16 @@ export async function applyJob(
   // The job may have been scaled since; reattaching must not undo that.
   const replicas = trainers ?? existing?.spec.trainers.replicas;
   const object = replicas === undefined ? given : withTrainers(given, replicas);
-  return applyObject(named, object, existing).catch((thrown: unknown) => {
+  // Reattaching must neither add nor remove the annotation.
+  const startsOver = existing ? existing.metadata.annotations?.[annotations.overwrite] === 'true' : overwrite;
+  return applyObject(named, startsOver ? withOverwrite(object) : object, existing).catch((thrown: unknown) => {
     throw existing ? explainImmutableJob(name, thrown) : thrown;
   });
 }
 
 /**
- * Returns the active object of that name, or null. A finished object is deleted if `overwrite` is set; otherwise this
- * throws OutputConflict with the remedy.
+ * Returns the active object of that name, or null. A failed job is deleted, so that the next one continues it. So is
+ * any finished object if `overwrite` is set; otherwise this throws OutputConflict with the remedy.
  */
 export async function activeObject<T extends ClusterObject>(
   named: ObjectRef,
@@ -49,7 +52,7 @@ export async function activeObject<T extends ClusterObject>(
   const end = existing && terminalCondition(existing);
   if (!end) return existing;
   const [what, cascade] = resource === sweepResource ? ['sweep', ['--cascade=foreground']] : ['job', []];
-  if (!overwrite)
+  if (!overwrite && (what === 'sweep' || end.type === 'Complete'))
     throw new ThawError(
       'OutputConflict',
       `${what} ${name} has already finished on the cluster (${end.reason}); ${remedy}`,
@@ -70,6 +73,14 @@ export async function applyObject<T extends ClusterObject>(
   const ownership = isByKubectl ? [] : ['--server-side', `--field-manager=${fieldManager}`, '--force-conflicts'];
   const args = ['apply', ...ownership, '--filename=-', '--output=json'];
   return JSON.parse(await kubectl.run(args, { input: JSON.stringify(object) })) as T;
+}
+
+function withOverwrite(given: unknown): unknown {
+  const { metadata, ...object } = given as Pick<FineTuneJob, 'metadata'>;
+  return {
+    ...object,
+    metadata: { ...metadata, annotations: { ...metadata.annotations, [annotations.overwrite]: 'true' } },
+  };
 }
 
 function withTrainers(given: unknown, replicas: number): unknown {

@@ -26,12 +26,14 @@ interface Ended {
   /** The last known state of the FineTuneJob and its coordinator. */
   readonly followed: FollowedJob;
   readonly view: RunView;
+  /** The command line's overrides, without which the job file is another job. */
+  readonly set?: readonly string[];
 }
 
 export async function endingOnCluster(
   world: World,
   named: ObjectRef,
-  { applied, parsed, followed, view }: Ended,
+  { applied, parsed, followed, view, set = [] }: Ended,
 ): Promise<RunEnding> {
   const { name, kubectl } = named;
   const { job, last } = followed;
@@ -45,7 +47,10 @@ export async function endingOnCluster(
   const state = last?.state ?? (end ? jobFacts(job).state : 'Failed');
   const out = outputLocation(applied);
   const logs = `${world.command} logs ${name} --kube${kubectl.flags}`;
-  const savedText = `The job's files are kept in ${out}; \`${logs}\` shows its logs. No model was written.`;
+  const overrides = set.map((field) => ` --set ${shellWord(field)}`).join('');
+  const again = `${world.command} run ${shellWord(parsed.fileName)}${overrides} --kube${kubectl.flags}`;
+  const next = applied.spec.repeat ? '' : `; \`${again}\` continues the job`;
+  const savedText = `The job's files are kept in ${out}; \`${logs}\` shows its logs. No model was written${next}.`;
   if (state === 'Succeeded') return succeeded(world, named, { applied, weightsDigest: last?.weightsDigest ?? '' });
   if (state === 'Cancelled') return { kind: 'cancelled', kept: savedText };
   if (job === null && last === null) {
@@ -55,7 +60,10 @@ export async function endingOnCluster(
   const { reason: code, message } = last ?? end ?? { reason: 'Internal', message: 'the job ended without a reason' };
   const shown = withCommandName(withLocalLocations(message, parsed), world.command);
   const hasStarted = last !== null || hasMissedEvents;
-  return refused({ code, message: shown }, hasStarted ? savedText : notStartedText(world, named, code, parsed));
+  return refused(
+    { code, message: shown },
+    hasStarted ? savedText : notStartedText(world, named, code, { ...parsed, again }),
+  );
 }
 
 /** Matches locations in the coordinator's copy of the job file, whose line numbers differ from the user's file. */
@@ -71,9 +79,9 @@ function notStartedText(
   { command }: World,
   { kubectl: { flags } }: ObjectRef,
   code: string,
-  { fileName }: ParsedJob,
+  { fileName, again }: { readonly fileName: string; readonly again: string },
 ): string {
-  const restartHint = `\`${command} run ${shellWord(fileName)} --kube --overwrite${flags}\` restarts the job`;
+  const restartHint = `\`${again}\` restarts the job`;
   if (code !== 'SourceNotFound') return `Nothing was written; ${restartHint}.`;
   return `Nothing was written. \`${command} upload ${shellWord(fileName)}${flags}\` uploads the job's sources; ${restartHint}.`;
 }

@@ -26,6 +26,7 @@ export function jobFacts(job: FineTuneJob): JobFacts {
   const { spec, status } = job;
   const isOver = terminalCondition(job) !== null;
   const warning = conditionOf(job, 'CacheTooSmall') ?? conditionOf(job, 'SlowExchange');
+  const resumed = conditionOf(job, 'Resumed');
   const idle = conditionOf(job, 'TrainersIdle');
   return {
     out: outputLocation(job),
@@ -35,6 +36,7 @@ export function jobFacts(job: FineTuneJob): JobFacts {
     ...(!isOver && status?.progress && { progress: progressOf(status.progress) }),
     ...(warning?.status === 'True' && { warning: warning.message }),
     ...(idle?.status === 'True' && { idleMessage: idle.message }),
+    ...(resumed && { resumeMessage: resumed.message }),
     ...resultOf(job),
   };
 }

@@ -5,7 +5,7 @@ import { type FineTuneJob, isRepeating } from '@thaw/cluster/fine-tune-job.ts';
 import { fileSources } from '@thaw/cluster/job-sources.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
-import type { FieldOptions } from '@thaw/terminal/command/options.ts';
+import { type FieldOptions, fieldOverrides } from '@thaw/terminal/command/options.ts';
 import { type Stopping, watchSignals } from '@thaw/terminal/command/signals.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { parseFile } from '../commands/prepare-file.ts';
@@ -36,7 +36,13 @@ export async function trainOnCluster(
       isRepeating(found) ? runNow(named, found) : { named, found },
     );
     const run = await Promise.race([started, rejectOnSignal(named, stopping)]);
-    return await followToEnd(world, run.named, { applied: run.found, parsed, view: view(), stopping });
+    return await followToEnd(world, run.named, {
+      applied: run.found,
+      parsed,
+      set: fieldOverrides(options),
+      view: view(),
+      stopping,
+    });
   } catch (thrown) {
     const { code, message } = withInvokedCommand(world, thrown);
     return code === 'Cancelled'
@@ -63,6 +69,7 @@ async function rejectOnSignal({ name, kubectl }: ObjectRef, { requested }: Stopp
 interface StartedJob {
   readonly applied: FineTuneJob;
   readonly parsed: ParsedJob;
+  readonly set: readonly string[];
   readonly view: RunView;
   readonly stopping: Stopping;
 }

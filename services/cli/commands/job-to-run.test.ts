@@ -10,7 +10,7 @@ import { parse } from 'yaml';
 import { folderWith, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { hasExplicitReplicas, jobFileFor, parsedJob } from './job-to-run.ts';
+import { chosenJob, hasExplicitReplicas, jobFileFor } from './job-to-run.ts';
 import type { RunOptions } from './run-options.ts';
 
 async function worldWith(context: TestContext, files: Readonly<Record<string, string>>) {
@@ -27,14 +27,18 @@ it('thaw run generates a job file for a JSONL dataset, and reuses that file on l
   const text = await readFile(path.join(world.cwd, 'talks.yaml'), 'utf8');
   const { train } = parse(text.replaceAll(/# (?=\s*(train|schedule|seed):)/g, ''));
   assert.deepEqual([train.schedule, train.seed], [{ preset: 'full', epochs: 5 }, 1]);
-  assert.equal(hasExplicitReplicas(await parsedJob(world, 'talks.yaml', { set: [] } as unknown as RunOptions)), false);
+  assert.equal(
+    hasExplicitReplicas((await chosenJob(world, 'talks.yaml', { set: [] } as unknown as RunOptions)).parsed),
+    false,
+  );
 });
 
 it('thaw run --resume restores the --set overrides of the original run', async (context) => {
   const world = await worldWith(context, { 'out/events.jsonl': '{"kind":"epochTrained"}\n' });
   const given = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: '/', set: ['train.seed=2'] };
   await writeSavedJob(path.join(world.cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));
-  const resumed = (finish: boolean) => parsedJob(world, null, { resume: 'out', finish } as RunOptions);
+  const resumed = async (finish: boolean) =>
+    (await chosenJob(world, null, { resume: 'out', finish, set: [] } as unknown as RunOptions)).parsed;
   const parsed = await resumed(false);
   assert.deepEqual([parsed.job.spec.train.seed, hasExplicitReplicas(parsed)], [2, true]);
   await assert.rejects(resumed(true), { code: 'OutputConflict', message: /^out: no epoch .*--finish/ });

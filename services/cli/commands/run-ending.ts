@@ -21,8 +21,13 @@ import type { FollowOutcome } from './follow-job.ts';
 import type { Run } from './run-options.ts';
 
 const nothingWritten = 'Nothing was written.';
-/** Remedy for too many bad samples. Changing the files or the limit changes the job, so the run cannot be resumed. */
-const badSamplesRemedy = 'fix or remove the bad samples, or raise data.maxBadSamples, and restart with --overwrite';
+/** The remedies of these errors change the dataset, the model or the batches, so the run cannot be resumed after them. */
+const newRunRemedies: Readonly<Record<string, string>> = {
+  TooManyBadSamples: 'First raise data.maxBadSamples, or fix the files and restart with --overwrite',
+  GpuOutOfMemory: 'After a change to the job file, restart with --overwrite instead',
+  OutOfMemory: 'After a change to the job file, restart with --overwrite instead',
+  NothingLeft: 'After a change to the job file, restart with --overwrite instead',
+};
 
 export async function endingOf(run: Run, { jobEnd, lost }: FollowOutcome): Promise<RunEnding> {
   const { world, out, stopping, children } = run;
@@ -39,7 +44,7 @@ export async function endingOf(run: Run, { jobEnd, lost }: FollowOutcome): Promi
     const cause = lost && lost.code === code ? `\n(${lost.message})` : '';
     const atFault = lost?.child ?? children.findLast(({ name }) => name === trainer);
     const logLines = atFault?.lastLines() ?? [];
-    const savedAndRemedy = code === 'TooManyBadSamples' ? savedFilesText(run, badSamplesRemedy) : savedText;
+    const savedAndRemedy = newRunRemedies[code] ? `${savedText} ${newRunRemedies[code]}.` : savedText;
     return { kind: 'failed', code, message: `${message}${cause}`, kept: savedAndRemedy, logLines };
   }
   if (lost) return { kind: 'failed', ...lossReason(lost), kept: savedText, logLines: lost.child.lastLines() };
@@ -121,7 +126,7 @@ function lossReason({ child, code, message }: LostProcess): { code: string; mess
  * Describes the files that an unfinished run leaves behind. Until this job claims the folder, its contents belong to
  * another job.
  */
-function savedFilesText({ world, out, children }: Run, next = resumeHint(world, out)): string {
+function savedFilesText({ world, out, children }: Run): string {
   const { events, logs } = resultFiles(out);
   const claimed = children.some(({ name }) => name === 'nats-server');
   if (!claimed) return nothingWritten;
@@ -129,5 +134,5 @@ function savedFilesText({ world, out, children }: Run, next = resumeHint(world, 
     ...(existsSync(events) ? [`events in ${shownPath(world, events)}`] : []),
     ...(existsSync(logs) ? [`logs in ${shownPath(world, logs)}`] : []),
   ];
-  return `Saved: ${savedText.join(', ')}. No model was written; ${next}.`;
+  return `Saved: ${savedText.join(', ')}. No model was written; ${resumeHint(world, out)}.`;
 }

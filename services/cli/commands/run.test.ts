@@ -20,7 +20,6 @@ const folder = await temporaryFolder({ after });
 
 for (const { args, message } of [
   { args: ['job.yaml', '--finish'], message: /--finish requires --resume/ },
-  { args: ['--resume', 'out', '--epochs', '2'], message: /--resume .*--epochs/ },
   { args: ['--resume', 'out', '--folds', '2'], message: /--resume .*--folds/ },
   { args: [], message: /missing required argument 'job'/ },
   { args: ['--resume', 'out', '--overwrite'], message: /--resume .*--overwrite/ },

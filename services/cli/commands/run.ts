@@ -28,7 +28,7 @@ import { sweepOnCluster } from '../sweep/sweep-on-cluster.ts';
 import { createRunView } from '../view/open-run-view.ts';
 import { type RunEnding, type RunView, viewMode } from '../view/run-view.ts';
 import { taskOption } from './init.ts';
-import { hasExplicitReplicas, jobFileFor, parsedJob } from './job-to-run.ts';
+import { chosenJob, hasExplicitReplicas, jobFileFor } from './job-to-run.ts';
 import { withExportChecks } from './model-check.ts';
 import { refused } from './run-ending.ts';
 import { exitStatus, type RunOptions } from './run-options.ts';
@@ -67,7 +67,7 @@ export function runCommand(world: World): Command {
     )
     .option(
       '--overwrite',
-      'replace an existing run in the output folder; with --kube, restart a job that has ended',
+      'replace an existing run in the output folder; with --kube, start over instead of continuing an earlier job',
       false,
     )
     .option('--fresh', 'train every stage instead of reusing cached stages', false)
@@ -82,6 +82,10 @@ export function runCommand(world: World): Command {
       const job = given === undefined ? undefined : await jobFileFor(world, given, options);
       if (options.detach) return world.exitWith(await runDetached(world, job, options));
       if (await isForSweep(world, job, options)) {
+        if (options.resume !== undefined && fieldOverrides(options).length > 0 && job === undefined)
+          command.error(
+            'error: --resume uses the stored sweep, so it cannot be combined with --set, --epochs or --gpus',
+          );
         const status =
           options.kube && job !== undefined ? sweepOnCluster(world, job, options) : sweepLocally(world, job, options);
         return world.exitWith(await status);
@@ -116,8 +120,6 @@ function usageError(job: string | undefined, options: RunOptions): string | null
   if (finish && resume === undefined) return '--finish requires --resume FOLDER';
   if (options.allowEngineChange && resume === undefined) return '--allow-engine-change requires --resume FOLDER';
   if (resume === undefined) return job === undefined ? "missing required argument 'job'" : null;
-  if (job === undefined && fieldOverrides(options).length > 0)
-    return '--resume uses the stored job, so it cannot be combined with --set, --epochs or --gpus';
   if (options.task) return '--resume uses the stored job, so it cannot be combined with --task';
   if (folds !== undefined) return '--resume uses the stored folds, so it cannot be combined with --folds';
   if (overwrite) return '--resume continues the existing run, so it cannot be combined with --overwrite';
@@ -149,12 +151,13 @@ async function trainLocally(
   view: RunView,
 ): Promise<RunEnding> {
   const { env } = world;
-  const local = await parsedJob(world, jobFile, given)
-    .then((parsed) => ({ parsed, ...localTrainers(parsed, given, env) }))
+  const local = await chosenJob(world, jobFile, given)
+    .then((chosen) => ({ ...chosen, ...localTrainers(chosen.parsed, given, env) }))
     .catch(toThawError);
   if (local instanceof ThawError) return refused(local);
-  const { parsed, warning, ...overrides } = local;
-  const options = { ...given, ...overrides };
+  const { parsed, file, inherited, notice, warning, ...overrides } = local;
+  const options = { ...given, ...overrides, set: [...inherited, ...given.set] };
+  if (notice) view.warn(notice);
   if (warning) view.warn(warning);
   const configuredOut = outputFolder(world, parsed, options.resume ?? options.out);
   const isNextRun = parsed.job.spec.repeat !== undefined && options.resume === undefined;
@@ -171,7 +174,7 @@ async function trainLocally(
     jobTrainers.autoscale !== undefined || (options.trainers === undefined && !hasExplicitReplicas(parsed));
   const ending = await train({
     world,
-    jobFile: jobFile === null ? null : path.resolve(world.cwd, jobFile),
+    jobFile: file === null ? null : path.resolve(world.cwd, file),
     out,
     options,
     trainers: options.trainers ?? jobTrainers.replicas,
@@ -188,7 +191,9 @@ async function trainLocally(
  * Restarts this command in the background. Returns 0 once the run has started, or the exit status if it fails to start.
  */
 async function runDetached(world: World, file: string | undefined, options: RunOptions): Promise<number> {
-  const parsed = (await isForSweep(world, file, options)) ? null : await parsedJob(world, file ?? null, options);
+  const parsed = (await isForSweep(world, file, options))
+    ? null
+    : (await chosenJob(world, file ?? null, options)).parsed;
   const out = parsed
     ? outputFolder(world, parsed, options.resume ?? options.out)
     : await sweepFolder(world, file, options);

@@ -39,7 +39,8 @@ export async function readRun(folder: string): Promise<StoredRun> {
   const mark = await readJobMarker(files.jobMark);
   if (!mark) throw new ThawError('OutputConflict', `${folder} contains no run; expected a run's output folder`);
   const { resolved } = await readSavedJob(folder);
-  const { birthtimeMs } = await stat(files.givenJob);
+  // A resume replaces the saved job.
+  const { birthtimeMs } = await stat(files.events).catch(() => stat(files.givenJob));
   const report = await readFile(files.report, 'utf8').then(
     (text) => JSON.parse(text) as Report,
     () => null,

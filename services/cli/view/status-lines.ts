@@ -26,6 +26,8 @@ export interface StatusFacts extends Partial<JobFields>, Partial<SweepFields>, O
   readonly warning?: string;
   /** How many trainers are idle, and why. */
   readonly idleMessage?: string;
+  /** From which step a cluster job continues an earlier one, or why it starts over. */
+  readonly resumeMessage?: string;
   readonly trials?: readonly Omit<TrialStatus, 'places'>[];
   readonly test?: Readonly<Record<string, number>>;
 }
@@ -60,6 +62,7 @@ export function statusLines(facts: StatusFacts, display: StatusDisplay): Line[] 
     ...(running && hasStarted ? progressLines(progress) : []),
     ...(running && trainersReady !== undefined ? [labeledLine('trainers', trainersText(facts))] : []),
     ...(running && facts.idleMessage !== undefined ? [labeledLine('', facts.idleMessage)] : []),
+    ...(facts.resumeMessage !== undefined ? [labeledLine('job', facts.resumeMessage)] : []),
     ...(running && advice !== null ? [labeledLine('', advice)] : []),
     ...(running && facts.warning !== undefined ? warningLines(facts.warning) : []),
     ...(facts.tried === undefined ? [] : sweepLines(facts, facts.tried)),

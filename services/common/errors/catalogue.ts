@@ -20,8 +20,7 @@ export const errorCatalogue = {
   BucketUnavailable: {
     retryable: true,
     summary: 'A bucket or web server kept failing for longer than `bucket.retrySeconds`.',
-    remedy:
-      'Check the server and the network, then resume with `thaw run --resume OUT`. On Kubernetes, delete the job and apply it again; it reuses the features and finished stages.',
+    remedy: 'Check the server and the network, then resume with `thaw run --resume OUT`.',
   },
   SampleUnavailable: {
     retryable: false,
@@ -51,7 +50,8 @@ export const errorCatalogue = {
   TooManyBadSamples: {
     retryable: false,
     summary: 'More samples were unreadable than data.maxBadSamples allows.',
-    remedy: 'Repair or remove the files listed, or raise `data.maxBadSamples`.',
+    remedy:
+      'Raise `data.maxBadSamples` and run `thaw run --resume OUT`, or repair the files listed and restart with `--overwrite`.',
   },
   OutputConflict: {
     retryable: false,
@@ -74,10 +74,14 @@ export const errorCatalogue = {
     retryable: true,
     summary: 'A stored file (blob) does not match its digest.',
     remedy:
-      'Run again to download the file again. A corrupt checkpoint falls back to the previous one; ' +
+      '`thaw run --resume OUT` downloads the file again. A corrupt checkpoint falls back to the previous one; ' +
       'if there is none, `--overwrite` restarts after the cached stages.',
   },
-  BlobNotFound: { retryable: true, summary: 'A stored file (blob) is missing.', remedy: 'Run again.' },
+  BlobNotFound: {
+    retryable: true,
+    summary: 'A stored file (blob) is missing.',
+    remedy: 'Run `thaw run --resume OUT`.',
+  },
   VersionUnknown: {
     retryable: false,
     summary: 'A file or network message has a format version that this version of Thaw does not support.',
@@ -88,7 +92,8 @@ export const errorCatalogue = {
   EngineUnavailable: {
     retryable: false,
     summary: 'The compute engine, one of its kernels, or the requested GPU is missing.',
-    remedy: 'Run `thaw doctor` to see what is missing. To train on the CPU, set `gpus: 0`.',
+    remedy:
+      'Run `thaw doctor` to see what is missing. To train on the CPU, set `trainers.gpus: 0` and restart with `--overwrite`.',
   },
   EngineClassMismatch: {
     retryable: false,
@@ -103,7 +108,7 @@ export const errorCatalogue = {
       'There are no trained weights to export: every stage exceeded `retention.maxDrop` and was rolled back, ' +
       'or `--finish` was used before any epoch was stored.',
     remedy:
-      'After rollbacks, raise `retention.maxDrop`, lower the learning rates, or unfreeze fewer layers. ' +
+      'After rollbacks, raise `retention.maxDrop`, lower the learning rates, or unfreeze fewer layers, and restart with `--overwrite`. ' +
       'Otherwise, resume without `--finish`.',
   },
   SweepFailed: {
@@ -114,7 +119,8 @@ export const errorCatalogue = {
   NonFinite: {
     retryable: false,
     summary: 'A gradient, loss or weight became NaN or infinite.',
-    remedy: 'Lower `learningRate`, set `gradientClip`, or use `onNonFinite: skipStep`.',
+    remedy:
+      'Lower the `learningRate` that the message names, and run `thaw run --resume OUT`. For a rare bad step, set `train.gradientClip` or `train.onNonFinite: skipStep` instead.',
   },
   ExportDiffers: {
     retryable: false,
@@ -124,17 +130,19 @@ export const errorCatalogue = {
   FrozenChanged: {
     retryable: false,
     summary: 'A frozen tensor differs from the pretrained model, because of a bug or faulty memory.',
-    remedy: "Run again. If the error recurs, test the machine's memory and report a bug.",
+    remedy: "Run `thaw run --resume OUT`. If the error recurs, test the machine's memory and report a bug.",
   },
   GpuOutOfMemory: {
     retryable: false,
     summary: 'The model and its activations do not fit in GPU memory.',
-    remedy: 'Lower `microBatch` or `data.shards`, train LoRA adapters, or free the GPU and resume the run.',
+    remedy:
+      'Free the GPU and run `thaw run --resume OUT`. Otherwise, lower `train.microBatch` or `data.shards`, or train LoRA adapters, and restart with `--overwrite`.',
   },
   OutOfMemory: {
     retryable: true,
     summary: 'A process exceeded, or would exceed, its memory limit.',
-    remedy: 'Start fewer trainers, lower `microBatch`, or give the process more memory.',
+    remedy:
+      'Resume with fewer trainers or more memory. Otherwise, lower `train.microBatch` and restart with `--overwrite`.',
   },
   TrainerLost: {
     retryable: true,
@@ -164,7 +172,8 @@ export const errorCatalogue = {
   StateDiverged: {
     retryable: false,
     summary: 'Trainers report different state digests for the same step.',
-    remedy: 'The trainer named in the message computes different results. Remove its machine and test the hardware.',
+    remedy:
+      'The trainer named in the message computes different results. Remove its machine, test the hardware, and run `thaw run --resume OUT`.',
   },
   ProtocolViolation: {
     retryable: false,

@@ -59,6 +59,7 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
     engineClass: engine.engineClass,
     probeDigest: engine.probeDigest,
     ...(state.engineChange && { engineChange: state.engineChange }),
+    ...(plan.corrections && { corrections: plan.corrections }),
     ...(state.compilation && { compilation: state.compilation }),
     ...(plan.reading && { reading: plan.reading }),
     ...(warnings && { warnings }),

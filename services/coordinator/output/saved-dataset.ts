@@ -1,10 +1,9 @@
 // Stores how a run read its dataset, so that a resumed run has the same samples, labels and splits even if the dataset
 // has grown or a newer Thaw reads it differently. The manifest itself is the blob that trainers download.
 
-import { constants, copyFile, link, open, readdir, stat } from 'node:fs/promises';
+import { constants, copyFile, link, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { textColumn } from '@thaw/common/data/columns.ts';
-import { digestOfFileName } from '@thaw/common/data/digest.ts';
 import { type DataManifest, type SampleColumns, splitNames } from '@thaw/common/data/manifest.ts';
 import { manifestPrefix, readManifest } from '@thaw/common/data/manifest-file.ts';
 import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
@@ -14,7 +13,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { DatasetFacts } from '@thaw/plan/stored-dataset.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readRecord } from '@thaw/results/run-files.ts';
-import { diskBlobStore } from '../adapters/blob-store.ts';
+import { blobsStartingWith } from './find-blobs.ts';
 
 const savedDatasetVersion = 1;
 
@@ -62,14 +61,9 @@ export async function readSavedDataset(out: string): Promise<SavedDataset | null
 
 /** Returns the run's manifest with this data digest; null if the run stopped before it stored one. */
 export async function findManifest(out: string, dataDigest: string): Promise<DataManifest | null> {
-  const { blobs } = resultFiles(out);
-  for (const name of await readdir(blobs).catch(() => [])) {
-    if (!(await startsWith(path.join(blobs, name), manifestPrefix).catch(() => false))) continue;
-    const bytes = await diskBlobStore(blobs)
-      .read(digestOfFileName(name))
-      .catch(() => null);
-    const manifest = bytes && readManifest(bytes);
-    if (manifest?.digest === dataDigest) return manifest;
+  for await (const { bytes } of blobsStartingWith(resultFiles(out).blobs, manifestPrefix)) {
+    const manifest = readManifest(bytes);
+    if (manifest.digest === dataDigest) return manifest;
   }
   return null;
 }
@@ -116,13 +110,4 @@ async function linkOrCopy(source: string, target: string): Promise<void> {
 
 function factsFile(out: string): string {
   return path.join(resultFiles(out).dataset, 'dataset.json');
-}
-
-async function startsWith(file: string, prefix: string): Promise<boolean> {
-  const handle = await open(file);
-  try {
-    return String((await handle.read(Buffer.alloc(prefix.length), 0, prefix.length, 0)).buffer) === prefix;
-  } finally {
-    await handle.close();
-  }
 }

@@ -51,10 +51,10 @@ for (const { what, now, message } of [
         ...job,
         name: 'renamed',
         output: { ...job.output, uri: 'file:elsewhere' },
-        stages: job.stages.map((stage) => ({ ...stage, learningRate: 0.5 })),
+        stages: job.stages.map((stage) => ({ ...stage, l2sp: 0.5 })),
       },
     },
-    message: /the job has changed: found stages\.0\.learningRate 0\.5; expected/,
+    message: /the job has changed: found stages\.0\.l2sp 0\.5; expected/,
   },
   {
     what: 'the model',

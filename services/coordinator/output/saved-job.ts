@@ -3,7 +3,8 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
-import { digestedFields } from '@thaw/job/job-digest.ts';
+import { correctableText, type SettingChange, withoutCorrections } from '@thaw/job/corrections.ts';
+import { digestedFields, jobDigest as digestOfJob } from '@thaw/job/job-digest.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
@@ -31,9 +32,16 @@ export interface SavedJob extends JobText {
   readonly dataDigest: string;
   /** Version of the defaults that the run started with; absent for version 1. */
   readonly defaults?: number;
+  /** The settings that resumes have changed, oldest first. The other fields describe the job after them. */
+  readonly changes?: readonly SettingChange[];
 }
 
-export async function writeSavedJob(out: string, text: JobText, prepared: PreparedJob): Promise<void> {
+export async function writeSavedJob(
+  out: string,
+  text: JobText,
+  prepared: PreparedJob,
+  changes: readonly SettingChange[] = [],
+): Promise<void> {
   const { jobText, fileName, baseDir, set } = text;
   const { jobDigest, job, modelDigest, manifest, defaults } = prepared;
   const commit = prepared.pretrained?.commit;
@@ -44,7 +52,14 @@ export async function writeSavedJob(out: string, text: JobText, prepared: Prepar
     dataDigest: manifest.digest,
   };
   const file = { jobText, fileName, baseDir, ...(set && { set }) };
-  const saved: SavedJob = { version: savedJobVersion, ...file, resolved: job, ...digests, defaults };
+  const saved: SavedJob = {
+    version: savedJobVersion,
+    ...file,
+    resolved: job,
+    ...digests,
+    defaults,
+    ...(changes.length > 0 && { changes }),
+  };
   await writeJsonAtomic(resultFiles(out).givenJob, saved, 'saving the job file in the output folder');
 }
 
@@ -56,15 +71,29 @@ export async function readSavedJob(out: string): Promise<SavedJob> {
   throw new ThawError('OutputConflict', `${out} contains no run to resume: ${file} does not exist`);
 }
 
-/** Throws OutputConflict, naming what has changed, unless the job is the same as before. */
-export function requireSameJob(saved: SavedJob, { job, jobDigest, modelDigest, manifest }: PreparedJob): void {
-  if (jobDigest === saved.jobDigest) return;
+/** Whether the job is the saved one, apart from corrections. */
+export function isSameJob(saved: SavedJob, { job, jobDigest, modelDigest, manifest }: PreparedJob): boolean {
+  const uncorrected = digestOfJob(withoutCorrections(job, saved.resolved), {
+    model: modelDigest,
+    data: manifest.digest,
+  });
+  return saved.jobDigest === jobDigest || saved.jobDigest === uncorrected;
+}
+
+/** Throws OutputConflict, naming what has changed, unless isSameJob(). */
+export function requireSameJob(saved: SavedJob, prepared: PreparedJob): void {
+  if (isSameJob(saved, prepared)) return;
+  const { job, jobDigest, modelDigest, manifest } = prepared;
+  const remedy = `a run can be resumed only with other ${correctableText}. Undo the change, or start a new run`;
   const refuse = (message: string): never => {
-    throw new ThawError('OutputConflict', `${message}; a run can be resumed only with its original job`, {
+    throw new ThawError('OutputConflict', `${message}; ${remedy}`, {
       data: { found: saved.jobDigest, wanted: jobDigest },
     });
   };
-  const changed = firstDifference(digestedFields(saved.resolved), digestedFields(job));
+  const changed = firstDifference(
+    digestedFields(saved.resolved),
+    digestedFields(withoutCorrections(job, saved.resolved)),
+  );
   if (changed) {
     const { path, before, now } = changed;
     refuse(

@@ -11,7 +11,7 @@ import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { ulid } from 'ulid';
-import { adoptFolder } from '../output/adopt-folder.ts';
+import { folderOwner } from '../output/adopt-folder.ts';
 import type { JobText } from '../output/saved-job.ts';
 import type { TlsSettings } from '../run-job.ts';
 import type { ServeOptions } from '../serve-job.ts';
@@ -25,10 +25,7 @@ import { handleShutdown } from './signals.ts';
  */
 const podMilliseconds = 600_000;
 
-/**
- * Builds the options. On a cluster, also renames an earlier job's output folder. Throws SettingInvalid, AccessDenied,
- * SourceNotFound and StorageFailed.
- */
+/** Throws SettingInvalid, AccessDenied, SourceNotFound and StorageFailed. */
 export async function serveOptions(
   nodeProcess: NodeJS.Process,
   found: Environment,
@@ -38,18 +35,20 @@ export async function serveOptions(
   const secured = await readSecured(folder);
   requireSafeListening({ ...environment, hasCertificates: secured !== null });
   const launcher = environment.launched ? readLauncher(nodeProcess.stdin) : null;
-  const isTakenOver = isReplaced && uid !== null && (await adoptFolder(out, uid));
+  const owner = isReplaced && uid !== null ? await folderOwner(out, uid) : 'none';
   const given = jobFile === null ? null : await readJobFile(nodeProcess, jobFile, environment.sources, overrides.set);
   return {
     ...environment,
     secured,
     given,
+    ...(overrides.set && { set: overrides.set }),
     overrides,
     // On a cluster, any files in the folder are left over from an earlier attempt of this job.
     overwrite: isReplaced || (overrides.overwrite ?? false),
     stagesSince: overrides.fresh === true ? Date.now() : Number(overrides.fresh ?? 0),
     resume: overrides.resume ?? false,
-    takeOver: isTakenOver || (overrides.takeOver ?? false),
+    ...(owner === 'earlierJob' && { earlierJob: overrides.overwrite ? 'overwrite' : 'continue' }),
+    takeOver: owner === 'thisJob' || (overrides.takeOver ?? false),
     pause: overrides.pause,
     finish: overrides.finish,
     allowEngineChange: overrides.allowEngineChange,

@@ -98,6 +98,7 @@ function coordinatorStatusOf(status: JobStatus__Output): CoordinatorStatus {
     trainersMax: trainersMax || Number.POSITIVE_INFINITY,
     advice,
     slowExchange,
+    ...(status.earlierJob && { earlierJob: status.earlierJob }),
     ...(status.cacheWarning && { cacheWarning: status.cacheWarning }),
     ...(status.idle && { idle: status.idle }),
     ...(status.faults.length > 0 && { faults: status.faults }),

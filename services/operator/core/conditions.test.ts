@@ -135,3 +135,11 @@ it('the SlowExchange condition is absent if gradient exchange is fast or the job
     assert.ok(reconcile(someFacts(facts)).status.conditions.every(({ type }) => type !== 'SlowExchange'));
   }
 });
+
+it("the Resumed condition and a failure's commands outlive the coordinator unchanged", () => {
+  const earlierJob = { isResumed: true, message: 'after step 9' };
+  const { status } = reconcile(someFacts({ says: { ...over.says, earlierJob } }));
+  const later = reconcile(someFacts({ job: aJob({}, status), says: null })).status;
+  assert.equal(conditionText(later, 'Resumed'), 'True SameTraining: after step 9');
+  assert.equal(conditionText(later, 'Failed'), conditionText(status, 'Failed'));
+});

@@ -24,10 +24,11 @@ export function conditionsOf(facts: Facts, outcome: Outcome | null): readonly Co
   const stated: Partial<Record<ConditionType, ConditionState>> = {
     Running: running(facts, outcome),
     Suspended: suspended(facts, outcome),
+    ...resumed(facts),
     Resizing: resizing(facts, outcome),
     Degraded: degraded(facts, outcome),
     ...(!outcome && !isStopped(facts) && performanceConditions(facts)),
-    ...(outcome && { [outcome.type]: { status: 'True', reason: outcome.reason, message: outcome.message } }),
+    ...(outcome && { [outcome.type]: { status: 'True', reason: outcome.reason, message: endMessage(facts, outcome) } }),
   };
   return withTransitionTimes(facts.job, stated, facts.now);
 }
@@ -132,6 +133,26 @@ function suspended(facts: Facts, outcome: Outcome | null): ConditionState {
     'Suspending',
     `saving a checkpoint (up to ${checkpointSecondsMax} s) before the pods terminate`,
   );
+}
+
+/** Present if an earlier job had this name. The condition outlives the coordinator. */
+function resumed({ job, coordinator }: Facts): { readonly Resumed?: ConditionState } {
+  const [earlier, before] = [coordinator.reported?.earlierJob, conditionOf(job, 'Resumed')];
+  if (!earlier) return before ? { Resumed: before } : {};
+  const { isResumed, message } = earlier;
+  return {
+    Resumed: isResumed ? { status: 'True', reason: 'SameTraining', message } : falseCondition('StartedOver', message),
+  };
+}
+
+/** Adds the commands that continue a failed job. Trials and scheduled runs have no job file of their own. */
+function endMessage({ job, coordinator }: Facts, { type, message }: Outcome): string {
+  const { name, namespace, ownerReferences = [] } = job.metadata;
+  const hasTrained = ((coordinator.reported?.progress ?? job.status?.progress)?.step ?? 0) > 0;
+  const isGenerated = ownerReferences.some(({ kind }) => kind?.startsWith('FineTune'));
+  if (type === 'Complete' || conditionOf(job, 'Failed') || !hasTrained || isGenerated) return message;
+  const commands = `kubectl delete -n ${namespace} ftj/${name} && kubectl apply -n ${namespace} -f JOB.yaml`;
+  return `${message}. To continue from the last checkpoint, run \`${commands}\``;
 }
 
 function resizing(facts: Facts, outcome: Outcome | null): ConditionState {

@@ -109,6 +109,7 @@ export interface CoordinatorStatus {
   /** Null unless the exchange takes most of a step. */
   readonly slowExchange: SlowExchange__Output | null;
   readonly cacheWarning?: string | undefined;
+  readonly earlierJob?: { readonly isResumed: boolean; readonly message: string } | undefined;
   readonly idle?: IdleTrainers__Output | null | undefined;
   /** The latest errors of nodes, newest last. */
   readonly faults?: readonly TrainerFault__Output[];

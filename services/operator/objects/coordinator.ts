@@ -137,6 +137,7 @@ function overridesOf(job: FineTuneJob): string {
   const allowsChange = job.metadata.annotations?.[annotations.allowEngineChange] === 'true';
   const fields = [
     ...(pause === null ? [] : [`"pause":${pause}`]),
+    ...(job.metadata.annotations?.[annotations.overwrite] === 'true' ? ['"overwrite":true'] : []),
     ...(allowsChange ? ['"allowEngineChange":true'] : []),
   ];
   return fields.length === 0 ? '' : `{${fields.join()}}`;

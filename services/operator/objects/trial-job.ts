@@ -31,6 +31,8 @@ export function trialJob(sweep: FineTuneSweep, { parsed, trial, pause }: TrialJo
       labels: { ...queueLabelsOf(sweep), [labels.sweep]: sweep.metadata.name },
       annotations: {
         [annotations.settings]: settingsText(trial.settings),
+        // An earlier sweep's trial may be past this one's pause point.
+        [annotations.overwrite]: 'true',
         ...(pause !== null && { [annotations.pause]: pause }),
       },
       ownerReferences: [ownerOf(sweep)],

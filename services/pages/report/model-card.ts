@@ -3,6 +3,7 @@
 import { markdownCode, markdownText } from '@thaw/common/text/markdown-text.ts';
 import { metricValueText, none, plural, shareText } from '@thaw/common/text/number-text.ts';
 import type { Format } from '@thaw/graph/export-formats.ts';
+import { correctionText } from '@thaw/job/corrections.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { chosenHeadText } from '@thaw/results/head-text.ts';
 import {
@@ -98,6 +99,7 @@ export function modelCard(
     ...(report.engineChange
       ? [`- not reproducible from step ${report.engineChange.step}, where the engine changed`]
       : []),
+    ...(report.corrections ?? []).map((one) => `- correction: ${markdownText(correctionText(one))}`),
     ...(report.warnings ?? []).map((warning) => `- warning: ${markdownText(warning)}`),
     `- job \`${report.jobDigest}\``,
     `- weights \`${report.weightsDigest}\``,

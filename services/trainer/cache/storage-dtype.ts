@@ -17,6 +17,6 @@ export function asStored(features: Float32Array, level: Level | null): StoredNum
   throw new ThawError(
     'NonFinite',
     `feature value ${large} at ${level.name} exceeds the float16 maximum of ${float16Max}; ` +
-      'set model.features.precision to float32',
+      'set model.features.precision to float32, and start a new run',
   );
 }

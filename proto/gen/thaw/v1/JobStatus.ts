@@ -8,6 +8,7 @@ import type { RunServing as _thaw_v1_RunServing, RunServing__Output as _thaw_v1_
 import type { SlowExchange as _thaw_v1_SlowExchange, SlowExchange__Output as _thaw_v1_SlowExchange__Output } from '../../thaw/v1/SlowExchange.ts';
 import type { IdleTrainers as _thaw_v1_IdleTrainers, IdleTrainers__Output as _thaw_v1_IdleTrainers__Output } from '../../thaw/v1/IdleTrainers.ts';
 import type { TrainerFault as _thaw_v1_TrainerFault, TrainerFault__Output as _thaw_v1_TrainerFault__Output } from '../../thaw/v1/TrainerFault.ts';
+import type { EarlierJobStatus as _thaw_v1_EarlierJobStatus, EarlierJobStatus__Output as _thaw_v1_EarlierJobStatus__Output } from '../../thaw/v1/EarlierJobStatus.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface JobStatus {
@@ -33,7 +34,9 @@ export interface JobStatus {
   'idle'?: (_thaw_v1_IdleTrainers | null);
   'cacheWarning'?: (string);
   'faults'?: (_thaw_v1_TrainerFault)[];
+  'earlierJob'?: (_thaw_v1_EarlierJobStatus | null);
   '_idle'?: "idle";
+  '_earlierJob'?: "earlierJob";
   '_cacheWarning'?: "cacheWarning";
 }
 
@@ -60,6 +63,8 @@ export interface JobStatus__Output {
   'idle'?: (_thaw_v1_IdleTrainers__Output | null);
   'cacheWarning'?: (string);
   'faults': (_thaw_v1_TrainerFault__Output)[];
+  'earlierJob'?: (_thaw_v1_EarlierJobStatus__Output | null);
   '_idle'?: "idle";
+  '_earlierJob'?: "earlierJob";
   '_cacheWarning'?: "cacheWarning";
 }

@@ -203,6 +203,7 @@ describe('a checkpoint reported by the trainers', () => {
     const { schedule: _, ...checkpoint } = keep.checkpoint;
     assert.deepEqual(checkpoint, {
       jobDigest: longEpochs.jobDigest,
+      engine: play.state.engine,
       state: { digest: stored.digest, bytes: 10 },
       step: 20,
       sums: sumsAfter(20),

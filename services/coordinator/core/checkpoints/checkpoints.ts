@@ -12,11 +12,11 @@ import { directedMembers } from '../membership/directive.ts';
 import { fail } from '../membership/failing.ts';
 import { formGeneration } from '../membership/generation.ts';
 import { unstoredBestEpoch } from '../state/best-epoch.ts';
-import { scheduleOf, statesIn } from '../state/checkpoint.ts';
+import { restorePointOf, scheduleOf } from '../state/checkpoint.ts';
 import { record } from '../state/event-log.ts';
 import { type CoreEvent, type Decision, type Effect, followedBy } from '../state/events.ts';
 import { referenced } from '../state/references.ts';
-import { type Checkpoint, isTerminal, type JobState, type Pending, type RestorePoint } from '../state/state.ts';
+import { type Checkpoint, isTerminal, type JobState, type Pending } from '../state/state.ts';
 import { describeDivergence } from './divergence.ts';
 
 /** Number of restore points to retain: the newest, and the previous one in case the newest is corrupt. */
@@ -142,6 +142,7 @@ function completeCheckpoint(state: JobState, reported: Reported, now: number): C
   if (!all || !stored || !position) return null;
   return {
     jobDigest: state.plan.jobDigest,
+    engine: state.engine,
     state: { digest: stored.digest as Digest, bytes: stored.bytes },
     step: stored.step,
     ...position,
@@ -221,8 +222,7 @@ export function onCheckpointStored(
     return { state: { ...state, pending: { ...state.pending, writing } }, effects: [{ kind: 'discard', digest }] };
   }
   const { stage, epoch } = schedule.cursor;
-  const point: RestorePoint = { digest, stage, epoch, step, states: statesIn(checkpoint) };
-  const restorePoints = [point, ...state.restorePoints].slice(0, restorePointsMax);
+  const restorePoints = [restorePointOf(digest, checkpoint), ...state.restorePoints].slice(0, restorePointsMax);
   // Checkpoints of older directives are now obsolete.
   const schedules = state.pending.schedules.filter((one) => one.schedule.cursor.step >= schedule.cursor.step);
   const pending = { ...state.pending, writing, schedules };

@@ -56,6 +56,7 @@ export function checkpointOfHalt(
   const step = train.firstStep - 1;
   const checkpoint: Checkpoint = {
     jobDigest,
+    engine: state.engine,
     state: { ...stored, digest: stored.digest as Digest },
     step,
     sums,

@@ -11,10 +11,20 @@ import { issueDirective } from './directive.ts';
 export function fail(state: JobState, now: number, { message, ...which }: JobFailure): Decision {
   if (isTerminal(state)) return { state, effects: [] };
   // The message is stored, logged and sent to trainers, so its length is bounded.
-  const failure: JobFailure = { ...which, message: boundedText(message) };
+  const failure: JobFailure = {
+    ...which,
+    message: boundedText(message) + divergenceRemedy(state, which.code, message),
+  };
   const failed: JobState = { ...state, phase: 'Failed', reason: failure.code, failure };
   const logged = record(failed, now, { kind: 'jobFailed', ...failure });
   return end(logged, { outcome: 'Failed', reason: `${failure.code}: ${failure.message}` });
+}
+
+/** An error that asks for a new run is about the frozen features, which no learning rate changes. */
+function divergenceRemedy({ plan, cursor }: JobState, code: ErrorCode, message: string): string {
+  const setting = plan.lowerRates?.[cursor.stage];
+  if (code !== 'NonFinite' || setting === undefined || message.endsWith('start a new run')) return '';
+  return `. To lower the learning rate, set ${setting.replace('=', ' to ')} in the job file`;
 }
 
 export function failWith(state: JobState, now: number, code: ErrorCode, message: string): Decision {

@@ -68,6 +68,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
   const search: Effect[] = engine !== null && !restored.reuseKnown ? [{ kind: 'findStages' }] : [];
   // A suspended job logs its resumption only when the user resumes it.
   if (restored.suspended !== null) return { state: { ...restored, reason: state.reason }, effects: search };
+  const corrections = plan.corrections?.slice(state.plan.corrections?.length) ?? [];
   const logged = record(restored, now, {
     kind: 'jobResumed',
     term,
@@ -80,6 +81,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
     epochInStage: restored.cursor.epochInStage,
     step: restored.cursor.step,
     ...(damaged.length > 0 && { damaged }),
+    ...(corrections.length > 0 && { corrections }),
   });
   return { state: stillGathering(logged), effects: search };
 }

@@ -1,6 +1,8 @@
 // Builds the user-facing job status from the stored state and the trainers' latest heartbeats. Heartbeats supply the
 // fast-changing values and affect no decision.
 
+import { correctionText } from '@thaw/job/corrections.ts';
+import type { EarlierJob, JobPlan } from '@thaw/job/job-plan.ts';
 import { epochsOf, stepsInEpoch } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
@@ -49,9 +51,16 @@ export function jobStatus(
     progress: jobProgress(state, heartbeats, now, observed),
     weightsDigest: state.result?.weightsDigest ?? '',
     trainerNeeds: null,
+    ...(plan.earlierJob && { earlierJob: earlierJobStatus(plan.earlierJob, plan) }),
     standing: scoreAtPause(state),
     serving: serving && { isServed: serving.isServed, reason: serving.reason, before: serving.before?.run ?? '' },
   };
+}
+
+function earlierJobStatus({ isResumed, step, notes }: EarlierJob, { corrections = [] }: JobPlan) {
+  const position = step ? `step ${step}` : 'its cached stages';
+  const verdict = isResumed ? `continues the earlier job with this name after ${position}` : 'starts over';
+  return { isResumed, message: [verdict, ...corrections.map(correctionText), ...notes].join('; ') };
 }
 
 export function jobProgress(

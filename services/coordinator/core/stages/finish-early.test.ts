@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
-import { scheduleOf } from '../state/checkpoint.ts';
-import type { Checkpoint } from '../state/state.ts';
+import { checkpointIn, resumeFrom } from '../../testing/stopped-job.ts';
 
 const facts = (digit: string) => `sha256:${digit.repeat(64)}`;
 const stages = [aStage(), aStage({ name: 'last-block', facts: facts('b'), steps: 40 })];
@@ -10,16 +9,7 @@ const stages = [aStage(), aStage({ name: 'last-block', facts: facts('b'), steps:
 /** A run that was stopped before the epoch with this number, and is resumed to be finished. */
 function finishedAfter(epochs: number): JobDriver {
   const play = new JobDriver(aPlan({ replicas: 1, stages })).gather(1);
-  while (play.state.cursor.epoch < epochs) play.reportAll([5, 7, 8, 6]);
-  const state = { digest: facts('d'), bytes: 10 } as Checkpoint['state'];
-  const { step } = play.state.cursor;
-  const sums = { count: 0, stepsSkipped: 0, learningRate: 0, totals: {} };
-  const checkpoint = { jobDigest: '', state, step, sums, schedule: scheduleOf(play.state), pauseSeconds: 0, at: 0 };
-  const point = { digest: state.digest, stage: 0, epoch: 0, step, states: [] };
-  const plan = { ...play.state.plan, isToFinish: true as const };
-  const read = { checkpoint, restorePoints: [point], badSamples: [], damaged: [] };
-  play.dispatch({ kind: 'restored', plan, runToken: 'c'.repeat(16), isSameProcess: false, ...read });
-  return play.join(1, 5);
+  return resumeFrom(play, checkpointIn(play, epochs, [5, 7, 8, 6]), { isToFinish: true });
 }
 
 describe('a stopped run that is resumed with --finish', () => {
@@ -35,6 +25,42 @@ describe('a stopped run that is resumed with --finish', () => {
       play.cachedStages().map(({ stageName }) => stageName),
       ['head'],
       'a partial stage is not cached',
+    );
+  });
+
+  it('exports the epoch that a stage of that length exports, from any checkpoint around its last validation', () => {
+    const start = (steps: number, onWorse: 'rollback' | 'rollbackTies') =>
+      new JobDriver(aPlan({ replicas: 1, stages: [aStage(), aStage({ name: 'lora', steps, onWorse })] })).gather(1);
+    const result = ({ state }: JobDriver) => [state.test?.epoch, state.stages[1]?.rolledBack];
+    for (const onWorse of ['rollback', 'rollbackTies'] as const) {
+      for (const script of [
+        [5, 7, 3, 4],
+        [5, 7, 3, 7],
+        [5, 7, 3, 9],
+        [5, 7, 8, 9],
+      ]) {
+        const expected = result(start(8, onWorse).runToEnd(script));
+        for (const [epoch, at] of [
+          [1, 'lastStep'],
+          [3, 'firstStep'],
+          [3, 'lastStep'],
+          [4, 'firstStep'],
+        ] as const) {
+          const play = start(90, onWorse);
+          resumeFrom(play, checkpointIn(play, epoch, script, at), { isToFinish: true, shownBestEpoch: 3 });
+          assert.deepEqual(result(play.runToEnd(script)), expected, `${script} ${epoch} ${at}`);
+          assert.ok(play.cachedStages().every(({ stageName }) => stageName === 'head'));
+        }
+      }
+    }
+  });
+
+  it("exports the checkpoint's weights if the job exports its last ones", () => {
+    const play = new JobDriver(aPlan({ replicas: 1, stages, weights: 'last' })).gather(1);
+    const checkpoint = checkpointIn(play, 4, [5, 7, 8, 6]);
+    assert.equal(
+      resumeFrom(play, checkpoint, { isToFinish: true }).work('evaluate').restoreDigest,
+      checkpoint.state.digest,
     );
   });
 

@@ -87,3 +87,12 @@ function measured(validation: Metrics, metric: string): number {
   invariant(value !== undefined, `the metric ${metric} was not measured`);
   return value;
 }
+
+/** Whether the best epoch of the last of these stages is worse than the previous stage's. */
+export function isWorse({ metric, onWorse }: StagePlan, stages: readonly StageRecord[]): boolean {
+  const best = stages.at(-1)?.best;
+  const value = acceptedValue(stages.slice(0, -1), metric);
+  if (!best || value === undefined) return false;
+  if (best.value === value) return onWorse === 'rollbackTies';
+  return isLowerBetter(metric) ? best.value > value : best.value < value;
+}

@@ -10,7 +10,6 @@ import { sourceState } from '@thaw/common/wire/source-state.ts';
 import { epochsOf, type StagePlan, stepsInEpoch } from '@thaw/job/job-plan.ts';
 import type { Ranking, RolledBack } from '@thaw/tasks/evaluation/measurements.ts';
 import { temperatureGrid } from '@thaw/tasks/objectives/classification/temperature.ts';
-import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { withSchedule } from '../checkpoints/checkpoints.ts';
 import { allChunks } from '../extraction/chunks.ts';
 import { passChunks, searchStepOf } from '../extraction/head-search.ts';
@@ -22,7 +21,7 @@ import { isPassDue } from '../membership/group-size.ts';
 import { isPauseDue } from '../pauses/pause-point.ts';
 import { pauseHere } from '../pauses/suspending.ts';
 import { epochStart } from '../progress/position.ts';
-import { acceptedValue, chosenEpoch, chosenWeights, entryOf, lastAcceptedStage } from '../state/accepted-stages.ts';
+import { chosenEpoch, chosenWeights, entryOf, lastAcceptedStage } from '../state/accepted-stages.ts';
 import { holdsBest, isBestKeptForTest, unstoredBestEpoch } from '../state/best-epoch.ts';
 import { cacheStage } from '../state/cached-stage.ts';
 import { record } from '../state/event-log.ts';
@@ -39,7 +38,8 @@ import {
   type TrainWork,
   type Work,
 } from '../state/state.ts';
-import { initialPlateau } from './judge.ts';
+import { endedEarly, isFinishDue, withoutUnvalidatedEpoch } from './finish-early.ts';
+import { initialPlateau, isWorse } from './judge.ts';
 
 /** Forms a generation from the ready trainers and enters the first untrained stage. */
 export function startTraining(state: JobState, now: number): Decision {
@@ -50,7 +50,7 @@ export function startTraining(state: JobState, now: number): Decision {
   const reason =
     chosenMembers(state).length < wantedNow(state) ? 'the first trainers are ready' : 'every trainer is ready';
   const formed = recordGeneration(generation, now, reason);
-  if (state.plan.isToFinish) return afterLastStage(truncateToBestEpoch(formed, now), now);
+  if (isFinishDue(state)) return finishEarly(formed, now);
   if (state.resumed.at)
     return trainEpoch(withoutDowntime(formed, now), now, {
       ...resumeEntry(state),
@@ -59,14 +59,10 @@ export function startTraining(state: JobState, now: number): Decision {
   return measureSource(formed, now);
 }
 
-/** Truncates the job so that it ends with the best stored epoch. */
-function truncateToBestEpoch(state: JobState, now: number): JobState {
-  const stages = state.stages.filter(({ best }) => best?.stored);
-  const { resumed } = state;
-  const truncated: JobState = { ...state, stages, resumed: { ...resumed, at: null } };
-  if (stages.length === 0 || currentStage(truncated).ended !== null) return truncated;
-  const ended = { ...currentStage(truncated), ended: 'finished early on request' };
-  return closeStage({ ...truncated, stages: [...stages.slice(0, -1), ended] }, now);
+/** Ends the current stage at the checkpoint, by the rules of its normal end. */
+function finishEarly(given: JobState, now: number): Decision {
+  const state = withoutUnvalidatedEpoch(given);
+  return state.stages.at(-1)?.ended === null ? continueAfterEpoch(endedEarly(state), now) : afterLastStage(state, now);
 }
 
 /** Runs the baseline evaluations of the pretrained model one at a time, then starts the stages. */
@@ -110,6 +106,7 @@ function mayRollBack({ plan }: JobState): boolean {
 
 export function enterNextStage(state: JobState, now: number): Decision {
   if (isPauseDue(state)) return pauseHere(state, now);
+  if (isFinishDue(state)) return afterLastStage(state, now);
   const next = state.stages.length;
   if (needsRanking(state, next)) return measureBlocks(state);
   return next < state.plan.stages.length ? enterStage(state, now, next) : afterLastStage(state, now);
@@ -299,7 +296,8 @@ export function storeState(state: JobState, reason: string): Decision {
 }
 
 /** Continues after an epoch was judged. Only the next stage and a pause wait for stored states. */
-export function afterJudgment(state: JobState, now: number): Decision {
+export function afterJudgment(judged: JobState, now: number): Decision {
+  const state = isFinishDue(judged) ? endedEarly(judged) : judged;
   if (currentStage(state).ended !== null)
     return canTestFirst(state)
       ? leaveStage({ ...state, storesAfterTest: true }, now)
@@ -312,7 +310,7 @@ export function afterJudgment(state: JobState, now: number): Decision {
 /** Whether the test follows the stage that has just ended, and all members have the weights for it. */
 function canTestFirst(state: JobState): boolean {
   const { plan, stages, generation } = state;
-  const isTestNext = stages.length === plan.stages.length && !plan.pause && !isWorse(state);
+  const isTestNext = stages.length === plan.stages.length && !plan.pause && !mustRollBack(state);
   if (!isTestNext || plan.artifacts.served !== undefined) return false;
   return (
     plan.weights === 'last' || (generation?.members ?? []).every(({ incarnation }) => holdsBest(state, incarnation))
@@ -327,17 +325,12 @@ export function continueAfterEpoch(state: JobState, now: number): Decision {
     const betweenSeconds = (now - cursor.epochStartedAt) / 1000 - (stage.epochs.at(-1)?.trainSeconds ?? 0);
     return nextEpoch({ ...state, cursor: { ...cursor, betweenSeconds } }, now, continueEntry);
   }
-  return isWorse(state) ? rollBackStage(state, now, {}) : leaveStage(state, now);
+  return mustRollBack(state) ? rollBackStage(state, now, {}) : leaveStage(state, now);
 }
 
-/** Whether the current stage must be rolled back because its best epoch is worse than the previous stage's. */
-function isWorse(state: JobState): boolean {
-  const { stage, best } = currentStage(state);
-  const { onWorse, metric } = stagePlan(state, stage);
-  const value = acceptedValue(state.stages.slice(0, -1), metric);
-  if (!onWorse || !best || value === undefined) return false;
-  if (best.value === value) return onWorse === 'rollbackTies';
-  return isLowerBetter(metric) ? best.value > value : best.value < value;
+function mustRollBack(state: JobState): boolean {
+  const plan = stagePlan(state, currentStage(state).stage);
+  return plan.onWorse !== undefined && isWorse(plan, state.stages);
 }
 
 function nextEpoch(state: JobState, now: number, entry: Pick<Entry, 'restoreDigest'>): Decision {
@@ -389,8 +382,8 @@ export function afterLastStage(state: JobState, now: number): Decision {
   return state.plan.calibrate === 'temperature' ? fitTemperature(state) : test(state);
 }
 
-function nothingLeft({ plan }: JobState): string {
-  if (plan.isToFinish) return 'no epoch has been saved yet, so there is nothing to export; resume without --finish';
+function nothingLeft({ plan, stages }: JobState): string {
+  if (stages.length === 0) return 'no epoch has been saved yet, so there is nothing to export; resume without --finish';
   const names = plan.stages.map(({ name }) => `"${name}"`).join(', ');
   return (
     `every stage was rolled back (${names}) because accuracy on the previous task dropped by more than ` +

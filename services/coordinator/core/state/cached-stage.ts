@@ -3,6 +3,7 @@
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { affectsWeights } from '@thaw/job/corrections.ts';
 import { lastAcceptedStage } from './accepted-stages.ts';
 import type { Effect } from './events.ts';
 import { currentStage, type JobState, type StageResult } from './state.ts';
@@ -22,8 +23,8 @@ export function statesAfter(results: readonly StageResult[]): Digest[] {
 
 /** Caches the stage that has just ended, or after which blocks were just ranked. */
 export function cacheStage(state: JobState): Effect[] {
-  // A stage's key names one engine, but two may have trained it.
-  if (state.engineChange) return [];
+  // A stage's key names one engine and one set of settings, and promises all its epochs.
+  if (state.engineChange || state.plan.corrections?.some(affectsWeights) || state.plan.isToFinish) return [];
   const { plan, uid, latestState, head } = state;
   const record = currentStage(state);
   invariant(record.endedAt !== null && latestState !== null, 'a stage has ended and its last state is stored');

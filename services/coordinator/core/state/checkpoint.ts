@@ -7,12 +7,14 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import { migrateCheckpointFile } from './migrate.ts';
 import { referencedStates } from './references.ts';
-import type { Checkpoint, JobState, Schedule, SeenBadSamples } from './state.ts';
+import type { Checkpoint, JobState, RestorePoint, Schedule, SeenBadSamples } from './state.ts';
 
 /** Format version of a checkpoint file. migrate.ts converts older ones. */
 const checkpointVersion = 3;
 const checkpointVersionsRead: readonly unknown[] = [1, 2, checkpointVersion];
 const checkpointKind = 'thaw-snapshot';
+/** Every checkpoint file begins with this text. */
+export const checkpointPrefix = `{"kind":"${checkpointKind}"`;
 
 /** Extracts the schedule's progress for a checkpoint. `latestState` is the newest stored training state. */
 export function scheduleOf({ cursor, stages, latestState, startedAt, previousTask, baseline }: JobState): Schedule {
@@ -24,6 +26,11 @@ export function scheduleOf({ cursor, stages, latestState, startedAt, previousTas
     ...(previousTask && { previousTask }),
     ...(baseline && { baseline }),
   };
+}
+
+export function restorePointOf(digest: Digest, checkpoint: Checkpoint): RestorePoint {
+  const { stage, epoch } = checkpoint.schedule.cursor;
+  return { digest, stage, epoch, step: checkpoint.step, states: statesIn(checkpoint) };
 }
 
 export function statesIn({ state, schedule }: Checkpoint): readonly Digest[] {

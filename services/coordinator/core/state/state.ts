@@ -394,6 +394,8 @@ export interface Schedule extends Pick<JobState, 'cursor' | 'stages' | 'latestSt
 /** A training checkpoint. Job files, events and metric names call it `snapshot`. */
 export interface Checkpoint {
   readonly jobDigest: string;
+  /** For a job that has lost its stored state. Absent in checkpoints up to 0.5.0. */
+  readonly engine?: JobEngine | null;
   readonly state: { readonly digest: Digest; readonly bytes: number };
   /** Last step that the state includes; `sums` covers its epoch up to this step. */
   readonly step: number;

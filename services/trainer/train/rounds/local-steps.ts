@@ -106,7 +106,7 @@ function requireValidStatistics({ epoch, round }: RunningRound, statistics: BigI
   throw new ThawError(
     'NonFinite',
     `stage "${runtime.stage.name}", steps ${round.first} to ${round.last}: the running statistics of ${tensor} ` +
-      'diverged; lower the learningRate or localSteps, or set gradientClip',
+      'diverged; lower the learningRate or set gradientClip',
     { data: { stage: directive.stage, step: round.last, tensor } },
   );
 }

@@ -46,7 +46,7 @@ export async function measureFeatures(work: MeasureWork, layer: Layer): Promise<
   }
   throw new ThawError(
     'NonFinite',
-    `stage "${runtime.stage.name}": the features of ${layer.inputs[0]} are too large to standardize; check model.input`,
+    `stage "${runtime.stage.name}": the features of ${layer.inputs[0]} are too large to standardize; correct model.input, and start a new run`,
     { data: { stage: directive.stage, step: directive.firstStep } },
   );
 }

@@ -1,0 +1,68 @@
+// Reads how far a stopped run has come from its output folder alone. The job state is in the broker, which a cluster deletes
+// with the job, and which starts only after the job is prepared.
+
+import type { Digest } from '@thaw/common/data/digest.ts';
+import type { TrainedSoFar } from '@thaw/job/corrections.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
+import { readEventLines } from '@thaw/results/run-files.ts';
+import { checkpointPrefix, decodeCheckpoint } from '../core/state/checkpoint.ts';
+import type { Checkpoint } from '../core/state/state.ts';
+import { blobsStartingWith } from '../output/find-blobs.ts';
+
+export interface RunHistory {
+  readonly events: readonly JobEvent[];
+  /** Newest first. Their states have not been verified. */
+  readonly checkpoints: readonly { readonly digest: Digest; readonly checkpoint: Checkpoint }[];
+}
+
+/** Throws VersionUnknown for a checkpoint that this release cannot continue. */
+export async function readHistory(out: string): Promise<RunHistory> {
+  const files = resultFiles(out);
+  const events = newEvents(await readEventLines(files.events), 0).map(({ event }) => event);
+  const checkpoints: RunHistory['checkpoints'][number][] = [];
+  // The log may lack the last checkpoints of a killed process.
+  for await (const { digest, bytes } of blobsStartingWith(files.blobs, checkpointPrefix)) {
+    const { checkpoint } = decodeCheckpoint(new TextDecoder().decode(bytes), `a checkpoint in ${out}`);
+    if (events.length > 0 && !isAbandoned(checkpoint, events)) checkpoints.push({ digest, checkpoint });
+  }
+  const newestFirst = checkpoints.sort(({ checkpoint: a }, { checkpoint: b }) => b.step - a.step || b.at - a.at);
+  return { events, checkpoints: newestFirst };
+}
+
+/** Whether the run has gone back to an earlier step since the checkpoint. */
+function isAbandoned({ step, at }: Checkpoint, events: readonly JobEvent[]): boolean {
+  const goesBack = (event: JobEvent) =>
+    event.kind === 'jobStarted' || (event.kind === 'jobResumed' && event.step < step);
+  return events.some((event) => goesBack(event) && Date.parse(event.at) > at);
+}
+
+export function eventsOfKind<Kind extends JobEvent['kind']>({ events }: RunHistory, ...kinds: Kind[]) {
+  return events.filter((event): event is Extract<JobEvent, { kind: Kind }> => kinds.includes(event.kind as Kind));
+}
+
+/** The last stage that has started. The checkpoint may be in the one before it. */
+export function latestStage(history: RunHistory): number {
+  return Math.max(0, ...eventsOfKind(history, 'stageStarted').map(({ stage }) => stage));
+}
+
+export function trainedSoFar(history: RunHistory, { stages }: ResolvedJob): TrainedSoFar {
+  const reused = eventsOfKind(history, 'stageReused').map(({ stage }) => stage + 1);
+  const fixed = stages.slice(0, Math.max(latestStage(history), ...reused));
+  const { step = 0, schedule } = history.checkpoints[0]?.checkpoint ?? {};
+  if (schedule?.cursor.stage !== fixed.length) return { fixed };
+  const { epochInStage, stageFirstStep, step: before } = schedule.cursor;
+  return { fixed, begun: { epochs: epochInStage + 1, steps: Math.max(step, before + 1) - stageFirstStep + 1 } };
+}
+
+/** The last epoch that was shown as the best, unless a correction has replaced it since. */
+export function shownBestEpoch(history: RunHistory): number | undefined {
+  let shown: number | undefined;
+  for (const event of history.events) {
+    if (event.kind === 'epochEvaluated' && event.best) shown = Math.max(shown ?? 0, event.epoch);
+    if (event.kind === 'jobResumed' && event.corrections && shown !== undefined)
+      shown = Math.min(shown, event.epoch - 1);
+  }
+  return shown;
+}

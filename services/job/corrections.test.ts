@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
+import { changesBetween, lowerRateSettings, type TrainedSoFar, withoutCorrections } from './corrections.ts';
+import { jobDigest } from './job-digest.ts';
+import type { JobFacts } from './job-facts.ts';
+import { parseJobFile } from './parse.ts';
+import { resolveJob } from './resolve.ts';
+import type { ResolvedJob } from './resolved-job.ts';
+
+const text = aTinyJob({ spec: { model: { head: undefined }, data: { shards: undefined }, train: undefined } });
+
+function resolved(set: readonly string[], samples = 500, trained?: TrainedSoFar) {
+  const parsed = parseJobFile(text, 'job.yaml', set);
+  const facts = {
+    labels: { names: ['a', 'b'], values: new Uint32Array(samples) },
+    defaultCut: 'last',
+    features: [4, 4, 64],
+    blocks: 3,
+    format: 'imageFolder',
+    samples: { settings: {}, augment: [], warnings: [] },
+  } as unknown as JobFacts;
+  const job = resolveJob(parsed, facts, { trained });
+  return { job, advice: lowerRateSettings(parsed.job.spec, job) };
+}
+
+function isAccepted(before: ResolvedJob, now: ResolvedJob): boolean {
+  const digests = { model: 'sha256:0', data: '' } as const;
+  return jobDigest(withoutCorrections(now, before), digests) === jobDigest(before, digests);
+}
+
+const ownStages =
+  'train.schedule.stages=[{name: a, trainable: [head/**], epochs: 4, advanceOn: {metric: loss, patience: 2}}]';
+const presets = ['linear-probe', 'last-blocks', 'lp-ft', 'lp-lora', 'ulmfit', 'fastai', 'full', 'auto'];
+
+for (const schedule of [ownStages, ...presets.map((preset) => `train.schedule.preset=${preset}`)]) {
+  it(`the advised learning rate is accepted, and is about ten times lower: ${schedule}`, () => {
+    for (const samples of [500, 200_000]) {
+      for (const set of [[schedule], [schedule, 'train.optimizer.sgd.learningRate=3']]) {
+        const { job, advice } = resolved(set, samples);
+        for (const [stage, setting] of advice.entries()) {
+          const corrected = resolved([...set, setting], samples).job;
+          assert.ok(isAccepted(job, corrected), setting);
+          assert.ok(
+            Number(corrected.stages[stage]?.learningRate) < Number(job.stages[stage]?.learningRate) / 9,
+            setting,
+          );
+        }
+      }
+    }
+  });
+}
+
+for (const [setting, field] of [
+  ['train.gradientClip.norm=1', 'train.gradientClip'],
+  ['train.onNonFinite=skipStep', 'train.onNonFinite'],
+  ['data.maxBadSamples=0.5', 'data.maxBadSamples'],
+  ['epochs=9', 'epochs'],
+  ['train.schedule.stages[0].advanceOn.patience=5', 'patience'],
+  ['train.schedule.stages[0].advanceOn.metric=accuracy', null],
+  ['train.microBatch=3', null],
+  ['train.optimizer.sgd.learningRate=0.001', null],
+] as const) {
+  it(`a resume ${field ? 'accepts' : 'rejects'} ${setting}`, () => {
+    const [before, now] = [resolved([ownStages]).job, resolved([ownStages, setting]).job];
+    assert.equal(isAccepted(before, now), field !== null);
+    assert.deepEqual(
+      changesBetween(before, now).map((change) => change.field),
+      field ? [field] : [],
+    );
+  });
+}
+
+it('an ended stage keeps its settings, and a shortened one finishes its epoch', () => {
+  const set = ['train.schedule.preset=lp-ft', 'epochs=9'];
+  const { job } = resolved(set);
+  const trained = { fixed: job.stages.slice(0, 1), begun: { epochs: 4, steps: 35 } };
+  const changes = changesBetween(job, resolved([...set, 'epochs=2'], 500, trained).job);
+  assert.deepEqual(changes, [{ field: 'epochs', stage: 'all', from: 9, to: 4 }]);
+});

@@ -1,0 +1,122 @@
+// Corrections are the changes that a resumed run accepts (ADR 47). They alter how the remaining steps update the weights,
+// or how many there are, but neither the model nor the batches.
+
+import { isDeepStrictEqual } from 'node:util';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { valueAt } from './problems.ts';
+import type { ResolvedJob } from './resolved-job.ts';
+import type { JobSpec } from './schema/job.ts';
+
+export interface SettingChange {
+  /** The setting's name in a stage, or its path in the job file. */
+  readonly field: string;
+  /** The stage's name; absent for a setting of the whole job. */
+  readonly stage?: string;
+  /** The earlier value; null if it was unset. */
+  readonly from: unknown;
+  /** The new value. */
+  readonly to: unknown;
+}
+
+export interface Correction extends SettingChange {
+  /** The first step with the new value. */
+  readonly step: number;
+}
+
+export const correctableText = 'learning rates, gradientClip, onNonFinite, epochs, patience and maxBadSamples';
+
+const jobFields = ['train.gradientClip', 'train.onNonFinite', 'data.maxBadSamples'];
+/** Paths in a resolved stage. Presets derive the warmup and the head's rate from the other settings. */
+const stageFields = {
+  learningRate: 'learningRate',
+  headRateFactor: 'headRateFactor',
+  warmup: 'warmupSteps',
+  epochs: 'length.epochs',
+  steps: 'length.steps',
+  patience: 'advanceOn.patience',
+};
+
+/** Lists the correctable settings that differ between two jobs with the same stages. */
+export function changesBetween(before: ResolvedJob, now: ResolvedJob): SettingChange[] {
+  const valuesAt = (path: string) => {
+    const [from = null, to = null] = [before, now].map((job) => valueAt(job, path.split('.')));
+    return { from, to };
+  };
+  const ofStages = now.stages.flatMap(({ name: stage }, index) =>
+    Object.entries(stageFields).map(([field, path]) => ({ field, stage, ...valuesAt(`stages.${index}.${path}`) })),
+  );
+  const ofJob = jobFields.map((field) => ({ field, ...valuesAt(field) }));
+  return [...ofStages, ...ofJob].filter(({ from, to }) => !isDeepStrictEqual(from, to));
+}
+
+/** Gives a job the correctable settings of another. Any difference that remains prevents a resume. */
+export function withoutCorrections(job: ResolvedJob, before: ResolvedJob): ResolvedJob {
+  const [{ gradientClip, onNonFinite }, { maxBadSamples, badSampleFloor }] = [before.train, before.data];
+  return {
+    ...job,
+    train: { ...job.train, gradientClip, onNonFinite },
+    data: { ...job.data, maxBadSamples, badSampleFloor },
+    stages: job.stages.map((stage, index) => withSettingsOf(stage, before.stages[index] ?? stage)),
+  };
+}
+
+function withSettingsOf({ headRateFactor: _, ...stage }: ResolvedStage, before: ResolvedStage): ResolvedStage {
+  const { learningRate, headRateFactor, warmupSteps, length, advanceOn } = before;
+  return {
+    ...stage,
+    learningRate,
+    ...(headRateFactor !== undefined && { headRateFactor }),
+    warmupSteps,
+    length,
+    advanceOn: stage.advanceOn && { ...stage.advanceOn, patience: (advanceOn ?? stage.advanceOn).patience },
+  };
+}
+
+/** How far a stopped run has come. */
+export interface TrainedSoFar {
+  /** The stages that keep their settings. */
+  readonly fixed: readonly ResolvedStage[];
+  /** The next stage's length up to its checkpoint, including the epoch and the step in progress. */
+  readonly begun?: { readonly epochs: number; readonly steps: number } | undefined;
+}
+
+/** Limits a job file's corrections to what has not been trained. */
+export function respectingTrained(stages: readonly ResolvedStage[], { fixed, begun }: TrainedSoFar): ResolvedStage[] {
+  return stages.map((stage, index) => {
+    if (fixed[index]) return withSettingsOf(stage, fixed[index]);
+    if (!begun || index > fixed.length) return stage;
+    const { length } = stage;
+    return length.kind === 'epochs'
+      ? { ...stage, length: { ...length, epochs: Math.max(length.epochs, begun.epochs) } }
+      : { ...stage, length: { ...length, steps: Math.max(length.steps, begun.steps) } };
+  });
+}
+
+export function affectsWeights({ field }: SettingChange): boolean {
+  return field !== 'data.maxBadSamples';
+}
+
+export function affectsStepSize({ field }: SettingChange): boolean {
+  return field === 'learningRate' || field === 'train.gradientClip';
+}
+
+export function correctionText({ field, stage, from, to, step }: Correction): string {
+  const setting = stage === undefined ? field : `${field} of stage "${stage}"`;
+  const [before, now] = [from, to].map((value) => (value === null ? 'unset' : JSON.stringify(value)));
+  return `${setting} is ${now} instead of ${before} from step ${step}`;
+}
+
+/** A tenth of an absurd rate would diverge again. */
+const advisedRateMax = { adaptive: 1e-3, sgd: 1e-2 };
+
+/** For each stage, the `FIELD=VALUE` that lowers its learning rate at least tenfold. `spec` is the job file's. */
+export function lowerRateSettings({ train }: JobSpec, { stages }: ResolvedJob): string[] {
+  return stages.map(({ learningRate, optimizer: { kind } }, index) => {
+    const most = advisedRateMax[kind === 'sgd' || kind === 'momentum' ? 'sgd' : 'adaptive'];
+    const lowered = (rate: number): number => Number(Math.min(rate / 10, most).toPrecision(2));
+    if (train.schedule?.stages) return `train.schedule.stages[${index}].learningRate=${lowered(learningRate)}`;
+    // A preset's rates are multiples of the optimizer's.
+    const base = train.optimizer?.[kind]?.learningRate ?? Math.min(learningRate, most);
+    return `train.optimizer.${kind}.learningRate=${lowered(base)}`;
+  });
+}
