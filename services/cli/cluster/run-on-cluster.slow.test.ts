@@ -156,6 +156,23 @@ it('thaw run --kube does not replace a finished job of the same name without --o
   );
 });
 
+for (const flags of [[], ['--overwrite']]) {
+  it(`thaw run --kube replaces a failed job with one that ${flags[0] ? 'starts over' : 'continues it'}`, async (context) => {
+    const failed = aFineTuneJob({ conditions: [{ type: 'Failed', reason: 'BucketUnavailable' }] });
+    const { run, calls } = await aCluster(context, {
+      [`get ${job} digits`]: failed,
+      delete: '',
+      apply: new Error('stop'),
+    });
+    await run(...flags);
+    assert.deepEqual(
+      calls.map(({ args }) => args[0]),
+      ['get', 'delete', 'apply'],
+    );
+    assert.equal(JSON.parse(calls[2]?.input ?? '').metadata.annotations?.['thaw.dev/overwrite'], flags[0] && 'true');
+  });
+}
+
 it('thaw run --kube rejects local-only options such as --out', async (context) => {
   const { run } = await aCluster(context, {});
   await assert.rejects(run('--out', 'there'), { message: /^error: --out .*with --kube/ });
